@@ -117,8 +117,7 @@ pub(crate) fn report_result(
 /// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody
 /// reads its output.
 pub(crate) fn exits_with_verdict(command: &str) -> bool {
-    ["info", "audit", "verify", "compare", "preflight", "whatif", "diff", "recover"]
-        .contains(&command)
+    ["info", "audit", "verify", "preflight", "whatif", "diff", "recover"].contains(&command)
 }
 
 /// The exit status of a command that a closed pipe has stopped.
@@ -174,7 +173,7 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
                 let _ = writeln!(err, "  and {} more", choices.len() - MAX_LISTED);
             }
             let path = error.location().file.as_deref().unwrap_or(Path::new("")).to_string_lossy();
-            &format!("`kraftlens compare {}` shows how they differ", shell_quote(&path))
+            &format!("`kraftlens verify {}` shows how they differ", shell_quote(&path))
         }
         ErrorKind::NoMetadata => {
             "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of \

@@ -112,15 +112,14 @@ fn run(
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
     cli.global.exits_after_command = exits_after_command;
-    cli.global.properties_paths =
-        given_paths(&matches, "server_properties").map(Path::to_owned).collect();
     console.set_color(cli.global.color);
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
-    let resolved = cli
-        .global
-        .load_schemas()
-        .map_err(Failure::from)
-        .and_then(|()| cli.resolve_at_flag(first_path(&matches)));
+    // Of an option on both sides of the command, clap would silently keep only the later values.
+    let is_properties_flag = |token: &String| token.starts_with("--server-properties");
+    let sides = tokens.splitn(2, |token| token == name);
+    let are_properties_split = sides.filter(|side| side.iter().any(is_properties_flag)).count() > 1;
+
+    let resolved = cli.resolve_options(&matches);
     let global = cli.global.clone();
     let is_paged = console.is_terminal && !global.no_pager && has_finite_output(&matches);
     let mut pager = Pager::new(&mut *console.out, is_paged);
@@ -135,6 +134,9 @@ fn run(
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(exit_status::usage_error("--at goes after the command")),
+        Ok(()) if are_properties_split => {
+            Err(exit_status::usage_error("give every --server-properties after the command"))
+        }
         Ok(()) => run_with_warnings(cli, is_text_format(&matches), &mut paged),
         Err(error) => Err(error),
     };
@@ -156,6 +158,13 @@ fn run(
 }
 
 impl Cli {
+    /// Reads the files that the shared options name, and resolves `--at`.
+    fn resolve_options(&mut self, matches: &ArgMatches) -> Result<(), Failure> {
+        self.global.load_schemas()?;
+        self.global.load_server_properties()?;
+        self.resolve_at_flag(first_path(matches))
+    }
+
     /// Resolves `--at`.
     fn resolve_at_flag(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);

@@ -37,6 +37,12 @@ fn hint_with_path_check(
             let path = shell_quote(first);
             return Some(format!("the command comes first: kraftlens {command} {path}"));
         }
+        if first == "compare" && !exists(first) {
+            return Some(
+                "`verify` compares copies of a log, and `diff` compares two states".into(),
+            );
+        }
+
         let nearest = program.get_subcommands().filter_map(|command| {
             let name = command.get_name();
             Some((distance_if_similar(first, name)?, name))
@@ -69,7 +75,7 @@ fn hint_with_path_check(
         program.find_subcommand(first)?.get_positionals().next()?.get_action(),
         ArgAction::Append
     );
-    (!takes_several).then(|| format!("{first} takes one PATH; `compare` takes several"))
+    (!takes_several).then(|| format!("{first} takes one PATH; `verify` takes several"))
 }
 
 #[cfg(test)]
@@ -89,7 +95,7 @@ mod tests {
                 "PATH comes first: kraftlens history DIR payments-0",
             ),
             ("info DIR DIR", ""),
-            ("growth DIR DIR", "growth takes one PATH; `compare` takes several"),
+            ("growth DIR DIR", "growth takes one PATH; `verify` takes several"),
             ("diff DIR DIR", ""),
             ("report DIR DIR", ""),
             ("export DIR DIR", ""),

@@ -1,6 +1,6 @@
 //! What is wrong with a cluster: every problem of every node, under its cause, ranked once.
 //!
-//! `info`, `audit`, `verify`, `compare` and the browser all call [`diagnose`], and only select from
+//! `info`, `audit`, `verify` and the browser all call [`diagnose`], and only select from
 //! its result.
 
 mod backup;

@@ -12,13 +12,13 @@ pub(crate) use pages::change::{
     UNKNOWN_DELETER_NOTE, action_mark, event_summary, event_tone, field_rows,
 };
 pub(crate) use pages::cluster_names::{cluster_label, describe_id_collisions};
-pub(crate) use pages::compare_and_verify::describe_agreement;
 pub use pages::details::details_page;
 pub(crate) use pages::details::stopped_cluster_note;
 pub(crate) use pages::info::{evidence_gaps_row, roles};
 pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows};
 pub(crate) use pages::preflight::preflight_page;
 pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
+pub(crate) use pages::verify::describe_agreement;
 pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;

@@ -47,11 +47,11 @@ const EARLIER_RECORD_MISSING: &str = "\
 const STOPS_CONTROLLERS: &str =
     "A controller stops at this record each time that it reads it. Brokers skip it and continue.";
 const KEEP_COPY_WITHOUT_RECORD: &str = "\
-    Compare the copies of all controllers with `kraftlens compare`, and keep one that lacks the \
+    Compare the copies of all controllers with `kraftlens verify`, and keep one that lacks the \
     record. If all have it, do not format a controller, because that does not help.";
 const CHECK_MIXED_COPIES: &str = "Check whether files from two copies were mixed.";
 const COMPARE_COPIES: &str =
-    "Compare the copies of all controllers with `kraftlens compare` before any of them starts.";
+    "Compare the copies of all controllers with `kraftlens verify` before any of them starts.";
 const AUDIT_ALL_NODES: &str = "\
     Start no node yet. Run `kraftlens audit` on the directories of all nodes together, and follow \
     its plan.";

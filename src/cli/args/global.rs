@@ -3,9 +3,10 @@
 use crate::base::error::Result;
 use crate::base::text::{Escaped, Rfc3339, join_and, shell_quote};
 use crate::cli::accepts_flag;
+use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
-use crate::log::{LogOptions, Moment, ReadDepth, TrustMode, file_name};
+use crate::log::{LogOptions, Moment, ReadDepth, ServerProperties, TrustMode, file_name};
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
@@ -28,6 +29,13 @@ pub(crate) struct GlobalArgs {
     /// Print no results, only errors; the exit status is the answer
     #[arg(long, short, global = true)]
     pub(crate) quiet: bool,
+
+    /// A node's server.properties; repeat it for several nodes
+    ///
+    /// It supplies the static configs, which are not in the log. Checks find it on their own if it
+    /// is beside the log directory. It has no effect on records, history and diff.
+    #[arg(long = "server-properties", global = true, value_name = "FILE")]
+    pub(crate) properties_paths: Vec<PathBuf>,
 
     /// Exit with status 2 when any data is damaged or unknown
     #[arg(long, global = true)]
@@ -90,9 +98,9 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(crate) at: Option<Moment>,
 
-    /// The command's `--server-properties`.
+    /// The files of `--server-properties`, one for each node.
     #[arg(skip)]
-    pub(crate) properties_paths: Vec<PathBuf>,
+    pub(crate) server_properties: Vec<ServerProperties>,
 
     /// Whether the process ends after this command. At a prompt it does not.
     #[arg(skip)]
@@ -158,6 +166,12 @@ impl GlobalArgs {
         } else {
             TrustMode::VerifiedOnly
         }
+    }
+
+    /// Reads `--server-properties`. That happens only once, since a file may be a pipe.
+    pub(crate) fn load_server_properties(&mut self) -> Result<()> {
+        self.server_properties = read_all_server_properties(&self.properties_paths)?;
+        Ok(())
     }
 
     /// Loads `--schema`. Must be called before any log is opened.
@@ -274,10 +288,8 @@ impl GlobalArgs {
             };
             add("--at", Some(at));
         }
-        if accepts_flag(command, "server_properties") {
-            for path in &self.properties_paths {
-                add("--server-properties", Some(path.to_string_lossy().into_owned()));
-            }
+        for path in &self.properties_paths {
+            add("--server-properties", Some(path.to_string_lossy().into_owned()));
         }
         if self.deep {
             add("--deep", None);

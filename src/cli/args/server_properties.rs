@@ -21,7 +21,7 @@ pub(crate) fn parse_voters(text: &str) -> std::result::Result<Voters, String> {
 
 /// Reads a `server.properties`. Nearly every text file parses as one, so it must contain a Kafka
 /// config.
-pub(crate) fn read_server_properties(path: &Path) -> Result<ServerProperties> {
+fn read_server_properties(path: &Path) -> Result<ServerProperties> {
     let properties = ServerProperties::read_from_disk(path)?;
     let is_broker_config = |key| definition(ConfigResourceType::BROKER, key).is_some();
     if properties.entries().any(|(key, _)| is_broker_config(key)) {

@@ -2,7 +2,6 @@
 
 use super::check;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
 use crate::source::STDIN;
@@ -15,10 +14,6 @@ pub(crate) struct BrowseArgs {
     /// What to browse; without a terminal the same as `info PATH`
     #[arg(value_name = "PATH")]
     pub(crate) path: Vec<PathBuf>,
-
-    /// A node's server.properties, if it is not beside its log directory; can be repeated
-    #[arg(long, value_name = "FILE", requires = "path")]
-    server_properties: Vec<PathBuf>,
 }
 
 /// Runs the browser, or `info` if there is no terminal.
@@ -34,13 +29,9 @@ pub(crate) fn run(
         || args.path.iter().any(|path| path.as_os_str() == STDIN)
             && std::fs::File::open("/dev/tty").is_ok();
     if is_dumb_terminal || !console.is_terminal || !has_keyboard {
-        return check::info(
-            &check::InfoArgs::new(args.path, args.server_properties),
-            global,
-            console,
-        );
+        return check::info(&check::InfoArgs::new(args.path), global, console);
     }
-    let server_properties = read_all_server_properties(&args.server_properties)?;
+    let server_properties = global.server_properties.clone();
     let options = tui::Options {
         allowed_secrets_mode: global.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },

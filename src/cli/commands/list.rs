@@ -4,7 +4,6 @@ use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, escape_keeping_shell_quotes, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::rule_runner::{Acls, AuditOptions, audit};
@@ -72,10 +71,6 @@ pub(crate) struct ListArgs {
     /// Count the rows for each value of a column
     #[arg(long, value_name = "COLUMN", conflicts_with_all = ["sort", "columns"])]
     count_by: Option<String>,
-
-    /// A broker's file, if it reports no static configs (repeatable)
-    #[arg(long, value_name = "FILE")]
-    server_properties: Vec<PathBuf>,
 
     #[command(flatten)]
     pub(crate) at: AtArg,
@@ -152,7 +147,7 @@ pub(crate) fn run(
     }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
-    let files = read_all_server_properties(&args.server_properties)?;
+    let files = global.server_properties.clone();
     let (state, unlisted) = match kind {
         Kind::Problem => super::check::read_diagnosed_state(&args.path, &files, global)?,
         _ => (global.read_state(&args.path)?, 0),

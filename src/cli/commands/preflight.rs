@@ -3,7 +3,7 @@
 use crate::base::error::Result;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::server_properties::{Voters, parse_voters, read_all_server_properties};
+use crate::cli::args::server_properties::{Voters, parse_voters};
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::evidence::CopyIdentity;
@@ -73,10 +73,6 @@ pub(crate) struct PreflightArgs {
     #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
     release: Option<Release>,
 
-    /// A node's file, to check its configs (once per node)
-    #[arg(long, value_name = "FILE")]
-    server_properties: Vec<PathBuf>,
-
     /// The ids in controller.quorum.voters; `none` when it is not set
     #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
     voters: Option<Voters>,
@@ -139,7 +135,7 @@ pub(crate) fn run(
         None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
         Some(KafkaVariantArg::Patched) | None => &[KafkaVariant::Patched],
     };
-    let files = read_all_server_properties(&args.server_properties)?;
+    let files = global.server_properties.clone();
     let state = global.read_state(&args.path)?;
     super::check::audit_before_prediction(
         &args.path,

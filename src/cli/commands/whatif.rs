@@ -3,12 +3,12 @@
 use crate::base::problem::Code;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::server_properties::read_server_properties;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diagnosis::{Diagnosis, Situation, rule_runner};
 use crate::evidence::CopyIdentity;
 use crate::history::PointInTime;
+use crate::log::ServerProperties;
 use crate::model::Id;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::predict::outage::{Component, FailedComponents, Impact, Outage};
@@ -44,10 +44,6 @@ pub(crate) struct WhatifArgs {
     /// What is switched off or lost [default: each broker in turn]
     #[arg(value_name = "PART,...", value_parser = parse_components)]
     parts: Option<Components>,
-
-    /// A broker's server.properties, for settings that are not in the log
-    #[arg(long, value_name = "FILE")]
-    server_properties: Option<PathBuf>,
 
     #[command(flatten)]
     pub(crate) at: AtArg,
@@ -155,17 +151,32 @@ fn prevents_answer(diagnosis: &Diagnosis) -> bool {
         || !diagnosis.situation.has_cluster_state()
 }
 
+/// The simulation takes one file for the static configs of all brokers, so a broker's is best.
+fn choose_server_properties(global: &GlobalArgs) -> Option<&ServerProperties> {
+    let files = &global.server_properties;
+    let is_of_broker = |file: &&ServerProperties| {
+        file.get_list("process.roles").is_some_and(|roles| roles.contains(&"broker"))
+    };
+    let chosen = files.iter().find(is_of_broker).or(files.first())?;
+
+    if files.len() > 1 {
+        let path = chosen.path.display();
+        global.queue_note(format!("all brokers are assumed to have the static configs of {path}"));
+    }
+    Some(chosen)
+}
+
 pub(crate) fn run(
     args: &WhatifArgs,
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let properties = args.server_properties.as_deref().map(read_server_properties).transpose()?;
+    let properties = choose_server_properties(global);
     let audit = rule_runner::audit_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
     super::check::audit_before_prediction(&args.path, prevents_answer, global)?;
     let state = audit.audited_state();
-    let configs = EffectiveConfigs::new(state.image(), properties.as_ref());
+    let configs = EffectiveConfigs::new(state.image(), properties);
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
         let failed = FailedComponents::resolve(state.image(), parts).map_err(usage_error)?;
         let outage = Outage::simulate(configs, failed);

@@ -172,7 +172,7 @@ fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = if plan.steps.len() == 1 { assessment.next_step() } else { None };
-        let agreement = super::compare_and_verify::describe_agreement(cluster);
+        let agreement = super::verify::describe_agreement(cluster);
         return Some(start.map_or(agreement.clone(), |start| format!("{agreement} {start}")));
     }
     match diagnosis.situation {

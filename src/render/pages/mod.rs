@@ -2,7 +2,6 @@
 
 pub(crate) mod change;
 pub(crate) mod cluster_names;
-pub(crate) mod compare_and_verify;
 pub(crate) mod details;
 pub(crate) mod info;
 pub(crate) mod info_verbose;
@@ -11,4 +10,5 @@ pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;
 pub(crate) mod recovery;
+pub(crate) mod verify;
 pub(crate) mod whatif;

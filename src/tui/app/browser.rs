@@ -613,7 +613,7 @@ impl Browser {
         };
         let command = arguments.first().cloned().unwrap_or_default();
         // Of several copies, most commands read only the one that is open.
-        let reads_all = matches!(&*command, "info" | "audit" | "compare")
+        let reads_all = matches!(&*command, "info" | "audit" | "verify")
             || ctx.input.copies_if_several.is_empty();
         let open_copy = [ctx.state.image().log().path().to_owned()];
         let paths = if reads_all && !ctx.input.paths.is_empty() {
@@ -628,7 +628,7 @@ impl Browser {
         arguments
             .splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
         if !ctx.log_position.is_end
-            && !matches!(&*command, "diff" | "records" | "history" | "compare")
+            && !matches!(&*command, "diff" | "records" | "history" | "verify")
         {
             arguments.extend(["--at".to_owned(), ctx.log_position.offset.to_string()]);
         }

@@ -45,7 +45,6 @@ impl Browser {
             ("open", path) => return PromptOutcome::LoadPath(path.into()),
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
             ("audit" | "verify", "") => self.go(Target::Screen(ScreenId::Problems)),
-            ("compare", "") => self.go(Target::Screen(ScreenId::Copies)),
             ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
             ("diff", "") => self.go(Target::Screen(ScreenId::Changes)),
             ("diff", path) => {

@@ -15,7 +15,7 @@ pub(super) fn open() -> Box<dyn View> {
         vec![Column::untruncated("directory"), Column::number("node"), Column::number("offset")];
     columns.extend([Column::untruncated("lag"), Column::bar(), Column::text("last record")]);
     ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| {
-        Some(load(ctx).with_command_line("compare"))
+        Some(load(ctx).with_command_line("verify"))
     })
 }
 

@@ -129,7 +129,7 @@ fn ignored_value_falls_back_to_next_source() {
 
 fn run_compare(paths: &[&Path]) -> Value {
     only_cluster(
-        &["compare"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>(),
+        &["verify"].into_iter().chain(paths.iter().map(|path| arg(path))).collect::<Vec<_>>(),
     )
 }
 

@@ -89,7 +89,7 @@ fn exit_status_and_stderr() {
                 "2 different clusters",
                 "; choose one\n  ",
                 "dynamic-0/__cluster_metadata-0  ",
-                "hint: `kraftlens compare ",
+                "hint: `kraftlens verify ",
             ],
         ),
         (

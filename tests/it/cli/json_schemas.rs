@@ -231,7 +231,7 @@ fn diagnoses_of_all_cases_fit_their_schema() {
             path.display()
         );
     }
-    let compared = super::run_json(&["compare", "tests/cases/segments/log-starts-above-zero"]);
+    let compared = super::run_json(&["verify", "tests/cases/segments/log-starts-above-zero"]);
     assert_eq!(schema.check(&compared), Ok(()));
 }
 

@@ -62,7 +62,7 @@ pub(super) fn run_json(args: &[&str]) -> Value {
         .unwrap_or_else(|error| panic!("{args:?}: {error}: {}", output.err))
 }
 
-/// The only cluster in the JSON answer of `info`, `audit`, `verify` or `compare`.
+/// The only cluster in the JSON answer of `info`, `audit` or `verify`.
 #[track_caller]
 pub(super) fn only_cluster(args: &[&str]) -> Value {
     let answer = run_json(args);

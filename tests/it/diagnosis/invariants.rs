@@ -63,7 +63,7 @@ fn partial_checks_point_to_audit() {
             "upgrades/level-too-old-for-kafka-4/level-6",
             "snapshots/ahead-of-the-log/one-of-three",
         ),
-        ("compare", "elections/hang-after-cold-start", "brokers/healthy-restarts/kafka-4.4.0"),
+        ("verify", "elections/hang-after-cold-start", "brokers/healthy-restarts/kafka-4.4.0"),
     ] {
         assert!(
             kraftlens([command, arg(&case(broken))]).out.contains("kraftlens audit"),

@@ -74,16 +74,13 @@ fn differences(input: &Path) -> Vec<&'static str> {
         ("stdin", conclusions(&serde_json::from_str(&from_stdin).unwrap())),
         ("info", ask("info", &as_one_dir)),
     ];
-    let mut selections = vec![("verify", ask("verify", &as_one_dir))];
+    let selections = [("verify", ask("verify", &as_one_dir))];
     if !is_node(&dir) {
         let mut paths: Vec<PathBuf> =
             fs::read_dir(&dir).unwrap().map(|entry| entry.unwrap().path()).collect();
         paths.retain(|path| path.is_dir() || path.ends_with("server.properties"));
         paths.sort_by(|a, b| b.cmp(a));
         answers.push(("separate paths", ask("audit", &paths)));
-    }
-    if items(&document["clusters"]).flat_map(|cluster| items(&cluster["nodes"])).count() > 1 {
-        selections.push(("compare", ask("compare", &as_one_dir)));
     }
     let is_subset = |selected: &[(Vec<Value>, Value)]| {
         let mut pairs = selected.iter().zip(&expected);

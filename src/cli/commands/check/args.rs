@@ -1,4 +1,4 @@
-//! The arguments of `info`, `audit`, `verify` and `compare`.
+//! The arguments of `info`, `audit` and `verify`.
 
 use super::CheckReport;
 use crate::base::error::Error;
@@ -31,10 +31,6 @@ pub(super) struct CheckArgs {
     /// Show more detail
     #[arg(long, short)]
     pub(super) verbose: bool,
-
-    /// A node's server.properties, if it is not beside its log directory; can be repeated
-    #[arg(long, value_name = "FILE")]
-    pub(super) server_properties: Vec<PathBuf>,
 
     /// Exit with 1 for problems of this severity or worse [default: warning; for info: never]
     #[arg(long, value_enum, value_name = "SEVERITY")]
@@ -84,41 +80,28 @@ pub(crate) struct InfoArgs {
 
 impl InfoArgs {
     /// The default arguments for these paths.
-    pub(crate) fn new(paths: Vec<PathBuf>, server_properties: Vec<PathBuf>) -> Self {
-        Self {
-            check_args: CheckArgs { paths, server_properties, ..CheckArgs::default() },
-            at: AtArg::default(),
-        }
+    pub(crate) fn new(paths: Vec<PathBuf>) -> Self {
+        Self { check_args: CheckArgs { paths, ..CheckArgs::default() }, at: AtArg::default() }
     }
 }
 
-/// Check whether these files and log directories will start
+/// Check whether these files will start, and which copy to keep
 ///
 /// Reads every byte of the metadata, and compares the partition directories with it: who owns them,
 /// which replicas are missing or stray, and what Kafka will do at startup. For a broker, give all
 /// its log directories. This is the part of `audit` that is about files.
+///
+/// With several nodes or backups, it also says whether their logs agree, and which one to keep.
+/// Include all voters, because the files do not record what was committed. Exits with 1 if copies
+/// diverge or cannot safely be started; a copy that only lags is fine.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens verify /data1/kafka /data2/kafka
+  kraftlens verify node1/ node2/ node3/
   kraftlens verify backup.tar.gz
   kraftlens verify 00000000000000004711-0000000003.checkpoint")]
 pub(crate) struct VerifyArgs {
-    #[command(flatten)]
-    pub(super) check_args: CheckArgs,
-}
-
-/// Show whether copies of a log agree, and which one to keep
-///
-/// Give the metadata of several nodes, or backups. Include all voters, because the files do not
-/// record what was committed. Exits with 1 if copies diverge or cannot safely be started; a copy
-/// that only lags is fine.
-#[derive(Debug, Args)]
-#[command(after_help = "\
-Examples:
-  kraftlens compare node1/__cluster_metadata-0 node2/__cluster_metadata-0
-  kraftlens compare copies-of-all-nodes/")]
-pub(crate) struct CompareArgs {
     #[command(flatten)]
     pub(super) check_args: CheckArgs,
 }

@@ -1,4 +1,4 @@
-//! The one JSON document of `info`, `audit`, `verify` and `compare`, and its problems as rows.
+//! The one JSON document of `info`, `audit` and `verify`, and its problems as rows.
 
 use super::CheckReport;
 use crate::base::ids::{NodeId, Offset, Uuid};

@@ -1,4 +1,4 @@
-//! `info`, `audit`, `verify` and `compare`. They make the same call, and differ only in what they
+//! `info`, `audit` and `verify`. They make the same call, and differ only in what they
 //! select and show.
 
 mod args;
@@ -6,7 +6,7 @@ mod json;
 mod junit;
 mod text;
 
-pub(crate) use args::{AuditArgs, CompareArgs, InfoArgs, VerifyArgs};
+pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
 use crate::base::problem::Severity;
@@ -35,7 +35,6 @@ enum CheckCommand {
     Info,
     Audit,
     Verify,
-    Compare,
 }
 
 /// What a command asks for.
@@ -66,8 +65,7 @@ impl<'a> CheckRequest<'a> {
         } else {
             FailOn::Warning
         });
-        let is_about_files = matches!(command, CheckCommand::Verify | CheckCommand::Compare);
-        let scopes = if is_about_files {
+        let scopes = if command == CheckCommand::Verify {
             vec![Scope::Quorum, Scope::Files, Scope::Node]
         } else {
             Vec::new()
@@ -77,12 +75,8 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } = assess_paths(
-            &self.check_args.paths,
-            &self.check_args.server_properties,
-            &self.options,
-            global,
-        )?;
+        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } =
+            assess_paths(&self.check_args.paths, &self.options, global)?;
         Ok(CheckReport { request: self, clusters, cluster_id_collisions, read_errors })
     }
 
@@ -103,12 +97,11 @@ pub(crate) struct AssessedClusters {
 /// Judges all paths together.
 pub(crate) fn assess_paths(
     paths: &[PathBuf],
-    properties_paths: &[PathBuf],
+
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
-    let server_properties =
-        crate::cli::args::server_properties::read_all_server_properties(properties_paths)?;
+    let server_properties = global.server_properties.clone();
     let Evidence { clusters, cluster_id_collisions, mut read_errors, non_kafka_path_errors } =
         collect_evidence(paths, &server_properties, options, global)?;
     if clusters.is_empty() && read_errors.len() == 1 {
@@ -153,7 +146,8 @@ pub(crate) fn audit_before_prediction(
     // at PATH.
     let mut global = global.clone();
     global.properties_paths.clear();
-    let all = assess_paths(&[path.to_owned()], &[], &DiagnoseOptions::default(), &global)?.clusters;
+    global.server_properties.clear();
+    let all = assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), &global)?.clusters;
     let audit = global.suggested_command(&["audit", &path.to_string_lossy()]);
     if let Some(first) = all.first()
         && all.iter().all(|each| prevents_answer(&each.diagnosis))
@@ -254,15 +248,11 @@ impl CheckReport<'_> {
         Ok(outcome)
     }
 
-    /// The exit status of all four commands.
+    /// The exit status of all three commands.
     fn outcome(&self) -> Outcome {
-        let CheckRequest { command, fail_on, .. } = *self.request;
-        let are_different_clusters =
-            command == CheckCommand::Compare && self.clusters.len() > 1 && fail_on != FailOn::Never;
-        let is_negative_verdict = are_different_clusters
-            || self
-                .all_selected_causes()
-                .any(|(_, cause)| fail_on.includes(cause.problem.severity));
+        let fail_on = self.request.fail_on;
+        let is_negative_verdict =
+            self.all_selected_causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
         let mut hidden =
             self.clusters.iter().flat_map(|assessment| self.causes_hidden_by_filter(assessment));
@@ -327,20 +317,4 @@ pub(crate) fn verify(
     console: &mut Console<'_>,
 ) -> CommandResult {
     CheckRequest::new(CheckCommand::Verify, &args.check_args).run(global, console)
-}
-
-pub(crate) fn compare(
-    args: &CompareArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let request = CheckRequest::new(CheckCommand::Compare, &args.check_args);
-    let report = global.leak_if_exiting(request.assess(global)?);
-    if report.read_errors.is_empty()
-        && report.clusters.iter().map(|assessment| assessment.cluster.nodes.len()).sum::<usize>()
-            < 2
-    {
-        return Err(usage_error("there is only one copy here; compare needs at least two"));
-    }
-    report.print(global, console)
 }

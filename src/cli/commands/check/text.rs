@@ -1,4 +1,4 @@
-//! The pages of `info`, `audit`, `verify` and `compare`.
+//! The pages of `info`, `audit` and `verify`.
 
 use super::{CheckCommand, CheckReport};
 use crate::base::problem::ConsequenceKind;
@@ -102,9 +102,8 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
         _ if !report.read_errors.is_empty() => {
             "No problem found in the files that could be read.".to_owned()
         }
-        CheckCommand::Compare => render::describe_agreement(&assessment.cluster),
         CheckCommand::Verify if !is_empty && assessment.diagnosis.no_problem_caveat().is_none() => {
-            "No problem found in these files.".to_owned()
+            intact_files_headline(assessment)
         }
         _ if !filter.only_codes.is_empty() => format!("{situation} It has none of these problems."),
         _ if !filter.ignored_codes.is_empty() => format!("{situation} No other problem found."),
@@ -112,13 +111,21 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
             format!("{situation} No new problem found.")
         }
         CheckCommand::Verify if assessment.diagnosis.worst_severity().is_some() => {
-            "No problem found in these files.".to_owned()
+            intact_files_headline(assessment)
         }
         _ => assessment.headline(),
     }
 }
 
-/// The page of `audit`, `verify` or `compare` for one cluster.
+fn intact_files_headline(assessment: &Assessment) -> String {
+    let headline = "No problem found in these files.";
+    if assessment.cluster.nodes.len() == 1 {
+        return headline.to_owned();
+    }
+    format!("{headline} {}", render::describe_agreement(&assessment.cluster))
+}
+
+/// The page of `audit` or `verify` for one cluster.
 fn add_check_page(
     report: &CheckReport<'_>,
     assessment: &Assessment,
@@ -161,9 +168,15 @@ fn add_check_page(
         );
         page.line(text, Tone::from_severity(worst.problem.severity));
     }
-    if command == CheckCommand::Compare {
+
+    let compares_copies = command == CheckCommand::Verify && assessment.cluster.nodes.len() > 1;
+    if compares_copies {
         page.blank_line();
         page.add_log_ends(assessment);
+        // A copy that could not be read may be newer.
+        if report.read_errors.is_empty() {
+            page.add_copy_to_keep(&assessment.cluster);
+        }
     }
 
     let shown = if verbose {
@@ -184,7 +197,7 @@ fn add_check_page(
         }
     }
 
-    let is_wanted = !problems.is_empty() || !hidden.is_empty() || command == CheckCommand::Compare;
+    let is_wanted = !problems.is_empty() || !hidden.is_empty() || compares_copies;
     let mut plan = render::loss_on_start_rows(assessment);
     if is_wanted && !assessment.plan.has_only_advice_steps() {
         let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);

@@ -20,7 +20,7 @@ pub(crate) struct HelpArgs {
 /// The commands on the first screen.
 const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
     ("Look", &["info", "list", "records", "history", "cat", "growth", "shell"]),
-    ("Check", &["audit", "verify", "compare", "preflight", "whatif", "diff", "explain"]),
+    ("Check", &["audit", "verify", "preflight", "whatif", "diff", "explain"]),
     ("Share", &["bundle", "report", "export"]),
     ("Repair", &["recover", "apply"]),
     ("More", &["completions", "help"]),
@@ -62,7 +62,7 @@ The exit status means the same for every command:
   2  could not do it: wrong usage, unreadable input, no such object
 
 --fail-on is the lowest severity that counts: error, warning, info or never.
-The default is warning for audit, verify and compare, and never for info. Like
+The default is warning for audit and verify, and never for info. Like
 info, the other commands that only look give 0 whenever they have an answer.
 
 --strict gives 2 as soon as any data is damaged or unknown. A command that would
@@ -132,7 +132,10 @@ fn options_help() -> String {
     let page =
         GlobalArgs::augment_args(Command::new("kraftlens")).disable_help_flag(true).term_width(80);
     let page = page.help_template("{all-args}\n").render_long_help().to_string();
-    page.lines().map(|line| line.trim_end().to_owned() + "\n").collect()
+
+    // Without the blank lines of clap, the page fits a screen.
+    let lines = page.lines().map(str::trim_end).filter(|line| !line.is_empty());
+    lines.map(|line| format!("{line}\n")).collect()
 }
 
 /// All help pages, each with the command that prints it.

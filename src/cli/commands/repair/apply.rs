@@ -1,7 +1,6 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::server_properties::read_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::start_spinner;
@@ -36,10 +35,6 @@ pub(crate) struct ApplyArgs {
     #[arg(long, value_name = "ID")]
     node: i32,
 
-    /// The node's file; needed for an empty disk
-    #[arg(long, value_name = "FILE")]
-    server_properties: Option<PathBuf>,
-
     /// Put the old files back; only while no node has started
     #[arg(long)]
     undo: bool,
@@ -56,7 +51,10 @@ pub(crate) fn run(
 ) -> CommandResult {
     let bytes = crate::source::Storage::Disk.head_and_size(&args.plan, u64::MAX);
     let plan = RecoveryPlan::parse(&bytes.map_err(|error| crate::Error::io(error, &args.plan))?.0)?;
-    let config = args.server_properties.as_deref().map(read_server_properties).transpose()?;
+    if global.server_properties.len() > 1 {
+        return Err(usage_error("apply changes one node, so it takes one --server-properties"));
+    }
+    let config = global.server_properties.first().cloned();
 
     let progress = start_spinner("checking");
     let repair = NodeRepair::lock_and_check(&plan, args.node, &args.dirs, config)?;

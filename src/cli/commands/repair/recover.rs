@@ -3,7 +3,6 @@
 use crate::base::ids::Uuid;
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::guard::OutputGuard;
@@ -74,10 +73,6 @@ pub(crate) struct RecoverArgs {
     #[arg(long, value_name = "PATH")]
     source: Option<PathBuf>,
 
-    /// A node's file, unless it is beside its data
-    #[arg(long, value_name = "FILE")]
-    server_properties: Vec<PathBuf>,
-
     /// List every object
     #[arg(short, long)]
     verbose: bool,
@@ -124,7 +119,7 @@ pub(crate) fn run(
         keep_retention: args.keep_retention,
         source_copy: args.source.clone(),
     };
-    let configs = read_all_server_properties(&args.server_properties)?;
+    let configs = global.server_properties.clone();
     let progress = start_spinner("planning");
     let evidence = global.leak_if_exiting(collect(&args.paths, &configs, &global.log_options()));
     let mut backups = collect(&args.backup, &[], &global.log_options());
@@ -134,7 +129,7 @@ pub(crate) fn run(
         .iter()
         .for_each(|error| global.queue_note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
-        let given = args.paths.iter().chain(&args.backup).chain(&args.server_properties);
+        let given = args.paths.iter().chain(&args.backup).chain(&global.properties_paths);
         let mut guard = OutputGuard::new(given, global);
         guard.protect_found(&evidence.clusters, &evidence.read_errors);
         guard.protect_found(&backups.clusters, &backups.read_errors);

@@ -3,7 +3,6 @@
 use crate::base::ids::Timestamp;
 use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_with_noun};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::guard::OutputGuard;
@@ -51,10 +50,6 @@ pub(crate) struct BundleArgs {
     /// Replace the file if it exists
     #[arg(long)]
     force: bool,
-
-    /// A node's server.properties, if it is not beside its log directory; can be repeated
-    #[arg(long, value_name = "FILE")]
-    server_properties: Vec<PathBuf>,
 }
 
 pub(crate) fn run(
@@ -68,7 +63,7 @@ pub(crate) fn run(
             "--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet",
         ));
     }
-    let configs = read_all_server_properties(&args.server_properties)?;
+    let configs = global.server_properties.clone();
     let contents = BundleContents::find(&args.paths, &configs, &global.log_options())?;
     contents
         .ignored_input_errors
@@ -77,7 +72,7 @@ pub(crate) fn run(
 
     let mut file = None;
     if !is_stream {
-        let mut guard = OutputGuard::new(args.paths.iter().chain(&args.server_properties), global);
+        let mut guard = OutputGuard::new(args.paths.iter().chain(&global.properties_paths), global);
         for input in contents.inputs() {
             guard.protect(input);
         }

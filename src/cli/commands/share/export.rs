@@ -57,10 +57,6 @@ pub(crate) struct ExportArgs {
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
     cluster_id: Option<String>,
 
-    /// A node's file, if it is not beside its log directory (repeatable)
-    #[arg(long, value_name = "FILE")]
-    server_properties: Vec<PathBuf>,
-
     /// Replace an export of the same cluster and offset
     #[arg(long)]
     force: bool,
@@ -87,14 +83,10 @@ pub(crate) fn run(
              table",
         ));
     }
-    let assessed = global.leak_if_exiting(assess_redacting_crcs(
-        &args.paths,
-        &args.server_properties,
-        global,
-    )?);
-    admit_output(&args.out, args.paths.iter().chain(&args.server_properties), &assessed, global)?;
+    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
+    admit_output(&args.out, args.paths.iter().chain(&global.properties_paths), &assessed, global)?;
     if assessed.clusters.len() > 1
-        && (args.cluster_id.is_some() || !args.server_properties.is_empty())
+        && (args.cluster_id.is_some() || !global.server_properties.is_empty())
     {
         return Err(usage_error(
             "these are several clusters, but --cluster-id and --server-properties apply to one",

@@ -15,10 +15,10 @@ use std::path::{Path, PathBuf};
 /// Judges the paths, and drops the CRCs of damaged batches: they would confirm a guessed password.
 fn assess_redacting_crcs(
     paths: &[PathBuf],
-    configs: &[PathBuf],
+
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
-    let mut assessed = assess_paths(paths, configs, &DiagnoseOptions::default(), global)?;
+    let mut assessed = assess_paths(paths, &DiagnoseOptions::default(), global)?;
     let causes =
         assessed.clusters.iter_mut().flat_map(|assessment| &mut assessment.diagnosis.causes);
     let problems =

@@ -48,10 +48,6 @@ pub(crate) struct ReportArgs {
     #[arg(long)]
     checksums: bool,
 
-    /// A node's file, if it is not beside its log directory (repeatable)
-    #[arg(long, value_name = "FILE")]
-    server_properties: Vec<PathBuf>,
-
     /// Replace FILE if it exists
     #[arg(long)]
     force: bool,
@@ -62,11 +58,7 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let assessed = global.leak_if_exiting(assess_redacting_crcs(
-        &args.paths,
-        &args.server_properties,
-        global,
-    )?);
+    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed_if(true)) };
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
@@ -99,7 +91,7 @@ pub(crate) fn run(
         console.out.write_all(report.to_html().as_bytes())?;
         return Ok(outcome);
     }
-    admit_output(&args.out, args.paths.iter().chain(&args.server_properties), &assessed, global)?;
+    admit_output(&args.out, args.paths.iter().chain(&global.properties_paths), &assessed, global)?;
     let mut file =
         OutputFile::create(&args.out, OutputOptions { overwrite: args.force, has_secrets: false })?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;

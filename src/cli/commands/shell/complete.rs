@@ -33,7 +33,7 @@ pub(super) fn classify_next_token(before: &[String]) -> CompletionTarget {
         [first, ..] if matches!(first.as_str(), "cat" | "find" | "ls" | "tree") => {
             CompletionTarget::TreePath
         }
-        [first, ..] if matches!(first.as_str(), "diff" | "compare") => CompletionTarget::File,
+        [first, ..] if matches!(first.as_str(), "diff" | "verify") => CompletionTarget::File,
         _ => CompletionTarget::Other,
     }
 }

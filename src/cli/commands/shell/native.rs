@@ -125,9 +125,7 @@ impl<'a> NativeShell<'a> {
         }
         args.insert(0, "kraftlens".into());
         let matches = self.command.clone().try_get_matches_from(args);
-        let (line, matches) = match matches
-            .and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)))
-        {
+        let line = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
             Ok(parsed) => parsed,
             Err(error) if error.kind() == ErrorKind::DisplayHelp => {
                 let is_long = tokens.iter().any(|token| token == "--help");
@@ -149,15 +147,18 @@ impl<'a> NativeShell<'a> {
         let at = line.command.as_ref().and_then(Command::at);
         let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
         global.at = if cli::accepts_flag(name, "at") { at.or(self.global.at) } else { None };
-        global.properties_paths =
-            cli::given_paths(&matches, "server_properties").map(Into::into).collect();
+        if !line.global.properties_paths.is_empty() {
+            global.properties_paths = line.global.properties_paths;
+            global.load_server_properties()?;
+        }
+
         let failed = match line.command {
             Some(Command::Tree(command)) => {
                 let reread = (!global.reads_same_state(self.global))
                     .then(|| global.read_state(&self.path))
                     .transpose()?;
                 let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets_mode());
-                command.show(WorkingDir { tree, path: &self.cwd }, console)?.has_failed
+                command.show(WorkingDir { tree, path: &self.cwd }, &global, console)?.has_failed
             }
             Some(command) => command.run(&global, console)?.has_failed,
             None => false,

@@ -4,6 +4,7 @@ use super::entries::{EntryArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows
 use crate::base::text::escape;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
+use crate::log::ServerProperties;
 use crate::model::{DerivedState, Id};
 use crate::query::tree::Node;
 use crate::render::details_page;
@@ -51,10 +52,11 @@ enum CatFormat {
 pub(super) fn show(
     args: &CatArgs,
     cwd: WorkingDir<'_>,
+    files: &[ServerProperties],
     console: &mut Console<'_>,
 ) -> CommandResult {
     let tree = &cwd.tree;
-    let derived = DerivedState::new(tree.state()).with_full_replay();
+    let derived = DerivedState::with_server_properties(tree.state(), files).with_full_replay();
     let (nodes, mut has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
     let mut rows = begin_tree_entry_rows(format, console.out)?;

@@ -49,15 +49,20 @@ impl TreeCommand {
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         let state = global.leak_if_exiting(global.read_state(&self.entry_args().path)?);
         let outcome =
-            self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), console)?;
+            self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), global, console)?;
         Ok(Outcome { defects: state.defects().clone(), ..outcome })
     }
 
     /// If a part of the request has no answer, the reason is already on stderr.
-    pub(super) fn show(&self, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> CommandResult {
+    pub(super) fn show(
+        &self,
+        cwd: WorkingDir<'_>,
+        global: &GlobalArgs,
+        console: &mut Console<'_>,
+    ) -> CommandResult {
         match self {
             Self::Ls(args) => ls::show(args, cwd, console),
-            Self::Cat(args) => cat::show(args, cwd, console),
+            Self::Cat(args) => cat::show(args, cwd, &global.server_properties, console),
             Self::Find(args) => find::show(args, cwd, console),
             Self::Tree(args) => print::show(args, cwd, console),
         }

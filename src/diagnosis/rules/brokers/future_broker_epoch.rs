@@ -10,7 +10,7 @@ pub(crate) const RULE: Rule = rule!("future-broker-epoch", Severity::Info, Check
         "A broker's epoch is the offset at which the controller answered its registration, so it \
          never exceeds the record's offset. This one was damaged, or comes from another log.",
     advice:
-        "Compare the copies of other controllers with kraftlens compare. A restart of the broker \
+        "Compare the copies of other controllers with kraftlens verify. A restart of the broker \
          gives it a new epoch.",
     kafka_references: "QuorumController.registerBroker",
 });

@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("decreasing-epoch", Severity::Error, CHECK, 
          leader as stale and do not follow it. No controller writes this: the log may contain \
          records from another cluster or an older copy.",
     advice:
-        "Compare the copies of all controllers with `kraftlens compare`. If all have it, restart \
+        "Compare the copies of all controllers with `kraftlens verify`. If all have it, restart \
          the brokers that hold the partition, so that they load its current state.",
     kafka_references: "PartitionRegistration.merge, Partition.makeLeader",
 });

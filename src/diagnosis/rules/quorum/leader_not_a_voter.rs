@@ -10,7 +10,7 @@ pub(crate) const RULE: Rule = rule!("leader-not-a-voter", Severity::Warning, Che
          including itself. Kafka does not write this: the log was edited, or spliced from several \
          logs.",
     advice:
-        "Compare the copies of all controllers (kraftlens compare) before any of them is \
+        "Compare the copies of all controllers (kraftlens verify) before any of them is \
          started, and keep one whose epochs are led by voters.",
     kafka_references: "LeaderChangeMessage, LeaderState.appendLeaderChangeMessage",
 });

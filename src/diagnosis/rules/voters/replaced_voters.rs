@@ -10,7 +10,7 @@ pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check:
          written by hand or by a tool that restores clusters.",
     advice:
         "Make sure that no removed voter still runs with its old log. Compare the copies of all \
-         controllers (kraftlens compare) if one did.",
+         controllers (kraftlens verify) if one did.",
     kafka_references: "VoterSet.hasOverlappingMajority, KIP-853",
 });
 

@@ -86,7 +86,7 @@ fn diverged_copies_are_listed_as_choices() {
 #[test]
 fn diagnosis_uses_all_copies() {
     let path = case("quorum/empty-disk-beside-a-lagging-one");
-    for command in ["info", "audit", "verify", "compare"] {
+    for command in ["info", "audit", "verify"] {
         let cluster = only_cluster(&[command, arg(&path)]);
         let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
         assert!(
@@ -145,8 +145,22 @@ fn same_dir_under_two_names_counts_once() {
     let one = path.join("kafka");
     let other = path.join("current");
     for twice in [[&one, &one], [&one, &other]] {
-        assert_eq!(kraftlens(["compare", arg(twice[0]), arg(twice[1])]).status, 2);
+        let cluster = only_cluster(&["verify", arg(twice[0]), arg(twice[1])]);
+        assert_eq!(items(&cluster["nodes"]).len(), 1);
     }
+}
+
+#[test]
+fn verify_names_copy_to_keep_unless_copies_diverge() {
+    let advice = |path: &Path| {
+        let text = kraftlens(["verify", arg(path)]).out;
+        text.lines().find(|line| line.contains("keep only one")).map(str::to_owned)
+    };
+    let all = samples().join("kafka-4.4.0-dynamic");
+
+    assert!(advice(&all).unwrap().contains("controller-3001"));
+    assert_eq!(advice(&all.join("controller-3001")), None);
+    assert_eq!(advice(&case("copies/two-histories")), None);
 }
 
 /// The advice must not depend on the order of the paths.
@@ -160,8 +174,8 @@ fn path_order_does_not_change_answer() {
         ("copies/unrelated-with-one-cluster-id/one-quorum-torn", ["n1", "n2"]),
     ] {
         let [one, other] = copies.map(|copy| case(parent).join(copy));
-        let forward = kraftlens(["compare", arg(&one), arg(&other)]);
-        let backward = kraftlens(["compare", arg(&other), arg(&one)]);
+        let forward = kraftlens(["verify", arg(&one), arg(&other)]);
+        let backward = kraftlens(["verify", arg(&other), arg(&one)]);
         assert_eq!((forward.status, forward.out), (backward.status, backward.out), "{parent}");
     }
 }
@@ -178,7 +192,7 @@ fn lost_voters_are_restored_from_surviving_copy() {
     let dir = tempfile::tempdir().unwrap();
     node(&from, &dir.path().join("a"), 21, "9pdhK8_9R9KrO5bCDxGHiQ");
     node(&from, &dir.path().join("b"), 22, "DtBkuyoGR9q7-5R7re3L_w");
-    let cluster = only_cluster(&["compare", arg(dir.path())]);
+    let cluster = only_cluster(&["verify", arg(dir.path())]);
     let replaced = steps(&cluster, "replace-voter");
     assert_eq!(replaced.len(), 2, "{cluster}");
     for ((id, disk), step) in (1..).zip(DISKS).zip(replaced) {
@@ -196,7 +210,7 @@ fn voter_on_new_disk_is_removed_and_added() {
     for (id, disk) in (1..).zip([DISKS[0], DISKS[1], "9pdhK8_9R9KrO5bCDxGHiQ"]) {
         node(&from, &dir.path().join(id.to_string()), id, disk);
     }
-    let cluster = only_cluster(&["compare", arg(dir.path())]);
+    let cluster = only_cluster(&["verify", arg(dir.path())]);
     assert_eq!(codes(&cluster), ["replaced-voter-directory"]);
     let command = |step: &Value| step["action"]["fix"]["command"].to_string();
     let position =
@@ -212,7 +226,7 @@ fn voter_on_new_disk_is_removed_and_added() {
 /// Controller 3003 of 4.4.0 was removed while it was stopped.
 #[test]
 fn removed_controller_stays_off() {
-    let cluster = only_cluster(&["compare", arg(&samples().join("kafka-4.4.0-dynamic"))]);
+    let cluster = only_cluster(&["verify", arg(&samples().join("kafka-4.4.0-dynamic"))]);
     assert_eq!(start_order(&cluster), [[1, 3001, 3002]]);
 }
 
@@ -237,8 +251,8 @@ fn older_metadata_dir_is_moved_away() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("with space");
     copy_dir(&case("disks/two-metadata-dirs"), &path);
-    let cluster = only_cluster(&["compare", arg(&path)]);
-    let text = kraftlens(["compare", arg(&path)]).out;
+    let cluster = only_cluster(&["verify", arg(&path)]);
+    let text = kraftlens(["verify", arg(&path)]).out;
     let older = path.join("node-1/disk-a/__cluster_metadata-0");
     assert_eq!(
         steps(&cluster, "edit")[0]["action"]["edit"],
@@ -264,7 +278,7 @@ fn damaged_offset_or_epoch_does_not_make_log_newer() {
     copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());
     let file = dir.path().join("controller-3002").join(SEGMENT);
     let intact = std::fs::read(&file).unwrap();
-    let compare = || only_cluster(&["compare", arg(dir.path())]);
+    let compare = || only_cluster(&["verify", arg(dir.path())]);
     let single = [15871 + 4, 15871 + 12, 17691 + 4, 17691 + 12].map(|position| vec![position]);
     for positions in single.into_iter().chain([vec![17578 + 12, 17691 + 12]]) {
         for wrong in [b"XXXX", &[0; 4]] {
@@ -326,7 +340,7 @@ fn disk_in_wrong_machine_is_not_absent() {
     let [wiped, five, six] = [4, 5, 6].map(|id| dir.path().join(format!("controller-{id}")));
     std::fs::remove_dir_all(wiped.join("__cluster_metadata-0")).unwrap();
     let absent =
-        |nodes: &[&str]| only_cluster(&[&["compare"], nodes].concat())["absentVoters"].take();
+        |nodes: &[&str]| only_cluster(&[&["verify"], nodes].concat())["absentVoters"].take();
     assert_eq!(absent(&[arg(&wiped), arg(&five), arg(&six)]), json!([]));
     assert_eq!(
         absent(&[arg(&wiped), arg(&five)]),

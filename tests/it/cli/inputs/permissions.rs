@@ -100,7 +100,7 @@ fn unreadable_required_file_fails() {
             &["audit", node],
             &["preflight", node, "4.4"],
             &["ls", node],
-            &["compare", node, node],
+            &["verify", node, node],
         ] {
             let ran = run_unprivileged(args);
             assert_eq!((ran.status, &*ran.out), (2, ""), "{args:?} {}", ran.err);
@@ -162,7 +162,7 @@ fn denied_nodes_are_named_and_no_best_copy_is_chosen() {
     let denied = shared.node("node-3", "kafka-4.4.0-dynamic/controller-3003");
     shared.deny(denied);
     let path = shared.temp.path().to_owned();
-    let compared = run_unprivileged(&["compare", arg(&path)]);
+    let compared = run_unprivileged(&["verify", arg(&path)]);
     let text = unwrap_lines(&compared.out);
     assert_eq!(compared.status, 2, "{text}");
     assert!(text.contains("node-3: permission denied"), "{text}");

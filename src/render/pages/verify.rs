@@ -1,8 +1,7 @@
-//! The nodes of a cluster side by side: their logs for `compare`, their files and log directories
-//! for `verify`.
+//! The nodes of a cluster side by side: their logs, their files and their log directories.
 
 use crate::base::text::{ByteSize, Thousands, counted, join_and};
-use crate::evidence::{Cluster, CommitProof, NodeIndex, state_changing_records};
+use crate::evidence::{Cluster, CommitProof, ForkKind, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
@@ -13,9 +12,7 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     let best = cluster.best_node();
     let is_one_node =
         best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
-    if count == 1 {
-        "There is only one copy of this cluster.".to_owned()
-    } else if !best.has_records() {
+    if !best.has_records() {
         "None of these nodes has any records.".to_owned()
     } else if is_one_node && cluster.nodes.iter().all(|node| node.log_end() == best.log_end()) {
         format!("These {count} copies of one node end at the same offset.")
@@ -51,6 +48,22 @@ impl Page {
             Row::new("committed", format!("offsets below {}: {why}", history.committed_below))
         }));
         self.rows(rows);
+    }
+
+    /// Names the copy that has all that the others have. Between copies that have diverged, or if
+    /// a damaged one goes further, the choice loses something and is left to the plan.
+    pub(crate) fn add_copy_to_keep(&mut self, cluster: &Cluster) {
+        let best = cluster.best_node();
+        let has_diverged = cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail);
+        let is_newest = cluster.nodes.iter().all(|node| node.log_end() <= best.log_end());
+        let is_intact = best.has_records() && !cluster.is_damaged(cluster.best_node_index);
+        if has_diverged || !is_newest || !is_intact {
+            return;
+        }
+
+        let copy = cluster.path_label(cluster.best_node_index);
+        self.blank_line();
+        self.line(format!("If you keep only one copy of the metadata, keep {copy}."), None);
     }
 
     /// What was checked on each node, and what Kafka would do with it.
