@@ -44,7 +44,7 @@ const COMMANDS: &[&[&str]] = &[
     &["info", "PATH"],
     &["records", "PATH", "-o", "dump-log"],
     &["records", "PATH", "-o", "jsonl"],
-    &["list", "partitions", "PATH", "-o", "csv"],
+    &["list", "PATH", "partitions", "-o", "csv"],
     &["tree", "PATH"],
     &["audit", "PATH"],
     &["diff", "PATH", "PATH"],

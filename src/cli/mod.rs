@@ -19,7 +19,7 @@ use crate::base::text::{Utc, escape_keeping_shell_quotes};
 use crate::log::Moment;
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
-use clap::error::{ContextKind, ErrorKind as ClapErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind as ClapErrorKind};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
 use exit_status::{CommandResult, Failure, Outcome};
@@ -148,7 +148,12 @@ fn run(
     };
     let is_usage_error =
         |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
-    let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
+    let is_misplaced = match &answer {
+        Err(Failure::Error(error)) => is_usage_error(error),
+        Err(_) => false,
+        // An unknown command is read as one of several paths, and the others still get an answer.
+        Ok(outcome) => name.is_empty() && outcome.has_failed,
+    };
     global.print_queued_messages(console.err);
     let status = exit_status::report_result(answer, name, global.strict, console.err);
     if is_misplaced {
@@ -162,7 +167,12 @@ impl Cli {
     fn resolve_options(&mut self, matches: &ArgMatches) -> Result<(), Failure> {
         self.global.load_schemas()?;
         self.global.load_server_properties()?;
-        self.resolve_at_flag(first_path(matches))
+
+        let path = match &self.command {
+            Some(Command::List(args)) => args.operands.path().to_owned(),
+            _ => first_path(matches).to_owned(),
+        };
+        self.resolve_at_flag(&path)
     }
 
     /// Resolves `--at`.
@@ -231,6 +241,9 @@ fn handle_parse_error(
                 .is_some_and(|arg| arg.to_string().starts_with("--"))
             {
                 error.remove(ContextKind::Suggested);
+            }
+            if let Some(hint) = usage_hints::option_hint(&command(), command_name, &error) {
+                error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![hint.into()]));
             }
             exit_status::print_clap_error(&error, command_name, console.err);
             print_usage_hint(tokens, console);

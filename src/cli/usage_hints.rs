@@ -3,12 +3,40 @@
 use super::commands::shell::tokens::expects_value;
 use crate::base::text::{distance_if_similar, shell_quote};
 use crate::source::Storage;
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, Command};
 use std::path::Path;
 
 /// A hint, for arguments without the program's own name.
 pub(super) fn usage_hint(program: &Command, args: &[String]) -> Option<String> {
     hint_with_path_check(program, args, &|arg| Storage::Disk.size(Path::new(arg)).is_some())
+}
+
+/// A hint for an option that the command `name` has refused, but that works in other commands or
+/// in other programs.
+pub(super) fn option_hint(program: &Command, name: &str, error: &clap::Error) -> Option<String> {
+    let command = program.find_subcommand(name)?;
+    let has_argument = |id: &str| command.get_arguments().any(|arg| arg.get_id() == id);
+    let refused = error.get(ContextKind::InvalidArg)?.to_string();
+    let value = error.get(ContextKind::InvalidValue).map(ToString::to_string).unwrap_or_default();
+
+    let is_unknown = error.kind() == ErrorKind::UnknownArgument;
+    let is_file_as_format = refused.starts_with("--format") && value.contains(['.', '/']);
+    if has_argument("out") && (is_file_as_format || is_unknown && refused == "-o") {
+        return Some("use --out to say where to write; -o is for formats".to_owned());
+    }
+    if is_file_as_format {
+        return Some(format!(
+            "-o chooses a format; to write a file, use > {}",
+            shell_quote(&value)
+        ));
+    }
+
+    let takes_objects = has_argument("object") || has_argument("nodes") || name == "list";
+    if is_unknown && takes_objects && ["--object", "--only", "--topic"].contains(&&*refused) {
+        return Some(format!("objects come after PATH: kraftlens {name} PATH topic:NAME"));
+    }
+    None
 }
 
 fn hint_with_path_check(
@@ -56,14 +84,10 @@ fn hint_with_path_check(
                 .then(|| format!("there is no command {first}; `kraftlens --help` lists them")),
         };
     }
-    if first == "apply" {
+    if first == "apply" || first == "list" {
         return None;
     }
-    if first == "list" {
-        let path = second.filter(|second| exists(second))?;
-        let kind = third?;
-        return Some(format!("KIND comes first: kraftlens list {kind} {}", shell_quote(path)));
-    }
+
     let arg = second?;
     let path = third.filter(|third| exists(third))?;
     if !exists(arg) && first != "whatif" {
@@ -88,7 +112,7 @@ mod tests {
             ("inof DIR", "did you mean the command `info`?"),
             ("verfy", "did you mean the command `verify`?"),
             ("DIR info", "the command comes first: kraftlens info DIR"),
-            ("list --at 7 DIR topics", "KIND comes first: kraftlens list topics DIR"),
+            ("list --at 7 DIR topics", ""),
             ("list topics DIR", ""),
             (
                 "history -o json payments-0 DIR",

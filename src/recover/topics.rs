@@ -150,7 +150,7 @@ pub(super) fn reconcile_with_disks(
     if let Some(key) = options.drop_configs.iter().find(|key| !is_set(key)) {
         let message = format!("--drop-config {key}: no dynamic config has this key");
         return Err(
-            Reason::InvalidOption.refuse(message, "`kraftlens list configs PATH` shows them")
+            Reason::InvalidOption.refuse(message, "`kraftlens list PATH configs` shows them")
         );
     }
     copies.note_source_damage(notes);

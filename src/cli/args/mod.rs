@@ -3,6 +3,7 @@
 pub(crate) mod at_flag;
 pub(crate) mod fail_on;
 pub(crate) mod global;
+pub(crate) mod list_operands;
 pub(crate) mod open_input;
 pub(crate) mod selection;
 pub(crate) mod server_properties;

@@ -4,7 +4,8 @@ use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, escape_keeping_shell_quotes, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome};
+use crate::cli::args::list_operands::ListOperands;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::rule_runner::{Acls, AuditOptions, audit};
 use crate::image::State;
@@ -15,12 +16,8 @@ use crate::query::table::{Filter, FilterError, Table, count_by_field, select, so
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{Page, Row, stopped_cluster_note, wrap_text};
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
-use clap::error::ErrorKind;
-use clap::{Arg, Args, Command};
-use std::ffi::OsStr;
+use clap::Args;
 use std::io;
-use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Print a table: topics, partitions, brokers, configs, ...
@@ -36,21 +33,12 @@ use std::sync::Arc;
 #[command(
     disable_help_flag = true,
     verbatim_doc_comment,
-    override_usage = "kraftlens list KIND [PATH] [OPTIONS]",
+    override_usage = "kraftlens list [OPTIONS] [PATH] [KIND]",
     after_help = after_help()
 )]
 pub(crate) struct ListArgs {
-    /// A kind, or a subset such as acl:topic:payments
-    #[arg(
-        required_unless_present = "help",
-        value_parser = KindSelectorParser,
-        hide_possible_values = true
-    )]
-    kind: Option<(Kind, Selector)>,
-
-    /// Directory, file or archive to read, or - for stdin
-    #[arg(default_value = ".", hide_default_value = true)]
-    path: PathBuf,
+    #[command(flatten)]
+    pub(crate) operands: ListOperands,
 
     /// Only rows that match this condition (repeatable)
     #[arg(long = "where", value_name = "TEST")]
@@ -90,44 +78,11 @@ fn after_help() -> String {
     format!(
         "{kinds}\n\n\
          Examples:\n  \
-         kraftlens list partitions /var/lib/kafka --where 'offline and topic !~ test-*'\n  \
-         kraftlens list partitions /var/lib/kafka --count-by leader\n  \
-         kraftlens list acl:topic:payments /var/lib/kafka"
+         kraftlens list /var/lib/kafka partitions --where 'offline and topic !~ test-*'\n  \
+         kraftlens list /var/lib/kafka brokers --where 'state = down'\n  \
+         kraftlens list /var/lib/kafka partitions --count-by leader\n  \
+         kraftlens list /var/lib/kafka acl:topic:payments"
     )
-}
-
-/// Objects of one kind.
-#[derive(Clone)]
-struct KindSelectorParser;
-
-impl TypedValueParser for KindSelectorParser {
-    type Value = (Kind, Selector);
-
-    fn parse_ref(
-        &self,
-        command: &Command,
-        arg: Option<&Arg>,
-        value: &OsStr,
-    ) -> Result<Self::Value, clap::Error> {
-        // Elsewhere a bare word is a topic name; here it is a mistyped kind.
-        let text =
-            value.to_str().filter(|text| text.contains(':') || Kind::from_name(text).is_some());
-        let selector = text.and_then(|text| text.parse::<Selector>().ok());
-        let kind = Kind::ALL.into_iter().find(|kind| {
-            selector.as_ref().is_some_and(|selector| selector.targets_directly(*kind))
-        });
-        kind.zip(selector).ok_or_else(|| {
-            let known = PossibleValuesParser::new(Kind::ALL.iter().map(|kind| kind.plural()));
-            let error = known.parse_ref(command, arg, value).err();
-            error.unwrap_or_else(|| clap::Error::new(ErrorKind::InvalidValue).with_cmd(command))
-        })
-    }
-
-    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new(
-            Kind::ALL.iter().map(|kind| PossibleValue::new(kind.plural()).help(kind.description())),
-        ))
-    }
 }
 
 pub(crate) fn run(
@@ -135,8 +90,10 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    // KIND is required, except with --help.
-    let Some((kind, selector)) = &args.kind else {
+    let Some((kind, selector)) = &args.operands.kind()? else {
+        if !args.help {
+            return list_kinds(args, global, console);
+        }
         let page =
             super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
         console.out.write_all(page.as_bytes())?;
@@ -149,8 +106,8 @@ pub(crate) fn run(
     let request = ListRequest::parse(args, *kind)?;
     let files = global.server_properties.clone();
     let (state, unlisted) = match kind {
-        Kind::Problem => super::check::read_diagnosed_state(&args.path, &files, global)?,
-        _ => (global.read_state(&args.path)?, 0),
+        Kind::Problem => super::check::read_diagnosed_state(args.operands.path(), &files, global)?,
+        _ => (global.read_state(args.operands.path())?, 0),
     };
     let state = global.leak_if_exiting(state);
     let derived = DerivedState::with_server_properties(&state, &files).with_full_replay();
@@ -185,8 +142,8 @@ pub(crate) fn run(
             notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
         }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
-            "prefixed and wildcard ACLs may apply too: `kraftlens list acl:topic:NAME` shows all \
-             ACLs for a topic"
+            "prefixed and wildcard ACLs may apply too: `kraftlens list PATH acl:topic:NAME` shows \
+             all ACLs for a topic"
                 .into(),
         ),
         _ => None,
@@ -194,6 +151,52 @@ pub(crate) fn run(
     if let Some(note) = note {
         writeln!(console.err, "kraftlens: {}", escape_keeping_shell_quotes(&note))?;
     }
+    Ok(Outcome::new(state.defects()))
+}
+
+/// `list PATH`: each kind, with the number of rows that its table has.
+fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    let names_columns = !args.filters.is_empty()
+        || !args.sort.is_empty()
+        || !args.columns.is_empty()
+        || args.count_by.is_some();
+    if names_columns {
+        return Err(usage_error("--where, --sort, --columns and --count-by need a KIND"));
+    }
+
+    let path = args.operands.path();
+    let files = &global.server_properties;
+    let state = global.leak_if_exiting(global.read_state(path)?);
+    let (diagnosed, _) = super::check::read_diagnosed_state(path, files, global)?;
+    let diagnosed = global.leak_if_exiting(diagnosed);
+
+    let mut counts = Vec::new();
+    for kind in Kind::ALL.into_iter().take(args.limit.unwrap_or(usize::MAX)) {
+        let state = if kind == Kind::Problem { &diagnosed } else { &state };
+        let derived = DerivedState::with_server_properties(state, files).with_full_replay();
+        counts.push((kind, Table::from_derived(derived, kind, false).rows().len() as u64));
+    }
+
+    let writer = TableWriter {
+        screen_width: console.terminal_width(),
+        paint: console.paint,
+        format: args.format,
+        json_kind_and_key: ["kinds", "counts"],
+        columns: &[
+            Column("kind", FieldType::Text),
+            Column("count", FieldType::Number),
+            Column("description", FieldType::Text),
+        ],
+        reveal: false,
+    };
+    let write = |buffer: &mut RowBuffer<'_>| {
+        while let Some((kind, count)) = buffer.next_row(&counts) {
+            buffer.push_cell(|sink| sink.put(kind.plural()));
+            buffer.push_cell(|sink| sink.scalar(&Value::Count(*count)));
+            buffer.push_cell(|sink| sink.put(kind.description()));
+        }
+    };
+    writer.print(counts.len(), &write, console.out)?;
     Ok(Outcome::new(state.defects()))
 }
 

@@ -50,9 +50,9 @@ named! {
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub(crate) enum BrokerState {
         /// Neither fenced nor in controlled shutdown: it may lead.
-        Active = "active",
-        ShuttingDown = "in controlled shutdown",
-        Fenced = "fenced",
+        Active = "up",
+        ShuttingDown = "shutting down",
+        Fenced = "down",
         #[default]
         Unregistered = "not registered",
     }

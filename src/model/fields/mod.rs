@@ -9,6 +9,7 @@ macro_rules! extract {
     };
 }
 
+mod aliases;
 mod configs;
 pub(super) mod diff;
 mod features;
@@ -395,9 +396,16 @@ impl Kind {
         self.fields().filter(|field| !field.is_derived() && !field.is_identity)
     }
 
-    /// Looks up a field, ignoring case, hyphens and underscores: `min-isr` finds `minIsr`.
+    /// Looks up a field by its name or an alias, ignoring case, hyphens and underscores:
+    /// `min-isr` finds `minIsr`.
     pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
-        let wanted: String = normalize_name(name).collect();
+        let mut wanted: String = normalize_name(name).collect();
+        for (alias, field) in self.field_aliases() {
+            if normalize_name(alias).eq(wanted.chars()) {
+                wanted = normalize_name(field).collect();
+            }
+        }
+
         self.fields().find(|field| normalize_name(field.name).eq(wanted.chars())).ok_or_else(|| {
             let distance = |f: &Field| {
                 Some((

@@ -54,8 +54,8 @@ pub(super) static BROKER: &[Field] = &[
         .identity()
         .read(|o, to| to.put(broker(o).map(|b| b.id))),
     // Kafka: BrokerRegistrationState: fenced takes precedence over controlled shutdown.
-    Field::text("status", "active, fenced, or in controlled shutdown")
-        .one_of(|| vec!["active", "fenced", "in controlled shutdown"])
+    Field::text("state", "up, down (fenced), or shutting down (in controlled shutdown)")
+        .one_of(|| vec!["up", "down", "shutting down"])
         .default_column()
         .derive(|o, to| to.put(broker(o).map(|b| b.state().name()))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
@@ -98,7 +98,7 @@ pub(super) static BROKER: &[Field] = &[
                 .map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId))),
         )
     }),
-    Field::time("fencedSince", "when it was fenced; null in JSON if only a snapshot shows it")
+    Field::time("downSince", "when it was fenced; null in JSON if only a snapshot shows it")
         .derive_from_state(|o, d, to| {
             to.put(d.time_of_record(o, |o| {
                 Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_change_record)

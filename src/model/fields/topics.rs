@@ -42,7 +42,7 @@ pub(super) static TOPIC: &[Field] = &[
         .default_column()
         .derive(|o, to| write_partition_count(o, to, Partition::is_offline)),
     Field::number(
-        "underReplicated",
+        "outOfSync",
         "partitions",
         "partitions with fewer in-sync replicas than replicas",
     )
@@ -157,7 +157,7 @@ pub(super) static PARTITION: &[Field] = &[
         },
     ),
     Field::flag(
-        "underReplicated",
+        "outOfSync",
         "fewer in-sync replicas than replicas, not counting those being added",
     )
     .derive(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),

@@ -33,7 +33,11 @@ Objects:
   topics, brokers, acls           all of a kind, with what belongs to them
   /image/topics/byName/orders/3   an entry of the tree, and all below it
 
-Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.";
+Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.
+
+An object comes after PATH, in cat, list, records, history and tree.
+--only and --ignore filter the changes in diff and history. They take the same
+names, and also fields.";
 
 /// A selection of objects.
 #[derive(Clone, Debug, PartialEq)]

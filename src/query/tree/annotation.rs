@@ -97,7 +97,7 @@ impl Tree<'_> {
                 }
             }
             Node::Cluster if decommissioned() == 0 && fenced() > 0 => {
-                StatusMark::Warning.with_text(format!("{} fenced", thousands(fenced())))
+                StatusMark::Warning.with_text(format!("{} down", thousands(fenced())))
             }
             Node::Cluster | Node::Decommissioned if decommissioned() == 0 => Annotation::default(),
             Node::Decommissioned => {
@@ -118,7 +118,7 @@ impl Tree<'_> {
                 image.cluster().brokers().len(),
                 fenced(),
                 StatusMark::Warning,
-                "fenced",
+                "down",
             ),
             Node::Objects(Kind::Problem) => {
                 let counts = state.defects().counts().map(|(.., count)| count);
@@ -260,7 +260,7 @@ fn replication_annotation(all: usize, offline: usize, under_replicated: usize) -
             all,
             under_replicated,
             StatusMark::Warning,
-            "under-replicated",
+            "out of sync",
         ),
         _ => Annotation::total_and_affected(all, offline, StatusMark::Error, "offline"),
     }

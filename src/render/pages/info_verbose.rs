@@ -324,8 +324,8 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     };
     let reporting = ids(&|broker| !static_config_ids(image, broker.id).is_empty());
     for (ids, status) in [
-        (ids(&|broker| broker.fenced), "fenced"),
-        (ids(&|broker| !broker.fenced && broker.in_controlled_shutdown), "in controlled shutdown"),
+        (ids(&|broker| broker.fenced), "down"),
+        (ids(&|broker| !broker.fenced && broker.in_controlled_shutdown), "shutting down"),
         (
             ids(&|broker| !reporting.is_empty() && !reporting.contains(&broker.id)),
             "reported no static configs",
@@ -341,7 +341,7 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     if partitions.partitions > 0 {
         let counts = [
             (partitions.offline, "offline"),
-            (partitions.under_replicated, "under-replicated"),
+            (partitions.under_replicated, "out of sync"),
             (partitions.under_min_isr, "under min ISR"),
             (partitions.at_min_isr, "at min ISR"),
             (partitions.not_preferred_leader, "not led by their preferred replica"),

@@ -233,7 +233,7 @@ fn describe_offsets(first: Offset, last: Offset) -> String {
 pub(crate) fn partition_filter_for(code: Code) -> Option<&'static str> {
     Some(match code {
         Code::OFFLINE_PARTITION => "offline",
-        Code::UNDER_REPLICATED_PARTITION => "underReplicated",
+        Code::UNDER_REPLICATED_PARTITION => "outOfSync",
         Code::UNDER_MIN_ISR => "underMinIsr",
         Code::AT_MIN_ISR => "atMinIsr",
         _ => return None,

@@ -118,7 +118,7 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
         } @else {
             (table(&head, rows.iter().map(row)))
         }
-        (truncation_note(objects.rows().len(), &format!("kraftlens list {}", kind.plural())))
+        (truncation_note(objects.rows().len(), &format!("kraftlens list PATH {}", kind.plural())))
     }
 }
 

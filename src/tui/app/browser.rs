@@ -621,9 +621,9 @@ impl Browser {
         } else {
             &open_copy
         };
-        // The kind of a list, and the old side of a diff, come before PATH.
-        let has_operand = matches!(&*command, "list" | "diff")
-            && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
+        // The old side of a diff comes before PATH.
+        let has_operand =
+            command == "diff" && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
         let index = (1 + usize::from(has_operand)).min(arguments.len());
         arguments
             .splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
@@ -632,7 +632,7 @@ impl Browser {
         {
             arguments.extend(["--at".to_owned(), ctx.log_position.offset.to_string()]);
         }
-        if matches!(&*command, "info" | "audit" | "list") {
+        if !matches!(&*command, "diff" | "records" | "history") {
             for file in &ctx.input.options.server_properties {
                 arguments.push("--server-properties".to_owned());
                 arguments.push(file.path.to_string_lossy().into_owned());

@@ -13,7 +13,7 @@ fn command_line_matches_view() {
         (DYNAMIC, &format!("{go}b"), format!("records {DYNAMIC} --from 218 --to 218 --raw")),
         // Offsets 159 to 172 are one batch.
         (DYNAMIC, ":@172<Enter>D", format!("diff {DYNAMIC} --from 158 --to 172")),
-        (STATIC, "44c", format!("list effective-configs {STATIC} --where 'broker = 1'")),
+        (STATIC, "44c", format!("list {STATIC} effective-configs --where 'broker = 1'")),
     ] {
         let mut model = open_tree(sample, (120, 40));
         keys(&mut model, text);

@@ -142,7 +142,7 @@ fn empty_filter_result_keeps_selection() {
     assert_eq!(selection(&model).0, found);
 }
 
-/// `kraftlens records --object doomed` lists these offsets. The first topic of that name is deleted
+/// `kraftlens records PATH doomed` lists these offsets. The first topic of that name is deleted
 /// at 104.
 #[test]
 fn deleted_topic_records_show_name_and_time() {

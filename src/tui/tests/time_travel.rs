@@ -85,7 +85,7 @@ fn mark_is_compared_with_other_moments() {
 fn command_line_includes_moment() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":@186<Enter>3$");
-    let command = format!("kraftlens list topics {DYNAMIC} --at 186");
+    let command = format!("kraftlens list {DYNAMIC} topics --at 186");
     assert_eq!(model.status_message.as_deref(), Some(&*command));
 }
 

@@ -45,7 +45,7 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         assert_eq!((found, row), (path, cursor), "after {text}");
         keys(&mut model, "$");
         let (verb, rest) = command.split_once(' ').unwrap_or((command, ""));
-        let list = format!("kraftlens list {verb} {DYNAMIC} {rest}");
+        let list = format!("kraftlens list {DYNAMIC} {verb} {rest}");
         assert_eq!(model.status_message.as_deref(), Some(list.trim_end()), "after {text}");
     }
 }

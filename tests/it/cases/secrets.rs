@@ -91,7 +91,7 @@ fn no_command_shows_secrets() {
         &["cat", &path, "/image/configs/*/*", "/image/scram/*/*", "/image/delegationToken/*"],
         &["find", &path],
         &["records", &path],
-        &["records", &path, "--noops"],
+        &["records", &path, "-v"],
         &["records", &path, "--format", "jsonl"],
         &["records", &path, "--format", "dump-log"],
     ] {

@@ -203,7 +203,7 @@ fn offline_partitions_show_isr_and_elr() {
         assert_eq!(fenced, [1, 2, 4].contains(&id), "{}", case.context(&format!("broker {id}")));
     }
     case.assert_info_codes(&["broker-down", "offline-partition", "recovering-partition"]);
-    case.assert_info_shows(&["Brokers 1, 2 and 4", "3 offline", "1, 2 and 4: fenced"]);
+    case.assert_info_shows(&["Brokers 1, 2 and 4", "3 offline", "1, 2 and 4: down"]);
 }
 
 #[test]

@@ -68,7 +68,8 @@ fn field_reference_is_current() {
         "# Objects and their fields\n\n\
          Which fields can I filter, sort and print? Generated from the object model.\n\n\
          The names are the same in `list`, `cat`, `tree`, `diff`, `history`, JSON and the \
-         browser. Any value may be null. Fields with a star are printed as text without \
+         browser. Filters also take Kafka's terms, such as `state = fenced` and \
+         `underReplicated`. Any value may be null. Fields with a star are printed as text without \
          `--columns`.\n",
     );
     let table = "\n| field | type | unit | meaning |\n|---|---|---|---|\n";
@@ -125,6 +126,7 @@ fn table_schema_is_current() {
 "required": ["version", "kind"],
 "additionalProperties": false,
 "anyOf": [
+  {{"properties": {{"kind": {{"const": "kinds"}}}}, "required": ["counts"]}},
 "#
     );
     let kind_schema = |kind: &Kind| {

@@ -1,5 +1,6 @@
 //! Runs the commands and checks their stdout, stderr and exit status.
 
+mod arguments;
 pub(crate) mod commands;
 mod exit_status;
 mod follow;
@@ -36,7 +37,7 @@ pub(super) fn command() -> Command {
 /// in this process.
 pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
     const IN_PROCESS: &str = "\
-        info audit verify compare list diff history ls cat tree find preflight explain records \
+        info audit verify list diff history ls cat tree find preflight explain records \
         whatif growth recover report export";
     let args: Vec<OsString> = args.into_iter().map(|arg| arg.as_ref().into()).collect();
     let is_pipe = |arg: &OsString| {

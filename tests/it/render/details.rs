@@ -95,7 +95,7 @@ fn snapshot_alone_gives_only_upper_bound_on_time() {
     assert_eq!(
         json!([
             hidden["leaderSince"],
-            broker["fencedSince"],
+            broker["downSince"],
             broker["registeredSince"],
             hidden["originInSnapshot"]
         ]),

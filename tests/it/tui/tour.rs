@@ -164,7 +164,7 @@ fn moments_can_be_marked_and_compared() {
     session.press("$").wait_for("--from 163 --to 186");
     // Commands use the same offset.
     session.press(":list voters<Enter>").wait_for("Voters: 2");
-    session.press("$").wait_for(&format!("list voters {SAMPLE} --at 186"));
+    session.press("$").wait_for(&format!("list {SAMPLE} voters --at 186"));
     session.press(":end<Enter>").wait_for("the end");
     session.quit();
 }

@@ -89,8 +89,7 @@ fn cpu_time(id: u32) -> Option<Duration> {
 
 /// Runs the program to completion, and kills it if it hangs. Its stdout is discarded.
 fn run(path: &Path, args: &[&str]) -> RunResult {
-    // For `list`, the path comes after the kind.
-    let (command, flags) = args.split_at(if args[0] == "list" { 2 } else { 1 });
+    let (command, flags) = args.split_at(1);
     let started = Instant::now();
     let mut child = Command::new(env!("CARGO_BIN_EXE_kraftlens"))
         .env_clear()

@@ -284,14 +284,14 @@ fn list_partitions_command(
     let test = match partition_filter_for(problem.code) {
         Some(test) if is_many => test,
         _ if has(ConsequenceKind::Offline) => "offline",
-        _ if has(ConsequenceKind::UnderReplicated) => "underReplicated",
+        _ if has(ConsequenceKind::UnderReplicated) => "outOfSync",
         _ => return None,
     };
     let path = match report.request.check_args.paths.as_slice() {
         [path] if report.clusters.len() == 1 => path.to_string_lossy(),
         _ => assessment.cluster.best_node().path().to_string_lossy(),
     };
-    let mut arguments = vec!["list", "partitions", &path, "--where", test];
+    let mut arguments = vec!["list", &path, "partitions", "--where", test];
     // The rules judged the state before the shutdown.
     let before = assessment.diagnosis.audited_state.image().provenance().offset.to_string();
     if matches!(

@@ -45,7 +45,7 @@ Examples:
   # Production against its standby.
   kraftlens diff prod standby --by-name --only topics,acls --ignore 'topic:__*'
   # The state as text without secrets, and snapshots as text in git.
-  kraftlens tree /var/lib/kafka -o lines --only settings > cluster.txt
+  kraftlens tree /var/lib/kafka settings -o lines > cluster.txt
   git config diff.kraft.textconv 'kraftlens tree -o lines --only settings'
   echo '*.checkpoint diff=kraft' >> .gitattributes")]
 pub(crate) struct DiffArgs {

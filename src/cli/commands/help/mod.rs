@@ -38,7 +38,7 @@ Usage: kraftlens [OPTIONS] PATH              browse it
 
 Examples:
   kraftlens info /var/lib/kafka
-  kraftlens list partitions /var/lib/kafka --where offline
+  kraftlens list /var/lib/kafka partitions --where offline
   kraftlens diff monday.checkpoint tuesday.checkpoint
 ";
 

@@ -4,7 +4,7 @@ use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows}
 use super::{DayHeadings, HistoryArgs};
 use crate::base::text::{UtcNoSuffix, shell_quote};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Outcome};
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{
@@ -32,6 +32,14 @@ pub(super) fn run(
     global.warnings.warn_if_incomplete(&state);
     args.selection
         .check_names_exist(&[state.image()], |selector| is_mentioned_in_log(selector, &log))?;
+    if let Some(object) = &args.object
+        && object.names_specific_objects()
+        && object.find(state.image()).next().is_none()
+        && !is_mentioned_in_log(object, &log)
+    {
+        return Err(usage_error("no record mentions this object"));
+    }
+
     let history = recorder.finish();
     let intervals = || {
         history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)))

@@ -11,6 +11,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, usage_error};
 use crate::cli::output::console::Console;
+use crate::diff::SelectionTerm;
 use crate::history::HistoryOptions;
 use crate::model::Selector;
 use crate::render::formats::rows::RowFormat;
@@ -28,7 +29,7 @@ use std::path::PathBuf;
 Examples:
   kraftlens history /var/lib/kafka --from yesterday
   kraftlens history /var/lib/kafka --only acls,scram -o csv
-  kraftlens history /var/lib/kafka --intervals --only topic:orders
+  kraftlens history /var/lib/kafka topic:orders --intervals
   kraftlens history /var/lib/kafka partition:orders-3 --from last-healthy")]
 pub(crate) struct HistoryArgs {
     /// Directory, file or archive to read, or - for stdin
@@ -44,7 +45,7 @@ pub(crate) struct HistoryArgs {
     selection: SelectionArgs,
 
     /// List who led, and when brokers were down or partitions offline
-    #[arg(long, conflicts_with_all = ["object", "follow"])]
+    #[arg(long, conflicts_with = "follow")]
     intervals: bool,
 
     /// Unfold restarts and groups; with OBJECT, show every field and record
@@ -68,7 +69,17 @@ pub(crate) fn run(
     if args.follow && args.format == RowFormat::Json {
         return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }
-    let selection = args.selection.parse()?;
+
+    let mut selection = args.selection.parse()?;
+    if args.intervals
+        && let Some(object) = &args.object
+    {
+        if !selection.only.is_empty() {
+            return Err(usage_error("--intervals takes OBJECT or --only, but not both"));
+        }
+        selection.only.push(SelectionTerm::Objects(object.clone()));
+    }
+
     let bounds = args.bounds.resolve(&args.path, global)?;
     let options = HistoryOptions { bounds, selection, reveals_secrets: global.reveal };
     global.print_queued_messages(console.err);
@@ -76,6 +87,7 @@ pub(crate) fn run(
     match &args.object {
         None if args.follow => cluster::follow(args, options, global, console),
         None => cluster::run(args, options, global, console),
+        Some(_) if args.intervals => cluster::run(args, options, global, console),
         Some(object) if args.follow => object::follow(args, object, &options, global, console),
         Some(object) => object::run(args, object, &options, global, console),
     }

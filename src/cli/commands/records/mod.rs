@@ -3,7 +3,7 @@
 mod follow;
 
 use crate::base::ids::Offset;
-use crate::base::text::Escaped;
+use crate::base::text::{Escaped, join_and};
 use crate::cli::args::at_flag::{MomentSpec, check_from_not_after_to, parse_moment};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
@@ -30,7 +30,7 @@ use std::sync::Arc;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
-  kraftlens records /var/lib/kafka --object topic:orders
+  kraftlens records /var/lib/kafka topic:orders
   kraftlens records /var/lib/kafka --type REMOVE_TOPIC_RECORD --from yesterday
   kraftlens records /var/lib/kafka -f --from end
   kraftlens records 00000000000000000000.log -o dump-log")]
@@ -38,6 +38,9 @@ pub(crate) struct RecordsArgs {
     /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
+
+    /// An object such as topic:orders: see `kraftlens help objects`
+    object: Option<Selector>,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = RecordsFormat::Text)]
@@ -47,10 +50,6 @@ pub(crate) struct RecordsArgs {
     /// control:2
     #[arg(long = "type", value_name = "TYPE", value_delimiter = ',')]
     types: Vec<String>,
-
-    /// Only records about this object: see `kraftlens help objects`
-    #[arg(long, value_name = "OBJECT")]
-    object: Option<Selector>,
 
     /// Start at this offset or time; `end` with --follow
     #[arg(
@@ -74,9 +73,9 @@ pub(crate) struct RecordsArgs {
     #[arg(long)]
     raw: bool,
 
-    /// Show every NoOp record, instead of one line for many
-    #[arg(long)]
-    noops: bool,
+    /// Show every NoOp record, and name the files that are read
+    #[arg(short, long)]
+    verbose: bool,
 
     /// Keep printing new records, like tail -f
     #[arg(short, long)]
@@ -126,7 +125,14 @@ pub(crate) fn run(
     check_from_not_after_to(bounds.from, bounds.to)?;
     let filter = RecordFilter { types, object: args.object.clone(), bounds };
     let files = files_to_print(&log);
-    print_sources(&log, files, console)?;
+
+    global.print_queued_messages(console.err);
+    if args.verbose {
+        print_sources(&log, files, console)?;
+    } else {
+        print_ignored_segments(&log, console)?;
+    }
+
     let mut transactions = Transactions::default();
     if args.format != RecordsFormat::DumpLog {
         transactions = transactions.scan_appended(log.batches());
@@ -136,7 +142,7 @@ pub(crate) fn run(
     let reveal = global.reveal;
     let formatter: Box<dyn RecordFormatter> = match args.format {
         RecordsFormat::Text => {
-            Box::new(text::TextFormatter::new(paint, reveal, args.noops || args.raw, args.raw))
+            Box::new(text::TextFormatter::new(paint, reveal, args.verbose || args.raw, args.raw))
         }
         _ if args.raw => return Err(usage_error("--raw works only with -o text")),
         RecordsFormat::Jsonl => Box::new(jsonl::JsonlFormatter::new(reveal)),
@@ -191,6 +197,16 @@ fn covers_offsets_below(log: &Log, end: Offset) -> bool {
     }
     // The 0-0 snapshot contains records that are not in the log.
     end.0 > 0 && next >= end
+}
+
+/// Unlike a snapshot that is not needed, an ignored segment may have records that are not printed.
+fn print_ignored_segments(log: &Log, console: &mut Console<'_>) -> std::io::Result<()> {
+    let segments = log.ignored_files().iter().filter(|file| file.kind == "segment");
+    let names: Vec<_> = segments.map(|file| file_name(&file.path)).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    writeln!(console.err, "kraftlens: ignored {}; -v says why", Escaped(&join_and(&names)))
 }
 
 fn print_sources(log: &Log, files: &[LogFile], console: &mut Console<'_>) -> std::io::Result<()> {

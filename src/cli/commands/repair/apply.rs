@@ -16,7 +16,7 @@ use std::path::PathBuf;
 /// This is the only command that changes Kafka's files. It refuses if Kafka is running, or if the
 /// directories have changed since the plan was made. It deletes nothing: old files move to a
 /// directory inside the log directory. After an interruption, run it again. Start no node before
-/// the plan is applied on all of them.
+/// the plan is applied on all of them. For an empty disk, give the node's --server-properties.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

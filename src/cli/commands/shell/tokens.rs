@@ -45,15 +45,14 @@ pub(crate) fn expects_value(flag: &Arg, token: &str) -> bool {
     is_named && flag.get_action().takes_values()
 }
 
-/// Where to insert the implicit PATH: after the command, after the KIND of `list`, or after the
-/// other path of `diff`.
+/// Where to insert the implicit PATH: after the command, or after the other path of `diff`.
 pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Option<usize> {
     let name = tokens.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
     arguments.find(|arg| ["path", "paths"].contains(&arg.get_id().as_str()))?;
 
     match operands_and_pending_flag(program, tokens).0.first() {
-        Some(first) if name == "diff" || name == "list" => Some(first + 1),
+        Some(first) if name == "diff" => Some(first + 1),
         _ => Some(1),
     }
 }
@@ -200,8 +199,8 @@ mod tests {
         let program = crate::cli::shell_clap_command();
         for (line, index) in [
             ("info", 1),
-            ("list topics --sort name", 2),
-            ("list -o csv topics", 4),
+            ("list topics --sort name", 1),
+            ("list -o csv topics", 1),
             ("diff other --exact", 2),
             ("diff --fail-on high other", 4),
             ("diff --from 3 --to 9", 1),

@@ -33,7 +33,7 @@ use std::ops::Range;
 Examples:
   kraftlens tree /var/lib/kafka /image/cluster
   kraftlens tree /var/lib/kafka / -o jsonl
-  kraftlens tree /var/lib/kafka -o lines --only settings > cluster.txt")]
+  kraftlens tree /var/lib/kafka settings -o lines > cluster.txt")]
 pub(crate) struct TreeArgs {
     #[command(flatten)]
     pub(super) entries: EntryArgs,
@@ -76,9 +76,6 @@ pub(super) fn show(
 
     let has_entries = !args.entries.nodes.is_empty();
     match args.format {
-        TreeFormat::StateLines if has_entries => {
-            return Err(usage_error("-o lines takes no ENTRY; use --only"));
-        }
         TreeFormat::StateLines => return write_lines_format(args, tree, console),
         TreeFormat::KafkaJsonl if has_entries => {
             return Err(usage_error(
@@ -111,7 +108,10 @@ pub(super) fn show(
 
 /// Damaged input is no answer: in git, whatever it lacks would look deleted.
 fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> CommandResult {
-    let selection = args.selection.parse()?;
+    let mut terms = args.selection.clone();
+    terms.only.extend_from_slice(&args.entries.nodes);
+    let selection = terms.parse()?;
+
     let image = tree.state().image();
     let is_damaged = damage_defects(tree.state()).next().is_some();
     if is_damaged && image.log().trust_mode() != TrustMode::AllReadable {
@@ -121,7 +121,7 @@ fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>
         )?;
         return Ok(Outcome::failed_if(true));
     }
-    args.selection.check_names_exist(&[image], |_| false)?;
+    terms.check_names_exist(&[image], |_| false)?;
     write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| {
         console.out.write_all(lines.as_bytes())
     })?;

@@ -34,6 +34,10 @@ pub(super) fn canonical_enum_value(
     text: String,
     span: &Range<usize>,
 ) -> Result<String, FilterError> {
+    if let Some(value) = field.value_for_kafka_term(&text) {
+        return Ok(value.to_owned());
+    }
+
     let values = field.allowed_values();
     match values.iter().find(|value| value.eq_ignore_ascii_case(&text)) {
         Some(value) => Ok((*value).to_owned()),

@@ -227,7 +227,7 @@ impl Parser {
     }
 
     /// Parses the right-hand side. For text and ids a bare word is always a literal, so
-    /// `status = fenced` works even though there is a `fenced` field.
+    /// `state = fenced` works even though there is a `fenced` field.
     fn parse_right_term(&mut self, left_type: Option<FieldType>) -> Result<Term> {
         if let (TokenKind::Word(word), Some(FieldType::Text | FieldType::Uuid)) =
             (&self.peek().kind, left_type)

@@ -45,8 +45,8 @@ fn each_operator_selects_expected_brokers() {
         ("id = 1 or id = 2 and rack = nowhere", "1"),
         ("(id = 1 or id = 2) and rack = nowhere", ""),
         // A bare word compared with text is a literal, even though brokers have a `fenced` field.
-        ("status = fenced", ""),
-        ("status = active and not fenced", "1 2 3 4 5"),
+        ("state = fenced", ""),
+        ("state = active and not fenced", "1 2 3 4 5"),
         ("fenced = false", "1 2 3 4 5"),
         ("fenced = yes", ""),
         ("rack = 'rack-1'", "1 4"),
@@ -176,13 +176,13 @@ fn errors_have_message_and_span() {
 
 #[test]
 fn unknown_enum_value_is_rejected() {
-    for filter in ["status = down", "status != down", "status in (fenced, down)", "status ~ down"] {
+    for filter in ["state = dead", "state != dead", "state in (down, dead)", "state ~ dead"] {
         assert!(
-            Filter::parse(filter, Kind::Broker).unwrap_err().hint.unwrap().contains("fenced"),
+            Filter::parse(filter, Kind::Broker).unwrap_err().hint.unwrap().contains("down"),
             "{filter}"
         );
     }
-    for filter in ["status = FENCED", "status ~ 'in *'", "status is null", "rack = down"] {
+    for filter in ["state = FENCED", "state ~ 'shut*'", "state is null", "rack = down"] {
         assert!(Filter::parse(filter, Kind::Broker).is_ok(), "{filter}");
     }
 }

@@ -386,7 +386,7 @@ impl View for RecordsView {
             args.extend(["--from", first, "--to", last].map(str::to_owned));
         }
         if self.filter.shows_noops {
-            args.push("--noops".to_owned());
+            args.push("-v".to_owned());
         }
         args
     }

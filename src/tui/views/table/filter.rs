@@ -118,7 +118,7 @@ pub(super) fn hint(kind: Kind) -> &'static str {
     match kind {
         Kind::Partition => "orders, orders-3, a broker's id, offline, or a condition: leader = 3",
         Kind::Topic => "part of a name, !name, a|b, or a condition: partitions > 10",
-        Kind::Broker => "text in any column, or a condition: fenced",
+        Kind::Broker => "text in any column, or a condition: state = down",
         _ => "text in any column, or a condition: some column = 3",
     }
 }

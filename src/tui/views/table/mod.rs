@@ -241,7 +241,6 @@ fn column_title(field: &Field) -> String {
         "resourceType" => "type",
         "resourceName" => "name",
         "patternType" => "pattern",
-        "underReplicated" => "out of sync",
         "replicaCount" => "replicas",
         name => name,
     };

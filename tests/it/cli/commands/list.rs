@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 /// All rows of a kind.
 fn rows(golden: &Golden, kind: &str) -> Vec<Value> {
-    let ran = kraftlens(["list", kind, arg(&golden.sample), "--format", "jsonl", "--reveal"]);
+    let ran = kraftlens(["list", arg(&golden.sample), kind, "--format", "jsonl", "--reveal"]);
     let lines = ran.out.lines();
     lines.map(|l| serde_json::from_str(l).unwrap()).collect()
 }
@@ -444,8 +444,7 @@ fn invalid_queries_get_marked_errors() {
     let kind = kraftlens(["list", "borkers", arg(&sample)]);
     assert_eq!(kind.status, 2);
     assert!(kind.err.contains("brokers"), "{}", kind.err);
-    assert_eq!(kraftlens(["list", arg(&sample)]).status, 2);
-    assert_eq!(kraftlens(["list"]).status, 2);
+    assert_eq!(kraftlens(["list", arg(&sample), "--where", "fenced"]).status, 2);
 }
 
 #[test]

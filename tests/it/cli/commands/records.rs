@@ -77,11 +77,13 @@ fn dir_prints_segments_and_uncovered_snapshot() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let (out, err, status) = records(&dir, &["__cluster_metadata-0", "--format", "dump-log"]);
     assert_eq!(files_of(&out), ["00000000000000000000.log"]);
+    assert_eq!(err, "");
+    let (_, err, _) = records(&dir, &["__cluster_metadata-0", "-v"]);
     assert!(err.contains("ignored: 00000000000000000158-0000000001.checkpoint"), "{err}");
     assert_eq!(status, 0, "{err}");
     // This log starts at 900, so the snapshot is printed too.
     let dir = samples().join("codecs/zstd");
-    let (out, err, _) = records(&dir, &[".", "--format", "dump-log"]);
+    let (out, err, _) = records(&dir, &[".", "--format", "dump-log", "-v"]);
     assert_eq!(
         files_of(&out),
         ["00000000000000000900-0000000002.checkpoint", "00000000000000000900.log"]
@@ -165,16 +167,16 @@ fn records_are_chosen_by_type_object_offset_and_time() {
     assert_eq!(chosen(&["--type", "LEADER_CHANGE"]), [0]);
     assert_eq!(chosen(&["--type", "voters,kraft_version", "--to", "2"]), [1, 2]);
     // Topic doomed is created at offset 47 with two partitions, and again at 140 with another id.
-    let doomed = chosen(&["--object", "doomed", "--to", "141"]);
+    let doomed = chosen(&["doomed", "--to", "141"]);
     // 55 clears the ELR of all topics.
     assert_eq!(doomed, [47, 48, 49, 50, 55, 78, 81, 104, 140, 141]);
-    assert_eq!(chosen(&["--object", "partition:doomed-0", "--to", "141"]), [49, 78, 141]);
-    let by_id = ["--object", "h0c3gPOFT_u_beeZgf7pJw", "--type", "RemoveTopicRecord"];
+    assert_eq!(chosen(&["partition:doomed-0", "--to", "141"]), [49, 78, 141]);
+    let by_id = ["h0c3gPOFT_u_beeZgf7pJw", "--type", "RemoveTopicRecord"];
     assert_eq!(chosen(&by_id), [104]);
-    assert_eq!(chosen(&["--object", "broker:3", "--to", "30"]), [13, 18, 22]);
-    assert_eq!(chosen(&["--object", "controller:3002", "--to", "30"]), [2, 15]);
-    assert_eq!(chosen(&["--object", "config:TOPIC:payments", "--to", "60"]), [41, 51, 52]);
-    assert_eq!(chosen(&["--object", "user:alice", "--to", "100"]), [93, 98, 99]);
+    assert_eq!(chosen(&["broker:3", "--to", "30"]), [13, 18, 22]);
+    assert_eq!(chosen(&["controller:3002", "--to", "30"]), [2, 15]);
+    assert_eq!(chosen(&["config:TOPIC:payments", "--to", "60"]), [41, 51, 52]);
+    assert_eq!(chosen(&["user:alice", "--to", "100"]), [93, 98, 99]);
     assert_eq!(chosen(&["--from", "12", "--to", "14"]), [12, 13, 14]);
     let times = ["--from", "2026-11-30T06:04:46.613Z", "--to", "2026-11-30T06:04:46.65Z"];
     assert_eq!(chosen(&times), [12, 13, 14, 15]);
@@ -190,7 +192,7 @@ fn unknown_type_or_object_gets_suggestion() {
     let dir = samples().join("transactions");
     for (args, expected) in [
         (["--type", "PARTITON_RECORD"], "PARTITION_RECORD"),
-        (["--object", "broker:x"], "broker:3"),
+        (["broker:x", "-v"], "broker:3"),
         (["--from", "last week"], "2026-01-01"),
         (["--from=9", "--to=8"], "--to"),
     ] {
@@ -214,11 +216,11 @@ fn text_shows_transactions_and_names_and_folds_noops() {
     assert!(line("27  ").ends_with("(open transaction \"unfinished\")"));
     assert!(!line("7  ").contains("transaction"));
     assert!(out.contains("\nNoOp x 1, offset 25, 2026-01-01T00:00:02Z\n"), "{out}");
-    let (out, ..) = records(&dir, &[".", "--noops"]);
+    let (out, ..) = records(&dir, &[".", "-v"]);
     assert!(out.contains("\n  25  NoOp\n"), "{out}");
 
     let dir = samples().join("marked-controllers/option-a");
-    let (out, ..) = records(&dir, &[".", "--object", "controller:3000"]);
+    let (out, ..) = records(&dir, &[".", "controller:3000"]);
     assert!(out.contains("register controller 3000 decommissioned  "), "{out}");
 }
 
@@ -302,7 +304,7 @@ fn deleted_topic_is_found_by_name() {
         .write(&mut log);
     fs::write(dir.path().join(segment_name(Offset(100))), log).unwrap();
 
-    let (out, err, status) = records(dir.path(), &[".", "--object", "topic:orders"]);
+    let (out, err, status) = records(dir.path(), &[".", "topic:orders"]);
     assert_eq!(status, 0, "{err}");
     assert!(out.contains("remove topic orders"), "{out}");
 }

@@ -69,11 +69,10 @@ impl Inputs {
             return values.into_iter().map(|value| vec![value]).collect();
         };
 
-        match (long, &self.server_properties) {
-            ("format", _) => values.iter().map(|value| vec![format!("--format={value}")]).collect(),
-            ("out", _) => choices(&[&["--out", arg(&self.out.join("out"))]]),
-            ("server-properties", Some(file)) => choices(&[&["--server-properties", arg(file)]]),
-            ("node", _) if argument.is_required_set() => choices(&[&["--node=4"]]),
+        match long {
+            "format" => values.iter().map(|value| vec![format!("--format={value}")]).collect(),
+            "out" => choices(&[&["--out", arg(&self.out.join("out"))]]),
+            "node" if argument.is_required_set() => choices(&[&["--node=4"]]),
             _ => choices(&[&[]]),
         }
     }
@@ -117,6 +116,10 @@ impl Inputs {
             {
                 switches.push(vec![format!("--{long}")]);
             }
+        }
+
+        if let Some(file) = &self.server_properties {
+            options.push(choices(&[&["--server-properties", arg(file)]]));
         }
 
         let name = choices(&[&[command.get_name()]]);

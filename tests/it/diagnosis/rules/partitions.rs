@@ -37,13 +37,13 @@ pub(super) fn examples() -> Vec<Example> {
                 fence(1),
                 offline(&[1]),
             ],
-            expected: &["t-0: active 2 unclean.leader.election.enable 1 fenced lost"],
+            expected: &["t-0: active 2 unclean.leader.election.enable 1 down lost"],
             near_miss: vec![],
         },
         Example {
             rule: "unavailable-partition",
             violating: vec![fence(1)],
-            expected: &["t-0: 1 fenced"],
+            expected: &["t-0: 1 down"],
             near_miss: vec![partition_change(0).set("Leader", 2), fence(1)],
         },
         Example {

@@ -422,7 +422,7 @@ fn supplied_version_of_known_record_is_applied_by_name() {
     // The topic is traced back to the record as it was written.
     let cat = fixture.with_schemas(&["cat", "/image/topics/byName/orders"]);
     assert!(cat.out.contains("orders"), "{}", cat.out);
-    let out = fixture.with_schemas(&["records", "--object", "topic:orders"]).out;
+    let out = fixture.with_schemas(&["records", "topic:orders"]).out;
     assert!(out.contains("region=eu"), "{out}");
     // Version 0 is still known, although the file declares only version 1.
     let schemas = SuppliedSchemas::load(&fixture.temp.path().join("schemas")).unwrap().schemas;
