@@ -7,6 +7,7 @@
 //! also events.
 
 mod cluster;
+mod coverage;
 mod events;
 mod last_healthy;
 pub mod log_activity;
@@ -17,6 +18,7 @@ pub mod shutdown;
 
 pub(crate) use cluster::{BrokerPhase, Interval};
 pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
+pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use events::HistoryRecorder;
 pub(crate) use events::event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects,

@@ -1,0 +1,219 @@
+//! Which periods the files have records of, and the gaps that this leaves in an answer.
+
+use super::log_events::missing_offset_ranges;
+use super::{HistoryBounds, PointInTime};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::sort::sort_by_key;
+use crate::base::text::Utc;
+use crate::log::{Log, Moment};
+use serde::Serialize;
+use std::fmt;
+
+/// How far the log of a running node may be behind a `--to` that means now.
+const MAX_LAG_MS: i64 = 60_000;
+
+/// The parts of a cluster's life that are on record.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Coverage {
+    /// In log order, with at least one offset missing between each two.
+    pub stretches: Vec<Stretch>,
+    /// The highest offset that is known to be lost. It matters if it is after the last stretch.
+    last_lost_offset: Option<Offset>,
+}
+
+/// Every record after `start`, up to and including `end`. For a bare snapshot the two are equal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct Stretch {
+    /// The end of a snapshot, or else the offset before the first record, with that record's time.
+    pub start: PointInTime,
+    /// The last record.
+    pub end: PointInTime,
+}
+
+/// A period of which the files have no records. It may reach beyond the period that was asked for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Gap {
+    /// The last time on record before it; null if nothing earlier is.
+    pub from: Option<Timestamp>,
+    /// The first time on record after it; null if nothing later is.
+    pub to: Option<Timestamp>,
+    /// The first offset that is missing; null if nothing earlier is on record.
+    pub first_offset: Option<Offset>,
+    /// The last offset that is missing; null if nothing later is on record.
+    pub last_offset: Option<Offset>,
+}
+
+impl Coverage {
+    /// What a replay of `log` passes through: its base snapshot, and the batches that are applied.
+    pub fn of_log(log: &Log) -> Self {
+        let last_lost_offset = missing_offset_ranges(log).map(|(_, last, _)| last).max();
+        let mut coverage = Self { stretches: Vec::new(), last_lost_offset };
+
+        if let Some(snapshot) = log.snapshot() {
+            let offset = snapshot.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
+            let time = snapshot.last_contained_time.unwrap_or(Timestamp(-1));
+            let point = PointInTime { offset, time };
+            coverage.push(Stretch { start: point, end: point });
+        }
+
+        let cutoff = log.cutoff_offset().unwrap_or(Offset(i64::MAX));
+        for batch in log.applicable_batches() {
+            let first = batch.header.base_offset.max(log.first_applied_offset());
+            let last = batch.header.last_offset().min(cutoff);
+            let time = batch.header.max_timestamp;
+            if first <= last {
+                let start = PointInTime { offset: first.plus(-1), time };
+                coverage.push(Stretch { start, end: PointInTime { offset: last, time } });
+            }
+        }
+        coverage
+    }
+
+    /// Adds what another copy of the same log covers.
+    pub fn merge(&mut self, other: Self) {
+        self.last_lost_offset = self.last_lost_offset.max(other.last_lost_offset);
+
+        let mut stretches = std::mem::take(&mut self.stretches);
+        stretches.extend(other.stretches);
+        sort_by_key(&mut stretches, |stretch| stretch.start);
+        for stretch in stretches {
+            self.push(stretch);
+        }
+    }
+
+    fn push(&mut self, next: Stretch) {
+        match self.stretches.last_mut() {
+            Some(last) if next.start.offset <= last.end.offset => last.end = last.end.max(next.end),
+            _ => self.stretches.push(next),
+        }
+    }
+
+    /// The gaps that reach into a period, oldest first. Without `from` the period begins at offset
+    /// 0, and without `to` it ends with the last record.
+    pub fn gaps(&self, period: HistoryBounds) -> Vec<Gap> {
+        let Some((first, last)) = self.stretches.first().zip(self.stretches.last()) else {
+            return vec![Gap::default()];
+        };
+        let mut gaps = Vec::new();
+
+        // No record precedes offset 0. But a period that is over by then may be about an earlier
+        // life of the cluster, on ZooKeeper or before it was formatted again.
+        let is_from_birth = first.start.offset < Offset(0) && first.has_records();
+        let is_over_before = matches!(period.to, Some(Moment::Time(to)) if to < first.start.time);
+        if is_over_before || (!is_from_birth && period.starts_before(first.start)) {
+            gaps.push(Gap::between(None, Some(first.start)));
+        }
+
+        for (earlier, later) in self.stretches.iter().zip(&self.stretches[1..]) {
+            if period.ends_after(earlier.end) && period.starts_before(later.start) {
+                gaps.push(Gap::between(Some(earlier.end), Some(later.start)));
+            }
+        }
+
+        let has_lost_tail = self.last_lost_offset > Some(last.end.offset);
+        if period.reaches_past(last.end) || (has_lost_tail && period.ends_after(last.end)) {
+            gaps.push(Gap::between(Some(last.end), None));
+        }
+        gaps
+    }
+
+    /// Whether the files can show any change in a period: they have records of it, or two states
+    /// within it. A question without bounds is about whatever they have.
+    pub fn covers_any(&self, period: HistoryBounds) -> bool {
+        if (period.from.is_none() && period.to.is_none()) || self.gaps(period).is_empty() {
+            return true;
+        }
+
+        let mut state_count = 0;
+        for stretch in &self.stretches {
+            if !period.overlaps(stretch.start, stretch.end) {
+                continue;
+            }
+            if stretch.has_records() && period.ends_after(stretch.start) {
+                return true;
+            }
+            state_count += 1;
+        }
+        state_count > 1
+    }
+}
+
+impl Stretch {
+    fn has_records(&self) -> bool {
+        self.start.offset < self.end.offset
+    }
+}
+
+impl HistoryBounds {
+    /// Whether it includes records that led to the state at `point`.
+    fn starts_before(self, point: PointInTime) -> bool {
+        match self.from {
+            None => true,
+            Some(Moment::Offset(from)) => from <= point.offset,
+            Some(Moment::Time(from)) => from < point.time,
+        }
+    }
+
+    /// Whether it includes records that follow `point`.
+    fn ends_after(self, point: PointInTime) -> bool {
+        match self.to {
+            None => true,
+            Some(Moment::Offset(to)) => to > point.offset,
+            Some(Moment::Time(to)) => to >= point.time,
+        }
+    }
+
+    /// Whether one of its bounds is later than the last record.
+    fn reaches_past(self, last: PointInTime) -> bool {
+        let starts_later = match self.from {
+            None => false,
+            // The next offset is what `--from end` means: an empty period.
+            Some(Moment::Offset(from)) => from > last.offset.plus(1),
+            Some(Moment::Time(from)) => from > last.time,
+        };
+        let ends_later = match self.to {
+            None => false,
+            Some(Moment::Offset(to)) => to > last.offset,
+            Some(Moment::Time(to)) => to.millis_since(last.time) > MAX_LAG_MS,
+        };
+        starts_later || ends_later
+    }
+}
+
+impl Gap {
+    /// From the end of one stretch to the start of the next.
+    pub(crate) fn between(end: Option<PointInTime>, start: Option<PointInTime>) -> Self {
+        Self {
+            from: end.map(|point| point.time).filter(|time| time.0 > 0),
+            to: start.map(|point| point.time).filter(|time| time.0 > 0),
+            first_offset: end.map(|point| point.offset.plus(1)),
+            last_offset: start.map(|point| point.offset).filter(|offset| offset.0 >= 0),
+        }
+    }
+}
+
+/// A whole sentence, with its period.
+impl fmt::Display for Gap {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("What happened")?;
+        match (self.from.map(Utc), self.to.map(Utc)) {
+            (Some(from), Some(to)) => write!(f, " between {from} and {to}")?,
+            (Some(from), None) => write!(f, " after {from}")?,
+            (None, Some(to)) => write!(f, " before {to}")?,
+            (None, None) => {}
+        }
+
+        f.write_str(" is unknown: ")?;
+        match (self.first_offset, self.last_offset) {
+            (Some(first), Some(last)) => write!(f, "offsets {first} to {last} are missing."),
+            (Some(first), None) if first.0 > 0 => {
+                write!(f, "the history ends at offset {}.", first.plus(-1))
+            }
+            (None, Some(last)) => write!(f, "the history begins after offset {last}."),
+            _ => f.write_str("these files have no records of it."),
+        }
+    }
+}
