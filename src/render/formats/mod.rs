@@ -3,6 +3,7 @@
 pub(crate) mod color;
 pub(crate) mod csv;
 pub(crate) mod json;
+pub(crate) mod markdown;
 pub(crate) mod parallel;
 pub(crate) mod rows;
 pub(crate) mod table;

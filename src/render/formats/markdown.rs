@@ -1,0 +1,80 @@
+//! GitHub-flavored Markdown, for tickets and pull requests. All texts are given raw, and none of
+//! them can become markup.
+
+use crate::base::text::escape;
+use crate::render::{Block, Page};
+use std::io::{self, Write};
+
+/// Begins a table. Its rows follow with [`write_row`], and an empty line ends it.
+pub(crate) fn write_header(names: &[impl AsRef<str>], out: &mut dyn Write) -> io::Result<()> {
+    write_row(names, out)?;
+    writeln!(out, "|{}", "---|".repeat(names.len()))
+}
+
+/// Writes one row of a table.
+pub(crate) fn write_row(cells: &[impl AsRef<str>], out: &mut dyn Write) -> io::Result<()> {
+    for cell in cells {
+        write!(out, "| {} ", escape_inline(cell.as_ref()))?;
+    }
+    writeln!(out, "|")
+}
+
+/// Writes sentences as paragraphs, rows as a list and tables as tables, each with an empty line
+/// after it.
+pub(crate) fn write_page(page: &Page, out: &mut dyn Write) -> io::Result<()> {
+    for block in &page.blocks {
+        match block {
+            Block::Text(text, _) if text.is_empty() => continue,
+            Block::Text(text, _) => writeln!(out, "{}", escape_line(text))?,
+            Block::ProblemHeading(row, code) => {
+                writeln!(out, "{}", escape_line(&format!("{}: {} ({code})", row.label, row.text)))?;
+            }
+            Block::Rows(_, rows) => {
+                for row in rows {
+                    let colon = if row.label.is_empty() { "" } else { ": " };
+                    let item = format!("{}{colon}{}", row.label, row.text);
+                    writeln!(out, "- {}", escape_line(&item))?;
+                }
+            }
+            Block::Table(rows) => {
+                let Some((names, rows)) = rows.split_first() else { continue };
+                write_header(names, out)?;
+                for row in rows {
+                    write_row(row, out)?;
+                }
+            }
+        }
+        writeln!(out)?;
+    }
+    Ok(())
+}
+
+/// Also keeps the start of a line from making it a heading or a list.
+fn escape_line(text: &str) -> String {
+    let mut line = escape_inline(text.trim_start());
+    let digits = line.bytes().take_while(u8::is_ascii_digit).count();
+    let marks: &[char] = if digits == 0 { &['#', '>', '-', '+', '='] } else { &['.', ')'] };
+    if line[digits..].starts_with(marks) {
+        line.insert(digits, '\\');
+    }
+    line
+}
+
+fn escape_inline(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    let mut previous = ' ';
+    for character in escape(text).chars() {
+        let is_markup = match character {
+            '\\' | '`' | '*' | '[' | ']' | '<' | '|' | '~' | '&' | '$' => true,
+            // After a letter it cannot begin an emphasis.
+            '_' => !previous.is_alphanumeric(),
+            _ => false,
+        };
+        if is_markup {
+            escaped.push('\\');
+        }
+        escaped.push(character);
+        previous = character;
+    }
+    escaped
+}
