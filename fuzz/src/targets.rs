@@ -291,6 +291,9 @@ pub const COMMANDS: &[&str] = &[
     "list @ acl:topic:t",
     "list @ problems",
     "diff @ --from 5 -o commands",
+    "access @ --from 4 -o markdown",
+    "access @ User:alice topic:t* --operation read --host 10.0.0.7 -o json",
+    "diff @ --from 4 -o markdown --ignore topic-removed",
 ];
 
 /// Asserts that the text has no characters that a terminal would interpret.

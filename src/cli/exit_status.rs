@@ -117,7 +117,8 @@ pub(crate) fn report_result(
 /// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody
 /// reads its output.
 pub(crate) fn exits_with_verdict(command: &str) -> bool {
-    ["info", "audit", "verify", "preflight", "whatif", "diff", "recover"].contains(&command)
+    ["info", "audit", "verify", "preflight", "whatif", "diff", "recover", "access"]
+        .contains(&command)
 }
 
 /// The exit status of a command that a closed pipe has stopped.

@@ -9,6 +9,7 @@ use super::{
     Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, for_each_difference,
 };
 use crate::image::State;
+use crate::log::ServerProperties;
 use crate::model::{Kind, Object};
 use std::collections::BTreeMap;
 
@@ -68,6 +69,7 @@ pub struct Comparison<'a> {
     selection: &'a Selection,
     assessor: RiskAssessor<'a>,
     losses: Option<RecordLosses>,
+    ignored_risks: &'a [RiskCode],
 }
 
 impl<'a> Comparison<'a> {
@@ -80,7 +82,32 @@ impl<'a> Comparison<'a> {
             selection,
             assessor,
             losses,
+            ignored_risks: &[],
         }
+    }
+
+    /// Supplies the static configs that risks depend on, such as `super.users`, for both states.
+    #[must_use]
+    pub fn with_server_properties(mut self, files: &'a [ServerProperties]) -> Self {
+        self.assessor.set_server_properties(files);
+        self
+    }
+
+    /// Leaves out these risks, and the changes that have no others.
+    pub(crate) fn ignoring_risks(self, ignored_risks: &'a [RiskCode]) -> Self {
+        Self { ignored_risks, ..self }
+    }
+
+    fn assess(&self, difference: Difference) -> DifferenceOutcome {
+        let mut change = self.assessor.assess(difference);
+        let risk =
+            change.worst_risk().or_else(|| self.assessor.risk_of_owning_topic(&change.difference));
+        change.risks.retain(|risk| !self.ignored_risks.contains(&risk.code));
+
+        if change.risks.is_empty() && risk.is_some_and(|risk| self.ignored_risks.contains(&risk)) {
+            return DifferenceOutcome::Unselected;
+        }
+        DifferenceOutcome::Change(change)
     }
 
     /// Also reports the differences that unreadable records may have caused.
@@ -102,9 +129,7 @@ impl<'a> Comparison<'a> {
             match self.selection.narrow(difference, object) {
                 None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
                 Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
-                Some(difference) => {
-                    Some(DifferenceOutcome::Change(self.assessor.assess(difference)))
-                }
+                Some(difference) => Some(self.assess(difference)),
             }
         };
         let mut totals = Totals::default();

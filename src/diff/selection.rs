@@ -4,6 +4,7 @@ use super::cross_cluster::{is_comparable_across_clusters, is_cross_cluster_field
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
 use crate::image::Image;
+use crate::kafka::codes::AclResourceType;
 use crate::model::{
     Id, Kind, Object, RecordSubject, Selector, diff_fields, find_data_in_image, ids_in_image,
 };
@@ -36,6 +37,7 @@ impl FromStr for SelectionTerm {
             "" => return Err("a value is empty".to_owned()),
             "settings" => return Ok(Self::AdminSettings),
             "image" => return Ok(Self::KafkaImage),
+            "users" => return "user:*".parse(),
             _ => {}
         }
         match text.parse::<Selector>()? {
@@ -204,6 +206,18 @@ impl Selection {
             }
             _ => None,
         }
+    }
+
+    /// Adds the ACLs that apply to the topics that `only` names. `ignore` gets no such terms,
+    /// because an ACL on every topic would then vanish with any one of them.
+    pub(crate) fn with_acls_of_topics(mut self) -> Self {
+        for term in self.only.clone() {
+            if let SelectionTerm::Objects(Selector::Named(Kind::Topic, name)) = term {
+                let acls = Selector::AclsForResource(AclResourceType::TOPIC, name);
+                self.only.push(SelectionTerm::Objects(acls));
+            }
+        }
+        self
     }
 
     /// Whether it has no terms.

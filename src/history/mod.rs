@@ -33,6 +33,7 @@ pub(crate) use object_event::ObjectEventKind;
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::log::Moment;
+use crate::model::access::Period;
 use std::cmp::Ordering;
 
 /// Which part of a history is reported.
@@ -52,6 +53,17 @@ impl HistoryBounds {
         };
         self.from.and_then(compare).is_none_or(Ordering::is_ge)
             && self.to.and_then(compare).is_none_or(Ordering::is_le)
+    }
+
+    /// Whether a right may have been held within the bounds. A start that is only an upper bound
+    /// proves nothing about the time before it.
+    pub(crate) fn may_overlap(self, period: Period) -> bool {
+        let up_to_end = Self { from: None, ..self };
+        let from_start = Self { to: None, ..self };
+        let has_begun = period
+            .since
+            .is_none_or(|it| !it.is_exact || up_to_end.contains(it.offset, Some(it.time)));
+        has_begun && period.until.is_none_or(|it| from_start.contains(it.offset, Some(it.time)))
     }
 
     /// Whether anything between two points is within the bounds.

@@ -3,14 +3,14 @@
 use super::{Id, Object, ObjectData};
 use crate::base::ids::Uuid;
 use crate::image::State;
-use crate::kafka::codes::{AclPatternType, AclResourceType};
+use crate::kafka::codes::AclResourceType;
 use crate::log::{BaseSnapshot, ServerProperties};
+use crate::model::access::{Authorizer, Resources, User, find_users};
 use crate::model::availability::MinIsrResolver;
 use crate::model::effective_configs::BrokerConfigs;
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
-use crate::record::MetadataRecord;
-use std::collections::{HashMap, HashSet};
-use std::sync::OnceLock;
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::sync::{Arc, OnceLock};
 
 /// A state, with caches for its derived fields.
 #[derive(Debug)]
@@ -26,8 +26,8 @@ pub struct DerivedState<'a> {
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add
     /// nothing.
     fully_replayed_state: Option<OnceLock<Option<State>>>,
-    /// The ACLs on topics by resource name, each with whether the name is a prefix.
-    topic_acls: OnceLock<HashMap<String, Vec<(Uuid, bool)>>>,
+    authorizer: OnceLock<Authorizer>,
+    users: OnceLock<BTreeMap<Arc<str>, User>>,
 }
 
 /// A broker's leader and replica counts.
@@ -58,7 +58,8 @@ impl<'a> DerivedState<'a> {
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),
             fully_replayed_state: None,
-            topic_acls: OnceLock::new(),
+            authorizer: OnceLock::new(),
+            users: OnceLock::new(),
         }
     }
 
@@ -97,34 +98,19 @@ impl<'a> DerivedState<'a> {
             .as_ref()
     }
 
+    pub(crate) fn authorizer(&self) -> &Authorizer {
+        self.authorizer.get_or_init(|| Authorizer::new(self.state.image(), self.server_properties))
+    }
+
+    /// The principals that the state names.
+    pub(crate) fn users(&self) -> &BTreeMap<Arc<str>, User> {
+        self.users.get_or_init(|| find_users(self.state.image(), self.authorizer()))
+    }
+
     /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
-    // Kafka: StandardAuthorizerData.checkSection.
     pub(crate) fn topic_acl_ids(&self, topic: &str) -> Vec<Uuid> {
-        let by_name = self.topic_acls.get_or_init(|| {
-            let image = self.state.image();
-            let mut by_name = HashMap::<_, Vec<_>>::new();
-            for &record in image.acls().values() {
-                if let Some(MetadataRecord::AccessControlEntry(acl)) = image.records().read(record)
-                    && AclResourceType(acl.resource_type) == AclResourceType::TOPIC
-                {
-                    let is_prefix = AclPatternType(acl.pattern_type) == AclPatternType::PREFIXED;
-                    by_name
-                        .entry(acl.resource_name.to_str().into_owned())
-                        .or_default()
-                        .push((acl.id, is_prefix));
-                }
-            }
-            by_name
-        });
-        let literal = [topic, "*"].map(|name| (name, false));
-        // Kafka allows 249 characters in a topic name.
-        let prefixes =
-            (0..=topic.len().min(249)).rev().filter_map(|end| Some((topic.get(..end)?, true)));
-        let acls = |(name, as_prefix): (&str, bool)| {
-            let named = by_name.get(name).into_iter().flatten();
-            named.filter(move |(_, is_prefix)| *is_prefix == as_prefix).map(|(id, _)| *id)
-        };
-        literal.into_iter().chain(prefixes).flat_map(acls).collect()
+        let topic = Resources::single(AclResourceType::TOPIC, topic);
+        self.authorizer().acls.for_resources(&topic).map(|acl| acl.id).collect()
     }
 
     pub(crate) fn state(&self) -> &'a State {

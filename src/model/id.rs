@@ -49,6 +49,8 @@ pub enum Id {
     Scram(i8, Arc<str>),
     /// A delegation token, by its id.
     Token(Arc<str>),
+    /// A principal: `User:alice`.
+    User(Arc<str>),
     /// A file that was read, as an index into [`Log::files`](crate::log::Log::files).
     File(usize),
     /// An ignored file, as an index into [`Log::ignored_files`](crate::log::Log::ignored_files).
@@ -82,6 +84,7 @@ impl Id {
             Self::Acl(_) => Kind::Acl,
             Self::Scram(..) => Kind::Scram,
             Self::Token(_) => Kind::Token,
+            Self::User(_) => Kind::User,
             Self::File(_) | Self::IgnoredFile(_) | Self::SideFile(_) => Kind::File,
             Self::Problem(_) => Kind::Problem,
             Self::Transaction(_) => Kind::Transaction,
@@ -135,6 +138,7 @@ impl Id {
             }
             Self::Quota(entity, key) => format!("{}/{key}", quota_entity_name(entity)),
             Self::Acl(id) => id.to_string(),
+            Self::User(name) => name.strip_prefix("User:").unwrap_or(name).to_owned(),
             Self::Scram(mechanism, user) => format!("{user}/{}", ScramMechanism(*mechanism)),
             Self::SideFile(file) => file.name().to_owned(),
             Self::File(n) | Self::IgnoredFile(n) | Self::Problem(n) | Self::Transaction(n) => {
@@ -217,6 +221,7 @@ impl Id {
                 visit_all(&["image", "cluster", "brokers", &id.to_string()])
             }
             Self::ConfigDifference(_) => visit_all(&["static-configs"]),
+            Self::User(_) => visit_all(&["image", "scram"]),
             Self::Controller(id) => {
                 visit_all(&["image", "cluster", "controllers", &id.to_string()])
             }

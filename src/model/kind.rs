@@ -40,6 +40,7 @@ kinds! {
     Acl "acl" "acls" "access control entries";
     Scram "scram" "scram" "SCRAM credentials";
     Token "token" "tokens" "delegation tokens";
+    User "user" "users" "principals, with their logins, quotas and rights";
     Voter "voter" "voters" "voters of the quorum, dynamic or static";
     EpochLeader "epoch-leader" "epoch-leaders" "leaders of the metadata log by epoch";
     ZkMigration "zk-migration" "zk-migration" "the state of the ZooKeeper migration";
@@ -66,6 +67,7 @@ impl Kind {
             self,
             Self::EffectiveConfig
                 | Self::ConfigDifference
+                | Self::User
                 | Self::Transaction
                 | Self::File
                 | Self::Problem

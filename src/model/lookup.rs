@@ -3,6 +3,7 @@
 use super::effective_configs::ConfigAgreement;
 use super::{DerivedState, Id, Kind, Object, ObjectData, SideFile};
 use crate::base::ids::NodeId;
+use crate::base::sort::sorted_by_key;
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
 use itertools::Itertools;
 
@@ -70,7 +71,7 @@ pub(crate) fn find_data_in_image<'a>(image: &'a Image, id: &Id) -> Option<Object
         Id::Config(resource, key) => {
             ObjectData::SingleRecord(*image.configs().get(resource)?.get(key)?)
         }
-        Id::EffectiveConfig(..) | Id::ConfigDifference(_) => ObjectData::Derived,
+        Id::EffectiveConfig(..) | Id::ConfigDifference(_) | Id::User(_) => ObjectData::Derived,
         Id::Quota(entity, key) => {
             let quota = image.quotas().get(entity)?.get(key)?;
             ObjectData::Quota(quota.value, quota.record)
@@ -120,6 +121,12 @@ impl DerivedState<'_> {
                     configs.keys(id).into_iter().map(move |key| Id::EffectiveConfig(id, key))
                 };
                 image.cluster().brokers().keys().flat_map(ids).collect()
+            }
+            Kind::User => self.users().keys().cloned().map(Id::User).collect(),
+            // Their ids are random, so they are ordered by principal and resource.
+            Kind::Acl => {
+                let acls = sorted_by_key(self.authorizer().acls.iter(), |acl| &acl.binding);
+                acls.into_iter().map(|acl| Id::Acl(acl.id)).collect()
             }
             Kind::ConfigDifference => {
                 let keys = self.broker_configs().compare_all().into_iter();
@@ -208,6 +215,7 @@ pub(crate) fn ids_in_image(image: &Image, kind: Kind) -> Vec<Id> {
         Kind::Token => image.delegation_tokens().keys().cloned().map(Id::Token).collect(),
         Kind::EffectiveConfig
         | Kind::ConfigDifference
+        | Kind::User
         | Kind::Transaction
         | Kind::File
         | Kind::Problem => Vec::new(),

@@ -4,6 +4,7 @@
 //! of this model. The kinds are listed in `kind.rs` and their fields in `fields`. Records are
 //! applied in [`image`](crate::image).
 
+pub mod access;
 pub mod availability;
 mod changed_objects;
 mod derived;

@@ -2,6 +2,8 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
 
+#[cfg(feature = "cli")]
+mod access;
 mod assessed;
 #[cfg(feature = "cli")]
 mod cases;

@@ -1,7 +1,7 @@
 //! `--only` and `--ignore`.
 
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{Selection, SelectionTerm};
+use crate::diff::{RiskCode, Selection, SelectionTerm};
 use crate::image::Image;
 use crate::model::{Selector, TopicNames, suggest_selectors};
 use clap::Args;
@@ -27,7 +27,20 @@ impl SelectionArgs {
         };
         let only = parse("--only", &self.only)?;
         let ignore = parse("--ignore", &self.ignore)?;
-        Ok(Selection { only, ignore, ..Selection::default() })
+        Ok(Selection { only, ignore, ..Selection::default() }.with_acls_of_topics())
+    }
+
+    /// Like [`Self::parse`], where `--ignore` also takes the codes of risks.
+    pub(crate) fn parse_with_ignored_risks(&self) -> Result<(Selection, Vec<RiskCode>), Failure> {
+        let mut rest = Self { only: self.only.clone(), ignore: Vec::new() };
+        let mut codes = Vec::new();
+        for text in terms(&self.ignore) {
+            match RiskCode::ALL.into_iter().find(|code| code.name() == text) {
+                Some(code) => codes.push(code),
+                None => rest.ignore.push(text.to_owned()),
+            }
+        }
+        Ok((rest.parse()?, codes))
     }
 
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find

@@ -7,15 +7,14 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::list_operands::ListOperands;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::rule_runner::{Acls, AuditOptions, audit};
+use crate::diagnosis::rule_runner::{AuditOptions, audit};
 use crate::image::State;
-use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::{Log, Origin, ServerProperties};
 use crate::model::{Column, DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value};
 use crate::query::table::{Filter, FilterError, Table, count_by_field, select, sort};
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
-use crate::render::{Page, Row, stopped_cluster_note, wrap_text};
+use crate::render::{stopped_cluster_note, wrap_text};
 use clap::Args;
 use std::io;
 use std::sync::Arc;
@@ -113,15 +112,6 @@ pub(crate) fn run(
     let derived = DerivedState::with_server_properties(&state, &files).with_full_replay();
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
-    if args.format == RowFormat::Text
-        && let Selector::AclsForResource(resource, name) = selector
-    {
-        console.show(&allowed_principals_page(
-            &Acls::from_image(state.image()),
-            *resource,
-            name,
-        ))?;
-    }
     console.out.flush()?;
     let shows_offline = args.format == RowFormat::Text
         || args.filters.iter().any(|filter| filter.contains("offline"));
@@ -140,6 +130,17 @@ pub(crate) fn run(
                 static_config_source_note(table.derived(), &files),
             ];
             notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
+        }
+        Kind::Acl | Kind::User
+            if rows > 0 && !table.derived().authorizer().settings.has_authorizer() =>
+        {
+            Some("no authorizer is on, so ACLs are not enforced".into())
+        }
+        Kind::Acl
+            if matches!(selector, Selector::AclsForResource(..))
+                && args.format == RowFormat::Text =>
+        {
+            Some("`kraftlens access` shows what these ACLs allow in effect".into())
         }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
             "prefixed and wildcard ACLs may apply too: `kraftlens list PATH acl:topic:NAME` shows \
@@ -235,37 +236,6 @@ fn static_config_source_note(
         notes.push(format!("unknown for {brokers}; add --server-properties FILE for each"));
     }
     (!notes.is_empty()).then(|| format!("static configs: {}", notes.join("; ")))
-}
-
-/// Who may use a topic or a group, as far as the ACLs say.
-fn allowed_principals_page(acls: &Acls<'_>, resource: AclResourceType, name: &str) -> Page {
-    let mut page = Page::default();
-    let operations = match resource {
-        AclResourceType::TOPIC => {
-            [("may read", AclOperation::READ), ("may write", AclOperation::WRITE)].as_slice()
-        }
-        AclResourceType::GROUP => &[("may join", AclOperation::READ)],
-        _ => return page,
-    };
-    let row = |(label, operation): &(&str, AclOperation)| {
-        let principals = acls.allowed_principals(*operation, resource, name);
-        Row::new(
-            *label,
-            if principals.is_empty() {
-                "no ACL allows it".to_owned()
-            } else {
-                principals.join(", ")
-            },
-        )
-    };
-    page.line("", None);
-    page.rows(operations.iter().map(row).collect());
-    page.line(
-        "Users in super.users may do everything. Where no ACL applies, \
-         allow.everyone.if.no.acl.found decides.",
-        None,
-    );
-    page
 }
 
 /// The validated request.

@@ -1,10 +1,10 @@
 //! One module for each command: its arguments, whose doc comments are the help, and the function
 //! that runs it.
 
+pub(crate) mod access;
 pub(crate) mod check;
 pub(crate) mod default_command;
 pub(crate) mod diff;
-pub(crate) mod growth;
 pub(crate) mod help;
 pub(crate) mod history;
 pub(crate) mod list;
@@ -21,6 +21,7 @@ use super::args::global::GlobalArgs;
 use super::exit_status::CommandResult;
 use super::output::console::Console;
 use help::{completions, explain};
+use records::growth;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
@@ -28,6 +29,7 @@ pub(super) enum Command {
     List(list::ListArgs),
     Records(records::RecordsArgs),
     History(history::HistoryArgs),
+    Access(access::AccessArgs),
     #[command(flatten)]
     Tree(tree::TreeCommand),
     Shell(shell::ShellArgs),
@@ -57,6 +59,7 @@ impl Command {
         match self {
             Self::Info(args) => args.at.at,
             Self::List(args) => args.at.at,
+            Self::Access(args) => args.at.at,
             Self::Tree(command) => command.entry_args().at.at,
             Self::Shell(args) => args.at.at,
             Self::Audit(args) => args.at.at,
@@ -72,6 +75,7 @@ impl Command {
             Self::Info(args) => check::info(args, global, console),
             Self::List(args) => list::run(args, global, console),
             Self::Records(args) => records::run(args, global, console),
+            Self::Access(args) => access::run(args, global, console),
             Self::History(args) => history::run(args, global, console),
             Self::Tree(command) => command.run(global, console),
             Self::Shell(args) => shell::run(args, global, console),

@@ -8,7 +8,6 @@ mod options;
 mod partition_scan;
 
 pub use super::rules::RULES;
-pub(crate) use super::rules::framework::Acls;
 pub(crate) use super::rules::{find_rule, means_no_quorum_leader};
 pub(crate) use baseline::Baseline;
 pub use options::AuditOptions;
@@ -25,6 +24,7 @@ use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
 use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
 use crate::log::{BaseSnapshot, Log};
+use crate::model::access::AclSet;
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -256,7 +256,7 @@ fn run_rules(
     context.shared_address_impact = scan.shared_address_impact;
     context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = observer.decommissions;
-    context.acls = Acls::from_image(state.image());
+    context.acls = AclSet::from_image(state.image());
     let mut all = scan.violations;
     for violations in &mut all {
         if let Check::Partitions { add_fixes: Some(add_fixes), .. } = violations.rule.check {

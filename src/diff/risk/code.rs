@@ -6,7 +6,7 @@ named! {
     /// The severity of a risk.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum RiskLevel {
-        /// Data is lost or about to be, or access was widened.
+        /// Data is lost or about to be, or access was opened widely.
         High = "high",
         /// Something is down or about to be removed, or something that others rely on has changed.
         Medium = "medium",
@@ -60,8 +60,9 @@ codes! {
     MinIsrLowered = "min-isr-lowered" High, "fewer copies confirm a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
-    DenyRemoved = "acl-deny-removed" High, "something that was denied may now be allowed";
-    AclWidened = "acl-opened" High, "something is allowed that may not have been";
+    DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";
+    AclOpenedWidely = "acl-opened-widely" High,
+        "everyone gained access, or somebody did to the cluster or to all resources of a type";
     AuthorizationChanged = "authorization-changed" High,
         "the authorizer, the super users or the default access changed";
     ScramWeakened = "scram-weakened" High,
@@ -89,6 +90,9 @@ codes! {
     AllReplicasReplaced = "replicas-replaced" Medium, "all replicas moved to different brokers";
     DefaultReplicationLowered = "default-replication-lowered" Medium,
         "new topics have fewer replicas";
+    AclWidened = "acl-opened" Medium, "something is allowed that was not";
+    AclClosedWidely = "acl-closed-widely" Medium,
+        "everyone lost access, or somebody did to the cluster or to all resources of a type";
     SecretChanged = "secret-changed" Medium, "a password or key was set, changed or removed";
     SecurityConfigChanged = "security-config-changed" Medium,
         "a security setting of clients or brokers changed";
@@ -99,7 +103,7 @@ codes! {
         "a controller that was decommissioned is back";
     MigrationChanged = "migration-changed" Medium,
         "the migration from ZooKeeper is in a different state";
-    AclNarrowed = "acl-closed" Low, "something that was allowed may now be refused";
+    AclNarrowed = "acl-closed" Low, "something that was allowed is now refused";
     ScramRemoved = "scram-removed" Low, "the user can no longer log in with this mechanism";
     TokenRemoved = "token-removed" Low, "clients that use the token can no longer log in";
     MessageSizeLowered = "message-size-lowered" Low, "larger batches are refused";

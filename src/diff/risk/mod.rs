@@ -2,6 +2,7 @@
 //!
 //! Only selected fields are assessed, so anything a selection filters out raises no risk.
 
+mod acls;
 mod cluster;
 mod code;
 mod configs;
@@ -13,6 +14,8 @@ pub use code::{RiskCode, RiskLevel};
 use super::{Action, Difference};
 use crate::base::sort::sort_by_key;
 use crate::image::{Image, State};
+use crate::kafka::codes::ConfigResourceType;
+use crate::log::ServerProperties;
 use crate::model::{DerivedState, Id, Value};
 
 /// A risk of one difference.
@@ -64,6 +67,27 @@ impl<'a> RiskAssessor<'a> {
             is_cross_cluster,
             derived_before: DerivedState::new(before),
             derived_after: DerivedState::new(after),
+        }
+    }
+
+    pub(super) fn set_server_properties(&mut self, files: &'a [ServerProperties]) {
+        for derived in [&mut self.derived_before, &mut self.derived_after] {
+            *derived = DerivedState::with_server_properties(derived.state(), files);
+        }
+    }
+
+    /// For a config that came or went with its topic, the risk of that topic.
+    pub(super) fn risk_of_owning_topic(&self, difference: &Difference) -> Option<RiskCode> {
+        let Id::Config(resource, _) = &difference.id else { return None };
+        if resource.kind != ConfigResourceType::TOPIC.0 {
+            return None;
+        }
+
+        let old = self.before.topics().by_name(&resource.name)?;
+        match self.after.topics().by_name(&resource.name) {
+            None => Some(RiskCode::TopicRemoved),
+            Some(new) if new.id() == old.id() || self.is_cross_cluster => None,
+            Some(_) => Some(RiskCode::TopicRecreated),
         }
     }
 

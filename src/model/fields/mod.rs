@@ -20,6 +20,7 @@ pub(super) mod problems;
 mod quorum;
 mod security;
 mod topics;
+mod users;
 
 use super::value::DirectoryId;
 use super::{DerivedState, Fields, Kind, Object, ObjectData, Value, ValueSink};
@@ -376,6 +377,7 @@ impl Kind {
             Self::Acl => security::ACL,
             Self::Scram => security::SCRAM,
             Self::Token => security::TOKEN,
+            Self::User => users::USER,
             Self::Voter => quorum::VOTER,
             Self::EpochLeader => quorum::EPOCH_LEADER,
             Self::ZkMigration => quorum::ZK_MIGRATION,
@@ -386,8 +388,10 @@ impl Kind {
             Self::File => files::FILE,
             Self::Problem => problems::PROBLEM,
         };
-        let has_origin =
-            !matches!(self, Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference);
+        let has_origin = !matches!(
+            self,
+            Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference | Self::User
+        );
         of_kind.iter().chain(if has_origin { origin::ORIGIN } else { &[] })
     }
 

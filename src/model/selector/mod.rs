@@ -26,7 +26,7 @@ Objects:
   broker:3, controller:3          a node with its configs
   config:TOPIC:orders             the configs of a topic, broker, group, ...
   config:retention.ms             one key of any resource
-  user:alice                      credentials, quotas, ACLs and tokens
+  user:alice, User:alice          credentials, quotas, ACLs and tokens
   static-config:3/log.dirs        a key of the configuration file of broker 3
   acl:topic:payments              the ACLs that apply to a topic, group, ...
   feature:metadata.version, acl:ID, token:ID, voter:3, quota:user=alice, ...
@@ -169,7 +169,7 @@ impl FromStr for Selector {
             });
         };
         match kind {
-            "user" => return Ok(Self::User(NamePattern::parse(name))),
+            "user" | "User" => return Ok(Self::User(NamePattern::parse(name))),
             "client" => return Ok(Self::Client(NamePattern::parse(name))),
             _ => {}
         }
@@ -321,6 +321,7 @@ impl Selector {
                 .is_some_and(|acl| acl.resource_type == *kind && name.is_covered_by(acl)),
             Self::User(name) => match &subject.id {
                 Some(Id::Scram(_, user)) => name.matches(user),
+                Some(id @ Id::User(_)) => name.matches(&id.name(None)),
                 Some(Id::Quota(entity, _)) => is_named(entity.part_name("user").flatten(), name),
                 _ => is_named(
                     subject
@@ -355,6 +356,7 @@ impl Selector {
             Self::Kind(selected) | Self::Named(selected, _) => *selected == kind,
             Self::Partition(..) => kind == Kind::Partition,
             Self::AclsForResource(..) => kind == Kind::Acl,
+            Self::User(_) => kind == Kind::User,
             _ => false,
         }
     }

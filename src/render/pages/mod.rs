@@ -1,5 +1,6 @@
 //! The pages that the command line and the browser both show.
 
+pub(crate) mod access;
 pub(crate) mod change;
 pub(crate) mod cluster_names;
 pub(crate) mod details;

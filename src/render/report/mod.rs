@@ -3,6 +3,7 @@
 //! It only lays out an [`Assessment`] and a history. `maud` escapes all text, and the page needs no
 //! other file.
 
+mod access;
 mod input_files;
 mod markup;
 mod timeline;
@@ -194,6 +195,8 @@ impl ClusterReport<'_> {
                 @if let Some(limit) = &unknown_configs { p { (limit) } }
             },
             html! {
+                (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
+                (access::to_html(state.image(), &self.server_properties, self.history_bounds))
                 (self.access_changes(timelines.iter().any(Option::is_some)))
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 @for (kind, name) in ACCESS_CONTROL_KINDS {
@@ -369,8 +372,8 @@ impl ClusterReport<'_> {
         }
         gaps.push("Kafka records what changed and when, but not who asked for it.".to_owned());
         gaps.push(
-            "Access through super.users, certificates or another authorizer is not in the \
-             metadata."
+            "The metadata does not show who can log in with a certificate, Kerberos, OAuth or \
+             PLAIN."
                 .to_owned(),
         );
         gaps.push("Times come from the clock of the controller that was the leader.".to_owned());

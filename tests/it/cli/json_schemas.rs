@@ -191,6 +191,7 @@ fn histories_fit_their_schema() {
 fn answers_fit_their_schemas() {
     let nodes = Schema::read("nodes.json");
     let audit = Schema::read("audit.json");
+    let access = Schema::read("access.json");
     let growth = Schema::read("growth.json");
     let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
     dirs.push(samples().join("every-record"));
@@ -198,6 +199,7 @@ fn answers_fit_their_schemas() {
     for dir in &dirs {
         let path = arg(dir);
         for (schema, args) in [
+            (&access, vec!["access", path]),
             (&growth, vec!["growth", path]),
             (&audit, vec!["audit", path]),
             (&nodes, vec!["ls", path, "/", "/*", "/*/*"]),

@@ -38,7 +38,7 @@ pub(super) fn command() -> Command {
 pub(super) fn kraftlens(args: impl IntoIterator<Item = impl AsRef<OsStr>>) -> RunOutput {
     const IN_PROCESS: &str = "\
         info audit verify list diff history ls cat tree find preflight explain records \
-        whatif growth recover report export";
+        whatif growth recover report export access";
     let args: Vec<OsString> = args.into_iter().map(|arg| arg.as_ref().into()).collect();
     let is_pipe = |arg: &OsString| {
         arg == "-" || Path::new(arg).metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())

@@ -96,8 +96,12 @@ fn only_and_ignore_partition_changes_and_set_status() {
                             .iter()
                             .any(|field| field["name"] == "isr");
                         let is_named = is_covered && term.ends_with("isr") && has_isr;
+                        let comes_with_topic =
+                            is_covered && *term == "topic:*1*" && is_acl_of_topic_with_1(change);
                         let keeps = move |(_, field): &Fact| {
-                            covers(change, field) == is_covered || (is_named && field.is_empty())
+                            covers(change, field) == is_covered
+                                || (is_named && field.is_empty())
+                                || comes_with_topic
                         };
                         facts_of(change).into_iter().filter(keeps)
                     });
@@ -271,4 +275,14 @@ fn partitions_share_risk_of_their_topic() {
         }
     });
     assert!(lost > 5, "{lost}");
+}
+
+/// Whether it is an ACL that applies to some topic name with a 1 in it, as every prefix does.
+fn is_acl_of_topic_with_1(change: &Value) -> bool {
+    let text = |name: &str| {
+        let field = change["fields"].as_array()?.iter().find(|field| field["name"] == name)?;
+        field["after"].as_str().or(field["before"].as_str())
+    };
+    let has_name = text("resourceName").is_some_and(|name| name == "*" || name.contains('1'));
+    text("resourceType") == Some("TOPIC") && (has_name || text("patternType") == Some("PREFIXED"))
 }

@@ -502,6 +502,10 @@ impl Broker {
             ("controller.listener.names", "CONTROLLER".to_owned()),
             ("controller.quorum.bootstrap.servers", "controllers.shop.example:9093".to_owned()),
             ("log.dirs", "/var/lib/kafka/data".to_owned()),
+            (
+                "authorizer.class.name",
+                "org.apache.kafka.metadata.authorizer.StandardAuthorizer".to_owned(),
+            ),
             ("sasl.enabled.mechanisms", "SCRAM-SHA-512".to_owned()),
             ("metadata.max.idle.interval.ms", IDLE_INTERVAL.to_string()),
         ]);

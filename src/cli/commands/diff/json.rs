@@ -4,7 +4,7 @@ use super::DiffInputs;
 use crate::base::ids::{Offset, Position};
 use crate::diff::{self, Risk, damage_defects};
 use crate::evidence::CopyIdentity;
-use crate::model::{FieldChange, ObjectKey, Value};
+use crate::model::{FieldChange, Kind, ObjectKey, Value};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use serde::Serialize;
@@ -153,6 +153,22 @@ struct CsvRow<'a> {
     after: Option<Value>,
 }
 
+/// The fields of an ACL mean nothing apart, so they become one: `principal=User:alice host=* ...`.
+fn merge_acl_fields(fields: &[FieldChange]) -> FieldChange {
+    let merge = |side: fn(&FieldChange) -> Option<&Value>| {
+        let pairs = fields
+            .iter()
+            .filter_map(|field| Some(format!("{}={}", field.name, side(field)?.as_text()?)));
+        pairs.reduce(|all, pair| all + " " + &pair).map(Value::from)
+    };
+    FieldChange {
+        name: "acl".into(),
+        before: merge(|field| field.before.as_ref()),
+        after: merge(|field| field.after.as_ref()),
+        is_volatile: false,
+    }
+}
+
 /// Writes a row for each field that has a value, or a single row if none has.
 pub(super) fn write_csv(
     change: &diff::AssessedDifference,
@@ -178,6 +194,10 @@ pub(super) fn write_csv(
         };
         csv.write_row(&row, out)
     };
+    if difference.kind() == Kind::Acl {
+        return row(Some(&merge_acl_fields(&difference.fields)), out);
+    }
+
     let mut fields = difference.fields.iter().filter(|field| !field.has_no_values());
     row(fields.next(), out)?;
     fields.try_for_each(|field| row(Some(field), out))

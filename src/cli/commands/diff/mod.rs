@@ -1,7 +1,9 @@
 //! `diff`: what differs between two states.
 
+mod gate;
 mod inputs;
 mod json;
+mod markdown;
 mod script;
 mod text;
 
@@ -10,12 +12,13 @@ use crate::base::text::{Thousands, counted};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::exit_status::{CommandResult, Outcome};
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::diff::{AssessedDifference, Comparison, RiskLevel, Selection, SelectionTerm, Totals};
+use crate::diff::{AssessedDifference, Comparison, Selection, SelectionTerm, Totals};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use clap::{ArgAction, Args, ValueEnum};
+use gate::FailOn;
 use inputs::DiffInputs;
 use std::io;
 use std::path::PathBuf;
@@ -32,6 +35,7 @@ use std::sync::atomic::Ordering;
 /// ACLs, SCRAM users and feature levels. It does not change when brokers restart or leaders move,
 /// but brokers create the topics `__*`.
 #[derive(Debug, Args)]
+#[command(mut_arg("ignore", |arg| arg.help("Leave out what --only would select, or a risk code")))]
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
@@ -64,16 +68,10 @@ pub(crate) struct DiffArgs {
     #[command(flatten)]
     selection: SelectionArgs,
 
-    /// Exit with 1 only from this risk on: high, medium, low, any (the default) or never
-    #[arg(
-        long,
-        value_name = "RISK",
-        value_enum,
-        default_value_t = FailOn::Any,
-        hide_possible_values = true,
-        hide_default_value = true
-    )]
-    fail_on: FailOn,
+    /// Exit with 1 only for: high, medium, low, a code (topic-removed), any (the default) or never
+    #[arg(long, value_name = "RISK,...", value_delimiter = ',')]
+    #[arg(default_value = "any", hide_default_value = true)]
+    fail_on: Vec<FailOn>,
 
     /// List each change, its risks and fields; -vv adds records
     #[arg(long, short, action = ArgAction::Count)]
@@ -102,36 +100,10 @@ enum DiffFormat {
     Jsonl,
     /// One row per changed field
     Csv,
+    /// A table for a ticket or a pull request
+    Markdown,
     /// A script of Kafka's admin commands that restores the first state
     Commands,
-}
-
-/// The changes that cause exit status 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum FailOn {
-    High,
-    Medium,
-    Low,
-    Any,
-    Never,
-}
-
-impl FailOn {
-    fn min_level(self) -> Option<RiskLevel> {
-        match self {
-            Self::High => Some(RiskLevel::High),
-            Self::Medium => Some(RiskLevel::Medium),
-            Self::Low => Some(RiskLevel::Low),
-            Self::Any | Self::Never => None,
-        }
-    }
-
-    fn is_met(self, totals: &Totals) -> bool {
-        match self.min_level() {
-            Some(min_level) => totals.by_risk_level.keys().any(|level| *level <= min_level),
-            None => self == Self::Any && totals.changes > 0,
-        }
-    }
 }
 
 pub(crate) fn run(
@@ -139,7 +111,10 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let selection = args.selection.parse()?;
+    let (selection, ignored_risks) = args.selection.parse_with_ignored_risks()?;
+    if let Some(code) = ignored_risks.iter().find(|it| args.fail_on.contains(&FailOn::Code(**it))) {
+        return Err(usage_error(format!("--fail-on {code} would never fail: it is ignored")));
+    }
     let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
     let inputs = global.leak_if_exiting(DiffInputs::load(args, is_exact, global)?);
     let before = &inputs.before.state;
@@ -154,7 +129,9 @@ pub(crate) fn run(
     if !inputs.is_damaged() {
         args.selection.check_terms_can_differ(&selection, [before.image(), after.image()])?;
     }
-    let comparison = Comparison::new(before, after, &selection);
+    let comparison = Comparison::new(before, after, &selection)
+        .with_server_properties(&global.server_properties)
+        .ignoring_risks(&ignored_risks);
     let comparison =
         if global.untrusted { comparison.include_hidden_by_damage() } else { comparison };
     let totals = print(args, &inputs, &comparison, global, console)?;
@@ -166,14 +143,16 @@ pub(crate) fn run(
     outcome.defects.retain_stored(|d| {
         global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning)
     });
-    outcome.is_negative_verdict = args.fail_on.is_met(&totals);
+    outcome.is_negative_verdict = args.fail_on.iter().any(|gate| gate.is_met(&totals));
     // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look
     // like a creation.
     let is_doubtful = !outcome.is_negative_verdict
         && if inputs.compares_by_name {
-            !args.by_name && args.fail_on != FailOn::Never
+            !args.by_name && args.fail_on != [FailOn::Never]
         } else {
-            inputs.is_reversed() && totals.changes > 0 && args.fail_on.min_level().is_some()
+            inputs.is_reversed()
+                && totals.changes > 0
+                && args.fail_on.iter().any(|gate| gate.is_about_risks())
         };
     outcome.has_failed = inputs.is_damaged()
         || is_doubtful
@@ -236,7 +215,7 @@ fn print(
             };
             // Like diff(1), it prints nothing for a script if there is no difference.
             if totals.changes > 0 || console.is_terminal {
-                console.show(&text::footer(inputs, args, &totals))?;
+                console.show(&text::footer(inputs, args, &table.counts, &totals))?;
             }
             Ok(totals)
         }
@@ -259,6 +238,7 @@ fn print(
             let csv = CsvWriter::new(json::CSV_HEADER, console.out)?;
             for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))
         }
+        DiffFormat::Markdown => markdown::write(args, inputs, comparison, reveal, console.out),
         DiffFormat::Commands => script::write_script(inputs, comparison, global, console.out),
     }
 }

@@ -10,6 +10,7 @@ use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
 use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
+use std::collections::BTreeMap;
 use std::io;
 
 /// The width of the column of subjects is that of the longest, up to this. Longer subjects are not
@@ -26,7 +27,23 @@ pub(super) struct ChangeTable<'a> {
     subject_width: usize,
     risk_width: usize,
     screen_width: Option<usize>,
-    has_printed_header: bool,
+    pub(super) counts: RowCounts,
+}
+
+/// The rows that were printed. A row can be about many objects.
+#[derive(Default)]
+pub(super) struct RowCounts {
+    pub(super) rows: u64,
+    by_risk_level: BTreeMap<RiskLevel, u64>,
+}
+
+impl RowCounts {
+    pub(super) fn add(&mut self, row: &SummaryRow) {
+        self.rows += 1;
+        if let Some(level) = row.risk_level() {
+            *self.by_risk_level.entry(level).or_default() += 1;
+        }
+    }
 }
 
 impl<'a> ChangeTable<'a> {
@@ -45,12 +62,12 @@ impl<'a> ChangeTable<'a> {
             subject_width,
             risk_width: RISK_WIDTH,
             screen_width,
-            has_printed_header: false,
+            counts: RowCounts::default(),
         }
     }
 
     pub(super) fn print_summary(
-        mut self,
+        &mut self,
         rows: &[SummaryRow],
         console: &mut Console<'_>,
     ) -> io::Result<()> {
@@ -65,9 +82,11 @@ impl<'a> ChangeTable<'a> {
         row: &SummaryRow,
         console: &mut Console<'_>,
     ) -> io::Result<()> {
-        if !std::mem::replace(&mut self.has_printed_header, true) {
+        if self.counts.rows == 0 {
             console.show(&self.introduction())?;
         }
+        self.counts.add(row);
+
         let paint = console.paint;
         let (mark, tone) = action_mark(row.action);
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
@@ -160,22 +179,24 @@ fn risk_tone(level: RiskLevel) -> Tone {
 }
 
 /// The last lines: the totals.
-pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) -> Page {
+pub(super) fn footer(
+    inputs: &DiffInputs<'_>,
+    args: &DiffArgs,
+    shown: &RowCounts,
+    totals: &Totals,
+) -> Page {
     let mut page = Page::default();
-    let changes = |count| counted(Thousands(count), "change", "changes");
     if totals.changes > 0 {
         page.line("", None);
-        let levels = totals
+        let changes = counted(Thousands(shown.rows), "change", "changes");
+        let levels = shown
             .by_risk_level
             .iter()
             .map(|(level, count)| format!("{} {level}", Thousands(*count)));
         let levels = levels.collect::<Vec<_>>().join(", ");
         let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
-        let more = if args.verbose > 0 { "" } else { " -v lists each change." };
-        page.line(
-            format!("{}{}.{risks}{more}", changes(totals.changes), describe_span(inputs)),
-            Tone::Dim,
-        );
+        let more = if args.verbose > 0 { "" } else { " -v lists each object." };
+        page.line(format!("{changes}{}.{risks}{more}", describe_span(inputs)), Tone::Dim);
     } else {
         page.line(
             if inputs.is_complete() {
@@ -187,7 +208,8 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
         );
     }
     if totals.unselected > 0 {
-        page.line(format!("Not selected: {}.", changes(totals.unselected)), Tone::Dim);
+        let objects = counted(Thousands(totals.unselected), "object", "objects");
+        page.line(format!("Not selected: changes to {objects}."), Tone::Dim);
     }
     page
 }

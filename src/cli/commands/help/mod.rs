@@ -19,7 +19,7 @@ pub(crate) struct HelpArgs {
 
 /// The commands on the first screen.
 const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
-    ("Look", &["info", "list", "records", "history", "cat", "growth", "shell"]),
+    ("Look", &["info", "list", "records", "history", "access", "cat", "growth", "shell"]),
     ("Check", &["audit", "verify", "preflight", "whatif", "diff", "explain"]),
     ("Share", &["bundle", "report", "export"]),
     ("Repair", &["recover", "apply"]),

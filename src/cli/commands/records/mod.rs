@@ -1,6 +1,7 @@
-//! `records`: batches and records, one by one.
+//! `records`: batches and records, one by one. `growth` adds them up.
 
 mod follow;
+pub(super) mod growth;
 
 use crate::base::ids::Offset;
 use crate::base::text::{Escaped, join_and};

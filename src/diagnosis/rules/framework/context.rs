@@ -1,7 +1,6 @@
 //! The input of the rules: the state, effective configs, replica placement, and what the operator
 //! has supplied.
 
-use super::acls::Acls;
 use super::broker_index::BrokerIndex;
 use super::decommissions::{DecommissionHistory, DecommissionPeriod};
 use super::placement::{BrokerPartitionCounts, PartitionImpact};
@@ -16,6 +15,7 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
+use crate::model::access::AclSet;
 use crate::model::availability::{MinIsrResolver, UncleanElectionPolicy};
 use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs};
 use crate::model::nodes::{EventTime, admin_endpoints};
@@ -66,7 +66,7 @@ pub struct Context<'a> {
     /// The static configs that brokers report, beside their dynamic ones.
     pub(crate) broker_reported_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
-    pub acls: Acls<'a>,
+    pub acls: AclSet,
     features: OnceLock<ClusterFeatures>,
     activity: OnceLock<LogActivity>,
     recently_unfenced: OnceLock<HashMap<i32, RecordRef>>,
@@ -100,7 +100,7 @@ impl<'a> Context<'a> {
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
             broker_reported_configs: BrokerConfigs::new(state.image(), &[]),
-            acls: Acls::default(),
+            acls: AclSet::default(),
             features: OnceLock::new(),
             activity: OnceLock::new(),
             recently_unfenced: OnceLock::new(),

@@ -1,7 +1,6 @@
 //! What a rule is made of, what it gets to see, and how it reports. Every rule file imports this
 //! module with `*`, so it also re-exports what several rules need from elsewhere.
 
-mod acls;
 mod broker_index;
 mod broker_map;
 mod context;
@@ -12,7 +11,6 @@ mod placement;
 mod rule;
 mod violations;
 
-pub(crate) use acls::{Acl, Acls};
 pub(crate) use broker_index::DirectoryStatus;
 pub(crate) use broker_map::BrokerMap;
 pub(crate) use context::Context;
@@ -36,7 +34,7 @@ pub(crate) use crate::history::shutdown::{Shutdown, stopped_voters_if_no_quorum}
 pub(crate) use crate::image::{Broker, BrokerState, Change, ConfigResource, Partition, Topic};
 pub(crate) use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 pub(crate) use crate::kafka::codes::{
-    AclOperation, AclPermissionType, AclResourceType, ConfigResourceType, ZkMigrationState,
+    AclOperation, AclResourceType, ConfigResourceType, ZkMigrationState,
 };
 pub(crate) use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
 pub(crate) use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};

@@ -1,5 +1,4 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::codes::AclPatternType;
 
 pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State(check), {
     title: "ACLs on topics and tokens that do not exist",
@@ -14,19 +13,23 @@ pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let image = context.image();
-    // Prefixed ACLs are meant to cover future resources.
-    let literal =
-        |acl: &&Acl<'_>| acl.pattern_type == AclPatternType::LITERAL && !acl.is_wildcard_resource();
-    for acl in context.acls.iter().filter(literal) {
-        let name = acl.resource_name.to_str();
-        let exists = match acl.resource_type {
-            AclResourceType::TOPIC => image.topics().by_name(&name).is_some(),
-            AclResourceType::DELEGATION_TOKEN => image.delegation_tokens().contains_key(&*name),
+    for acl in context.acls.iter() {
+        let resources = &acl.scope.resources;
+        // Prefixed ACLs are meant to cover future resources.
+        if !resources.is_single {
+            continue;
+        }
+
+        let image = context.image();
+        let exists = match resources.resource_type {
+            AclResourceType::TOPIC => image.topics().by_name(&resources.name).is_some(),
+            AclResourceType::DELEGATION_TOKEN => {
+                image.delegation_tokens().contains_key(&*resources.name)
+            }
             _ => true,
         };
         if !exists {
-            violations.add_lazy(|| (Id::Acl(acl.id), Some(acl.record), acl.describe()));
+            violations.add_lazy(|| (Id::Acl(acl.id), acl.record, acl.describe()));
         }
     }
 }

@@ -16,9 +16,8 @@ pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Che
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        let denies_all = acl.operation == AclOperation::ALL_OPERATIONS
-            && acl.permission == AclPermissionType::DENY;
-        if denies_all && acl.covers_everyone_everywhere() {
+        let denies_all = acl.binding.operation == AclOperation::ALL_OPERATIONS && !acl.is_allow();
+        if denies_all && acl.scope.is_everyone_everywhere() && !acl.has_untyped_principal() {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }

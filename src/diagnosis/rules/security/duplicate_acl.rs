@@ -1,22 +1,27 @@
 use crate::diagnosis::rules::framework::*;
 
-pub(crate) const RULE: Rule = rule!("duplicate-acl", Severity::Info, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("duplicate-acl", Severity::Error, Check::State(check), {
     title: "Duplicate ACLs",
-    summary: SummaryTemplate::WithCount("ACL(s) {duplicates an older one|duplicate older ones}"),
+    summary: SummaryTemplate::WithCount(
+        "ACL(s) {duplicates an older one|duplicate older ones}, so the authorizer cannot load any \
+         ACL",
+    ),
     meaning:
         "They differ only in their ids. Kafka never adds an ACL that already exists, so \
-         something else wrote them. They slow down startup and have no effect.",
+         something else wrote them. When a node starts, StandardAuthorizer refuses the duplicate, \
+         and fails to load all the other ACLs with it.",
     advice:
-        "kafka-acls.sh removes all duplicates at once, so remove the ACL and add it again. \
-         Clients that need it are denied in between.",
-    kafka_references: "AclControlManager, StandardAcl",
+        "As a super user, remove the ACL with kafka-acls.sh, which removes all duplicates at \
+         once, and add it again. Then restart the nodes that failed to load the ACLs.",
+    kafka_references: "AclCache.addAcl, StandardAuthorizer.loadSnapshot, AclPublisher",
+    server_log_messages: &["Error loading authorizer snapshot"],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (acl, by) in context.acls.duplicates() {
         violations.add_lazy(|| {
             let detail = format!("{}, as {} does", acl.describe(), by.id);
-            (Id::Acl(acl.id), Some(acl.record), detail)
+            (Id::Acl(acl.id), acl.record, detail)
         });
     }
 }

@@ -18,10 +18,8 @@ pub(crate) const RULE: Rule = rule!("misnamed-cluster-acl",
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        if acl.resource_type == AclResourceType::CLUSTER
-            && !acl.applies_to(AclResourceType::CLUSTER, "kafka-cluster")
-        {
-            let detail = format!("{}, named {}", acl.describe(), acl.resource_name);
+        if acl.scope.resources.is_misnamed_cluster() {
+            let detail = format!("{}, named {}", acl.describe(), acl.binding.resource_name);
             violations.add(Id::Acl(acl.id), acl.record, detail);
         }
     }

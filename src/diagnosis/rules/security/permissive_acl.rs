@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::access::is_harmless_operation;
 
 pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::State(check), {
     title: "ACLs that let everyone in everywhere",
@@ -16,17 +17,11 @@ pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
-        let harmless = matches!(
-            acl.operation,
-            AclOperation::DESCRIBE
-                | AclOperation::DESCRIBE_CONFIGS
-                | AclOperation::DESCRIBE_TOKENS
-                | AclOperation::IDEMPOTENT_WRITE
-        );
-        if acl.permission == AclPermissionType::ALLOW
-            && !harmless
-            && acl.covers_everyone_everywhere()
-        {
+        if !acl.is_allow() || !acl.scope.is_everyone_everywhere() {
+            continue;
+        }
+        let mut granted = acl.operations().filter(|it| context.acls.allows(&acl.scope, *it));
+        if !granted.all(is_harmless_operation) {
             violations.add(Id::Acl(acl.id), acl.record, acl.describe());
         }
     }

@@ -14,15 +14,12 @@ pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    for (acl, by) in context.acls.shadowed() {
+    for acl in context.acls.iter() {
+        let Some(by) = context.acls.find_shadowing(acl) else { continue };
         violations.add_lazy(|| {
-            let verb = match (acl.permission, by.permission) {
-                (AclPermissionType::ALLOW, AclPermissionType::DENY) => "but",
-                _ => "and so does",
-            };
-            let by = format!("{verb} {}, which {}", by.id, by.describe());
-            let detail = format!("{}, {by}", acl.describe());
-            (Id::Acl(acl.id), Some(acl.record), detail)
+            let link = if acl.is_allow() == by.is_allow() { "and so does" } else { "but" };
+            let detail = format!("{}, {link} {}, which {}", acl.describe(), by.id, by.describe());
+            (Id::Acl(acl.id), acl.record, detail)
         });
     }
 }

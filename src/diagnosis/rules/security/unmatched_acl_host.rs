@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use std::net::IpAddr;
+use crate::model::access::Hosts;
 
 pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Check::State(check), {
     title: "ACLs that can never match a client address",
@@ -17,49 +17,13 @@ pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Che
     kafka_references: "StandardAuthorizerData.findResult, CidrUtils",
 });
 
-/// The first level at which ACLs may use CIDR ranges.
-// Kafka: MetadataVersion.isCidrAclSupported.
-const MIN_LEVEL_FOR_CIDR: i16 = 32;
-
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let level = context.metadata_version();
     for acl in context.acls.iter() {
-        if let Some(reason) = mismatch_reason(&acl.host.to_str(), level) {
+        if acl.scope.hosts == Hosts::Nobody
+            && let Err(reason) = Hosts::parse(&acl.binding.host, context.acls.supports_ranges)
+        {
             let detail = format!("{}: {reason}", acl.describe());
             violations.add(Id::Acl(acl.id), acl.record, detail);
         }
-    }
-}
-
-/// Returns why `host` matches no client, or matches only on newer brokers.
-fn mismatch_reason(host: &str, level: i16) -> Option<String> {
-    if host == "*" {
-        return None;
-    }
-    if let Some((address, bits)) = host.split_once('/') {
-        let max_bits = match address.parse() {
-            Ok(IpAddr::V4(_)) => 32,
-            Ok(IpAddr::V6(_)) => 128,
-            Err(_) => return Some("that is not a CIDR range".to_owned()),
-        };
-        return match bits.parse::<u8>() {
-            Ok(bits) if bits <= max_bits => (level < MIN_LEVEL_FOR_CIDR).then(|| {
-                format!(
-                    "metadata.version {} does not support CIDR ranges",
-                    MetadataVersionText(level)
-                )
-            }),
-            _ => Some("that is not a CIDR range".to_owned()),
-        };
-    }
-    match host.parse() {
-        Ok(IpAddr::V4(_)) => None,
-        Ok(IpAddr::V6(address)) => {
-            // Java: Inet6Address.getHostAddress.
-            let parts = address.segments().map(|part| format!("{part:x}"));
-            let written = parts.join(":");
-            (written != host).then(|| format!("Java writes that address {written}"))
-        }
-        Err(_) => Some("that is not an address".to_owned()),
     }
 }

@@ -48,22 +48,18 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "shadowed-acl",
-            // Shadowed by a wildcard, by a shorter prefix, by an operation that implies it, and by
-            // a DENY.
+            // Shadowed by a wildcard, by a shorter prefix, and by a DENY.
             violating: vec![
                 acl(id(1), ANY, everyone, READ, ALLOWS),
                 acl(id(2), ("pa", 4), ("User:bob", "*"), ALL, DENIES),
                 acl(id(3), ("pay", 3), ("User:bob", "10.0.0.1"), READ, ALLOWS),
-                acl(id(4), ("t", 3), alice, DESCRIBE, ALLOWS),
             ],
             expected: &[
-                "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE pay AgICAgICAgICAgICAgICAg \
-                 denies User:bob ALL pa",
+                "ACL QUFBQUFBQUFBQUFBQUFBQQ: denies User:bob WRITE pay* AgICAgICAgICAgICAgICAg \
+                 denies User:bob ALL pa*",
                 "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:bob 10.0.0.1 READ pay \
-                 AgICAgICAgICAgICAgICAg denies User:bob ALL pa",
+                 AgICAgICAgICAgICAgICAg denies User:bob ALL pa*",
                 "ACL QkJCQkJCQkJCQkJCQkJCQg: allows User:alice READ t AQEBAQEBAQEBAQEBAQEBAQ \
-                 allows everyone READ every",
-                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:alice DESCRIBE t AQEBAQEBAQEBAQEBAQEBAQ \
                  allows everyone READ every",
             ],
             // None of these is covered by another ACL, or covers one.
@@ -73,6 +69,8 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(3), ("pay", 3), ("User:bob", "*"), READ, ALLOWS),
                 acl(id(4), ("t2", 3), alice, READ, ALLOWS),
                 acl(id(5), ("t", 3), alice, READ, ALLOWS),
+                // kafka-acls.sh --consumer and --producer add this, although it is implied.
+                acl(id(7), ("t", 3), alice, DESCRIBE, ALLOWS),
                 acl(id(6), ("t", 3), alice, READ, ALLOWS).set("ResourceType", 3i8),
             ],
         },
@@ -152,14 +150,14 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "unmatched-acl-host",
             violating: vec![
+                broker(4, 3, 29, "a", &[]),
                 acl(id(1), ("t", 3), ("User:a", "10.0.0.0/8"), READ, ALLOWS),
                 acl(id(2), ("t", 3), ("User:b", "host.example"), READ, DENIES),
                 acl(id(3), ("t", 3), ("User:c", "::1"), READ, ALLOWS),
                 acl(id(4), ("t", 3), ("User:d", "10.0.0.0/33"), READ, ALLOWS),
             ],
             expected: &[
-                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a 10.0.0.0/8 READ t metadata.version \
-                 4.2-IV1 29",
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:a 10.0.0.0/8 READ t 4.4",
                 "ACL AgICAgICAgICAgICAgICAg: denies User:b host.example READ t address",
                 "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:c ::1 READ t address 0:0:0:0:0:0:0:1",
                 "ACL BAQEBAQEBAQEBAQEBAQEBA: allows User:d 10.0.0.0/33 READ t range",

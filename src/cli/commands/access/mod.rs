@@ -1,0 +1,239 @@
+//! `access`: who may do what, through which ACL, and since when.
+
+mod json;
+mod question;
+
+use crate::base::text::Utc;
+use crate::cli::args::at_flag::{AtArg, FromToArgs};
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::exit_status::{CommandResult, Outcome};
+use crate::cli::output::console::Console;
+use crate::evidence::{IncompleteState, collect};
+use crate::history::{Coverage, Gap, HistoryBounds};
+use crate::image::State;
+use crate::kafka::codes::AclOperation;
+use crate::log::{BaseSnapshot, ServerProperties};
+use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
+use crate::render::formats::markdown;
+use crate::render::formats::rows::RowFormat;
+use crate::render::pages::access::{access_notes, describe_answer, rights_table, summarize_rights};
+use crate::render::{Page, Tone};
+use clap::{Args, ValueEnum};
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+
+/// Show who may do what, through which ACL, and since when
+///
+/// Decides as Kafka's StandardAuthorizer does, and says which of its settings had to be assumed.
+/// With --from or --to, lists everybody who had access at any time in that period.
+///
+/// With --operation, exits with 0 if it is allowed, 1 if it is not, and 2 if that is not certain.
+#[derive(Debug, Args)]
+#[command(
+    mut_arg("at", |arg| arg.conflicts_with_all(["from", "to"])),
+    after_help = "\
+Examples:
+  kraftlens access /var/lib/kafka topic:orders
+  kraftlens access /var/lib/kafka User:billing -o markdown
+  kraftlens access /var/lib/kafka User:billing topic:orders --operation read
+  kraftlens access /var/lib/kafka 'topic:pay*' --from yesterday -o csv"
+)]
+pub(crate) struct AccessArgs {
+    /// Directory, file or archive to read, or - for stdin
+    path: PathBuf,
+
+    /// Only this principal, such as User:alice
+    principal: Option<String>,
+
+    /// Only this: topic:NAME, 'group:PREFIX*', transactional-id:NAME, cluster, ...
+    resource: Option<String>,
+
+    /// Only this operation: read, write, describe, alter-configs, ...
+    #[arg(long, value_name = "NAME", value_parser = question::parse_operation)]
+    operation: Option<AclOperation>,
+
+    /// Only for a client with this IP address
+    #[arg(long, value_name = "ADDRESS")]
+    host: Option<IpAddr>,
+
+    #[command(flatten)]
+    pub(crate) at: AtArg,
+
+    #[command(flatten)]
+    bounds: FromToArgs,
+
+    /// Output format
+    #[arg(short = 'o', long, value_enum, default_value_t = AccessFormat::Text)]
+    format: AccessFormat,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum AccessFormat {
+    /// Readable text; the layout may change
+    Text,
+    /// One JSON document
+    Json,
+    /// One JSON object per right
+    Jsonl,
+    /// Comma-separated, for spreadsheets
+    Csv,
+    /// A table for a ticket or a wiki
+    Markdown,
+}
+
+/// What all formats show.
+struct AccessReview<'a> {
+    summary: String,
+    /// `None` without `--operation`.
+    answer: Option<Answer>,
+    rights: Vec<Right<'a>>,
+    gaps: Vec<Gap>,
+    notes: Vec<String>,
+}
+
+pub(crate) fn run(
+    args: &AccessArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let filter = question::parse_filter(args)?;
+    let bounds = args.bounds.resolve(&args.path, global)?;
+    let state = global.leak_if_exiting(global.read_state(&args.path)?);
+    let files = server_properties(&args.path, global);
+    let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let coverage = Coverage::of_log(&log);
+    let history = global.leak_if_exiting(AccessHistory::replay(&log, state.image(), &files));
+
+    let is_period = bounds.from.is_some() || bounds.to.is_some();
+    let mut review = if is_period {
+        AccessReview::for_period(&history, &filter, &coverage, bounds)
+    } else {
+        AccessReview::for_state(&history, &filter, &coverage)
+    };
+    if is_incomplete(&state) {
+        review.notes.push("Some records could not be read, so ACLs may be missing.".to_owned());
+    }
+    review.notes.extend(access_notes(&history, state.image(), &filter));
+
+    if args.format != AccessFormat::Text {
+        global.print_queued_messages(console.err);
+    }
+    let header = json::DocumentHeader::new(&review, &history, &state, &args.path);
+    match args.format {
+        AccessFormat::Text => console.show(&review.to_page(&state))?,
+        AccessFormat::Markdown => markdown::write_page(&review.to_page(&state), console.out)?,
+        AccessFormat::Json => json::write(RowFormat::Json, &header, &review, console.out)?,
+        AccessFormat::Jsonl => json::write(RowFormat::Jsonl, &header, &review, console.out)?,
+        AccessFormat::Csv => json::write(RowFormat::Csv, &header, &review, console.out)?,
+    }
+    console.out.flush()?;
+    if matches!(args.format, AccessFormat::Jsonl | AccessFormat::Csv) {
+        for caveat in review.caveats() {
+            global.queue_note(caveat);
+        }
+    }
+
+    let mut outcome = Outcome::new(state.defects());
+    outcome.has_failed = !coverage.covers_any(bounds);
+    if let Some(answer) = review.answer {
+        // A record that was not read may be an ALLOW or a DENY, so neither answer is safe.
+        let has_doubts = is_incomplete(&state) || !history.authorizer.describe_doubts().is_empty();
+        let may_be_in_gap = is_period && answer == Answer::No && !review.gaps.is_empty();
+        outcome.has_failed |= has_doubts || may_be_in_gap || answer == Answer::Partly;
+        outcome.is_negative_verdict = answer == Answer::No && !outcome.has_failed;
+    }
+    Ok(outcome)
+}
+
+/// The files that were given, and those beside the log directories.
+pub(super) fn server_properties(path: &Path, global: &GlobalArgs) -> Vec<ServerProperties> {
+    let given = &global.server_properties;
+    let evidence = collect(&[path.to_owned()], given, &global.with_moment(None).log_options());
+    match evidence.clusters.iter().find(|cluster| cluster.best_node().has_records()) {
+        Some(cluster) => cluster.server_properties(given),
+        None => given.clone(),
+    }
+}
+
+fn is_incomplete(state: &State) -> bool {
+    state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some()
+}
+
+impl<'a> AccessReview<'a> {
+    fn for_state(history: &'a AccessHistory, filter: &AccessFilter, coverage: &Coverage) -> Self {
+        let mut rights = history.rights(filter);
+        rights.retain(|right| right.period.is_current());
+        let mut review = Self::new(summarize_rights(&rights, filter, None), rights, filter);
+
+        // A right may have been interrupted in a gap. Where the history begins shows in `since`.
+        review.gaps = coverage.gaps(HistoryBounds::default());
+        review.gaps.retain(|gap| gap.first_offset.is_some());
+
+        let scope = &filter.scope;
+        if let Some(operation) = filter.operation
+            && scope.principal != Principal::Everyone
+            && question::has_resource(filter)
+        {
+            let answer = history.authorizer.answer(scope, operation);
+            review.summary = describe_answer(&history.authorizer, scope, operation, answer);
+            review.answer = Some(answer);
+        }
+        review
+    }
+
+    fn for_period(
+        history: &'a AccessHistory,
+        filter: &AccessFilter,
+        coverage: &Coverage,
+        bounds: HistoryBounds,
+    ) -> Self {
+        let gaps = coverage.gaps(bounds);
+        if !coverage.covers_any(bounds) {
+            let summary = "Unknown: these files do not cover this period.".to_owned();
+            return Self { summary, answer: None, rights: Vec::new(), gaps, notes: Vec::new() };
+        }
+
+        let mut rights = history.rights(filter);
+        rights.retain(|right| bounds.may_overlap(right.period));
+        let mut summary = summarize_rights(&rights, filter, Some(bounds));
+        if !gaps.is_empty() {
+            summary += " The files cover only a part of this period.";
+        }
+
+        let note = "Assumed: super.users and allow.everyone.if.no.acl.found did not change.";
+        Self { gaps, notes: vec![note.to_owned()], ..Self::new(summary, rights, filter) }
+    }
+
+    /// Its answer is whether there is any such access.
+    fn new(summary: String, rights: Vec<Right<'a>>, filter: &AccessFilter) -> Self {
+        let answer = match filter.operation {
+            None => None,
+            Some(_) if rights.iter().any(|right| right.reason.is_allow()) => Some(Answer::Yes),
+            Some(_) => Some(Answer::No),
+        };
+        Self { summary, answer, rights, gaps: Vec::new(), notes: Vec::new() }
+    }
+
+    fn caveats(&self) -> impl Iterator<Item = String> {
+        self.gaps.iter().map(Gap::to_string).chain(self.notes.iter().cloned())
+    }
+
+    fn to_page(&self, state: &State) -> Page {
+        let mut page = Page::default();
+        page.line(&self.summary, Tone::Heading);
+        if !self.rights.is_empty() {
+            page.blank_line();
+            page.table(rights_table(&self.rights));
+        }
+
+        page.blank_line();
+        for caveat in self.caveats() {
+            page.line(caveat, None);
+        }
+        let end = state.image().provenance();
+        if end.time.0 > 0 {
+            page.line(format!("Read up to {} (offset {}).", Utc(end.time), end.offset), Tone::Dim);
+        }
+        page
+    }
+}

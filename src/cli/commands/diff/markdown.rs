@@ -1,0 +1,69 @@
+//! The Markdown of `diff`: the rows of its text as a table, with the codes of their risks.
+
+use super::text::{self, RowCounts};
+use super::{DiffArgs, DiffInputs};
+use crate::base::text::to_sentence;
+use crate::diff::{Comparison, RiskCode, RiskLevel, SummaryRow, Totals};
+use crate::render::formats::markdown::{write_header, write_page, write_row};
+use crate::render::{Page, Row};
+use std::io::{self, Write};
+
+pub(super) fn write(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    comparison: &Comparison<'_>,
+    reveal: bool,
+    out: &mut dyn Write,
+) -> io::Result<Totals> {
+    write_page(&introduction(inputs), out)?;
+
+    let mut counts = RowCounts::default();
+    let totals = if args.verbose > 0 {
+        comparison
+            .run(&mut |change| write_change(&comparison.row(change, reveal), &mut counts, out))?
+    } else {
+        let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
+        for row in &rows {
+            write_change(row, &mut counts, out)?;
+        }
+        totals
+    };
+
+    if counts.rows > 0 {
+        writeln!(out)?;
+    }
+    write_page(&text::footer(inputs, args, &counts, &totals), out)?;
+    Ok(totals)
+}
+
+/// The document is handed on without stderr, so it has to name its inputs and its limits.
+fn introduction(inputs: &DiffInputs<'_>) -> Page {
+    let mut page = Page::default();
+    page.rows(vec![
+        Row::new("Before", inputs.before.to_string()),
+        Row::new("After", inputs.after.to_string()),
+    ]);
+    if let Some(caveat) = inputs.comparison_caveat() {
+        page.line(caveat, None);
+    }
+    for gap in &inputs.coverage_gaps {
+        page.line(to_sentence(&gap.to_string()), None);
+    }
+    if inputs.is_damaged() {
+        page.line("The comparison is incomplete: an input is damaged, or partly unreadable.", None);
+    }
+    if inputs.is_masked() {
+        page.line("Secrets were not compared: an input is masked.", None);
+    }
+    page
+}
+
+fn write_change(row: &SummaryRow, counts: &mut RowCounts, out: &mut dyn Write) -> io::Result<()> {
+    if counts.rows == 0 {
+        write_header(&["object", "action", "change", "risk", "code"], out)?;
+    }
+    counts.add(row);
+    let level = row.risk_level().map_or("", RiskLevel::name);
+    let code = row.risk.map_or("", RiskCode::name);
+    write_row(&[&row.subject, row.action.name(), &row.message, level, code], out)
+}

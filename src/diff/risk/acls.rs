@@ -1,0 +1,124 @@
+//! The risk of an ACL follows from the access that it opens or closes.
+
+use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
+use crate::image::Image;
+use crate::kafka::codes::AclOperation;
+use crate::model::access::{Acl, Authorizer, Principal, Scope, is_harmless_operation};
+use crate::source::RecordRef;
+use itertools::Itertools as _;
+
+impl RiskAssessor<'_> {
+    /// ACLs are assessed as if an authorizer were on: one may be turned on later.
+    pub(super) fn assess_acl(&self, difference: &Difference, found: &mut RiskList) {
+        if difference.action == Action::IdChanged {
+            return;
+        }
+        let before = self.derived_before.authorizer();
+        let after = self.derived_after.authorizer();
+
+        if let Some(removed) = read_acl(self.before, before, difference.before_record) {
+            let effect = Effect::new(&removed, before, after);
+            if let Some(access) = effect.denied {
+                found.add_with_details(R::DenyRemoved, access.describe());
+                found.add(R::AclWidened);
+            }
+            if let Some(access) = effect.ended_default {
+                access.report(R::AclWidened, R::AclOpenedWidely, found);
+            }
+            if let Some(access) = effect.granted {
+                access.report(R::AclNarrowed, R::AclClosedWidely, found);
+            }
+        }
+
+        if let Some(added) = read_acl(self.after, after, difference.after_record) {
+            let effect = Effect::new(&added, after, before);
+            if let Some(access) = effect.granted {
+                access.report(R::AclWidened, R::AclOpenedWidely, found);
+            }
+            for access in [effect.denied, effect.ended_default].into_iter().flatten() {
+                access.report(R::AclNarrowed, R::AclClosedWidely, found);
+            }
+        }
+    }
+}
+
+fn read_acl(image: &Image, authorizer: &Authorizer, record: Option<RecordRef>) -> Option<Acl> {
+    Acl::read(image.records(), record?, authorizer.acls.supports_ranges)
+}
+
+/// What an ACL does in the state that has it, compared with the other state.
+#[derive(Default)]
+struct Effect {
+    granted: Option<Access>,
+    denied: Option<Access>,
+    /// What `allow.everyone.if.no.acl.found` allows only in the other state.
+    ended_default: Option<Access>,
+}
+
+impl Effect {
+    fn new(acl: &Acl, with: &Authorizer, without: &Authorizer) -> Self {
+        let scope = &acl.scope;
+        let is_open_without = without.is_open_by_default(&scope.resources);
+        let mut effect = Self::default();
+
+        if is_open_without && !scope.resources.is_misnamed_cluster() {
+            let everyone = Scope::from(scope.resources.clone());
+            let operations = scope.resources.operations().iter().copied();
+            let ended = operations.filter(|it| !with.acls.allows(&everyone, *it));
+            effect.ended_default = Access::new(&everyone, ended);
+        }
+        if with.is_super_user(&scope.principal) && without.is_super_user(&scope.principal) {
+            return effect;
+        }
+
+        if !acl.is_allow() {
+            let denied = acl
+                .operations()
+                .filter(|it| is_open_without || without.acls.may_allow_part(scope, *it));
+            effect.denied = Access::new(scope, denied);
+        } else if !is_open_without || !without.acls.below(&scope.resources).is_empty() {
+            let granted = acl
+                .operations()
+                .filter(|it| with.acls.allows(scope, *it) && !without.acls.allows(scope, *it));
+            effect.granted = Access::new(scope, granted);
+        }
+        effect
+    }
+}
+
+/// Requests that are allowed in only one of the states.
+struct Access {
+    scope: Scope,
+    operations: Vec<AclOperation>,
+}
+
+impl Access {
+    /// `None` without any operation.
+    fn new(scope: &Scope, operations: impl Iterator<Item = AclOperation>) -> Option<Self> {
+        let operations: Vec<_> = operations.collect();
+        if operations.is_empty() {
+            return None;
+        }
+        Some(Self { scope: scope.clone(), operations })
+    }
+
+    fn describe(&self) -> String {
+        format!(
+            "{}: {} on {}",
+            self.scope.principal.describe(),
+            self.operations.iter().format(", "),
+            self.scope.describe_resources_and_hosts()
+        )
+    }
+
+    /// Wide access gets both codes, so that a gate on the first misses nothing.
+    fn report(&self, code: R, code_if_wide: R, found: &mut RiskList) {
+        found.add_with_details(code, self.describe());
+
+        let is_wide =
+            self.scope.principal == Principal::Everyone || self.scope.resources.is_entire_type();
+        if is_wide && !self.operations.iter().copied().all(is_harmless_operation) {
+            found.add(code_if_wide);
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! The ACLs of a cluster, indexed by their scopes.
+
+use super::{Acl, Hosts, Principal, Resources, Scope};
+use crate::base::sort::sort_by;
+use crate::image::{Broker, Image, METADATA_VERSION};
+use crate::kafka::codes::AclOperation;
+use std::cmp::Ordering;
+use std::collections::{BTreeSet, HashMap};
+
+// Kafka: MetadataVersion.isCidrAclSupported.
+const MIN_LEVEL_FOR_RANGES: i16 = 32;
+
+/// ACLs sorted by resource, principal and host. A lookup costs a binary search for each length of
+/// prefix that is in use.
+#[derive(Clone, Debug, Default)]
+pub struct AclSet {
+    sorted: Vec<Acl>,
+    /// Indexes into `sorted`.
+    by_principal: HashMap<Principal, Vec<usize>>,
+    name_prefix_lengths: BTreeSet<usize>,
+    host_prefix_lengths: BTreeSet<u8>,
+    /// Whether the brokers match CIDR ranges.
+    pub(crate) supports_ranges: bool,
+}
+
+impl AclSet {
+    /// The ACLs of a state.
+    pub fn from_image(image: &Image) -> Self {
+        let supports_ranges = brokers_support_ranges(image);
+        let records = image.acls().values();
+        let acls = records.filter_map(|&acl| Acl::read(image.records(), acl, supports_ranges));
+        Self::new(acls.collect(), supports_ranges)
+    }
+
+    pub(super) fn new(mut sorted: Vec<Acl>, supports_ranges: bool) -> Self {
+        sort_by(&mut sorted, |a, b| {
+            (&a.scope, &a.binding, a.record).cmp(&(&b.scope, &b.binding, b.record))
+        });
+
+        let mut set = Self { supports_ranges, ..Self::default() };
+        for (index, Acl { scope, .. }) in sorted.iter().enumerate() {
+            set.by_principal.entry(scope.principal.clone()).or_default().push(index);
+            if !scope.resources.is_single {
+                set.name_prefix_lengths.insert(scope.resources.name.len());
+            }
+            if let Hosts::Range(_, bits) = scope.hosts {
+                set.host_prefix_lengths.insert(bits);
+            }
+        }
+        Self { sorted, ..set }
+    }
+
+    /// All ACLs, in order.
+    pub fn iter(&self) -> std::slice::Iter<'_, Acl> {
+        self.sorted.iter()
+    }
+
+    /// The ACLs with exactly this principal.
+    pub(crate) fn with_principal(
+        &self,
+        principal: &Principal,
+    ) -> impl Iterator<Item = &Acl> + use<'_> {
+        self.by_principal.get(principal).into_iter().flatten().map(|index| &self.sorted[*index])
+    }
+
+    /// The ACLs that apply to all of these resources, for whichever principal and host.
+    pub(crate) fn for_resources(
+        &self,
+        resources: &Resources,
+    ) -> impl Iterator<Item = &Acl> + use<'_> {
+        self.sections(resources).into_iter().flatten()
+    }
+
+    /// The ACLs of each pattern that covers `resources`, the widest pattern first.
+    fn sections(&self, resources: &Resources) -> Vec<&[Acl]> {
+        let section = |name: &str, is_single: bool| {
+            let wanted = (resources.resource_type, name, is_single);
+            equal_range(&self.sorted, |Scope { resources: found, .. }| {
+                (found.resource_type, &*found.name, found.is_single).cmp(&wanted)
+            })
+        };
+
+        let mut sections = Vec::new();
+        let shortest = usize::from(resources.escapes_wildcard());
+        for &length in self.name_prefix_lengths.range(shortest..=resources.name.len()) {
+            if let Some(prefix) = resources.name.get(..length) {
+                sections.push(section(prefix, false));
+            }
+        }
+        if resources.is_single {
+            sections.push(section(&resources.name, true));
+        }
+        sections.retain(|section| !section.is_empty());
+        sections
+    }
+
+    /// The ACLs that apply to every request of a scope, in runs with the same scope.
+    fn covering_runs(&self, scope: &Scope) -> Vec<&[Acl]> {
+        let mut principals = vec![&Principal::Everyone, &scope.principal];
+        principals.dedup();
+        let mut ranges = vec![Hosts::Any];
+        ranges.extend(self.host_prefix_lengths.iter().filter_map(|&n| scope.hosts.widened_to(n)));
+
+        let mut runs = Vec::new();
+        for section in self.sections(&scope.resources) {
+            for principal in &principals {
+                let acls = equal_range(section, |found| found.principal.cmp(principal));
+                for hosts in &ranges {
+                    runs.push(equal_range(acls, |found| found.hosts.cmp(hosts)));
+                }
+            }
+        }
+        runs
+    }
+
+    /// The ACLs that apply to every request of a scope, whatever their operation. Of duplicates,
+    /// which a damaged log can have in any number, only the first is returned.
+    pub(super) fn covering(&self, scope: &Scope) -> Vec<&Acl> {
+        let mut found = Vec::new();
+        for mut run in self.covering_runs(scope) {
+            while let Some(first) = run.first() {
+                found.push(first);
+                run = &run[run.partition_point(|acl| acl.binding == first.binding)..];
+            }
+        }
+        found
+    }
+
+    /// The ACL that decides on a scope: a DENY that covers it, or else such an ALLOW. Narrower ACLs
+    /// may decide otherwise on parts of it.
+    pub(crate) fn deciding(&self, scope: &Scope, operation: AclOperation) -> Option<&Acl> {
+        let matching = self.covering(scope).into_iter();
+        matching.filter(|acl| acl.matches_operation(operation)).min_by_key(|acl| acl.is_allow())
+    }
+
+    /// Whether an ALLOW covers a scope, and no DENY does.
+    pub(crate) fn allows(&self, scope: &Scope, operation: AclOperation) -> bool {
+        self.deciding(scope, operation).is_some_and(Acl::is_allow)
+    }
+
+    /// Like [`Self::covering`], with duplicates: in a history these have different periods.
+    pub(super) fn all_covering(&self, scope: &Scope) -> impl Iterator<Item = &Acl> + use<'_> {
+        self.covering_runs(scope).into_iter().flatten()
+    }
+
+    /// The ACLs on parts of these resources.
+    pub(crate) fn below(&self, resources: &Resources) -> &[Acl] {
+        let start = self.sorted.partition_point(|acl| acl.scope.resources <= *resources);
+        let later = &self.sorted[start..];
+        &later[..later.partition_point(|acl| resources.covers(&acl.scope.resources))]
+    }
+
+    /// Whether these ACLs allow any request of a scope. If too many ACLs would have to be tried,
+    /// the answer is yes.
+    pub(crate) fn may_allow_part(&self, scope: &Scope, operation: AclOperation) -> bool {
+        /// Keeps a diff linear when thousands of wide DENYs come or go.
+        const MAX_CANDIDATES: usize = 1000;
+        if let Some(acl) = self.deciding(scope, operation) {
+            return acl.is_allow();
+        }
+
+        let by_resource = self.for_resources(&scope.resources).chain(self.below(&scope.resources));
+        let mut candidates: Vec<&Acl> = by_resource.take(MAX_CANDIDATES).collect();
+        if candidates.len() == MAX_CANDIDATES && scope.principal != Principal::Everyone {
+            let for_everyone = self.with_principal(&Principal::Everyone);
+            let by_principal = self.with_principal(&scope.principal).chain(for_everyone);
+            candidates = by_principal.take(MAX_CANDIDATES).collect();
+        }
+        if candidates.len() == MAX_CANDIDATES {
+            return true;
+        }
+
+        candidates.retain(|acl| acl.is_allow() && acl.matches_operation(operation));
+        let mut parts = candidates.iter().filter_map(|acl| acl.scope.intersection(scope));
+        parts.any(|part| self.allows(&part, operation))
+    }
+
+    /// The ACLs that equal an older one, each with that one.
+    pub(crate) fn duplicates(&self) -> impl Iterator<Item = (&Acl, &Acl)> {
+        let groups = self.sorted.chunk_by(|a, b| a.binding == b.binding);
+        groups.flat_map(|same| same[1..].iter().map(|acl| (acl, &same[0])))
+    }
+
+    /// Another ACL that makes this one pointless: it overrides it, or decides the same.
+    ///
+    /// An implied operation does not count, because `kafka-acls.sh --producer` and `--consumer` add
+    /// DESCRIBE beside the operation that implies it.
+    pub(crate) fn find_shadowing(&self, acl: &Acl) -> Option<&Acl> {
+        if !acl.can_match() || acl.has_untyped_principal() {
+            return None;
+        }
+
+        let mut others = self.covering(&acl.scope);
+        others.retain(|other| {
+            // Of two spellings of one rule, one has to stay.
+            let is_same_rule = other.scope == acl.scope
+                && other.is_allow() == acl.is_allow()
+                && other.binding.operation == acl.binding.operation;
+            if other.has_untyped_principal() || (is_same_rule && other.binding >= acl.binding) {
+                return false;
+            }
+            other.names_operation(acl.binding.operation) && (acl.is_allow() || !other.is_allow())
+        });
+        others.into_iter().min_by_key(|other| other.is_allow())
+    }
+}
+
+fn equal_range(acls: &[Acl], compare: impl Fn(&Scope) -> Ordering) -> &[Acl] {
+    let rest = &acls[acls.partition_point(|acl| compare(&acl.scope).is_lt())..];
+    // Most lookups find nothing.
+    if rest.first().is_none_or(|acl| compare(&acl.scope).is_ne()) {
+        return &[];
+    }
+    &rest[..rest.partition_point(|acl| compare(&acl.scope).is_eq())]
+}
+
+/// The level only decides whether a range may be added. Whether it matches depends on the software.
+fn brokers_support_ranges(image: &Image) -> bool {
+    let level = image.features().metadata_version();
+    if level.is_some_and(|(level, _)| level >= MIN_LEVEL_FOR_RANGES) {
+        return true;
+    }
+    let brokers = image.cluster().brokers();
+    !brokers.is_empty() && brokers.values().all(|broker| supports_ranges(image, broker))
+}
+
+fn supports_ranges(image: &Image, broker: &Broker) -> bool {
+    let Some(record) = image.records().broker_record(broker.registration) else { return false };
+    record.features.iter().any(|feature| {
+        feature.name == *METADATA_VERSION && feature.max_supported_version >= MIN_LEVEL_FOR_RANGES
+    })
+}

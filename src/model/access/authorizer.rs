@@ -1,0 +1,108 @@
+//! The decision on a request.
+
+use super::{Acl, AclSet, AuthorizerSettings, Principal, Resources, Scope};
+use crate::image::Image;
+use crate::kafka::codes::AclOperation;
+use crate::log::ServerProperties;
+
+/// Kafka's StandardAuthorizer with the ACLs and the settings of one state.
+#[derive(Clone, Debug)]
+pub struct Authorizer {
+    /// The ACLs of the state.
+    pub acls: AclSet,
+    /// The static configs, and which of them had to be assumed.
+    pub settings: AuthorizerSettings,
+}
+
+/// What the authorizer answers, and why.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Decision<'a> {
+    /// False also if the authorizer would fail.
+    pub is_allowed: bool,
+    /// The rule that decided.
+    pub reason: Reason<'a>,
+}
+
+/// A rule of the authorizer, in the order in which they are tried.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reason<'a> {
+    /// `authorizer.class.name` is empty, so everything is allowed.
+    NoAuthorizer,
+    /// The principal is in `super.users`, which no DENY overrides.
+    SuperUser,
+    /// A DENY matches, or else an ALLOW.
+    Acl(&'a Acl),
+    /// The resource has no ACL at all, and `allow.everyone.if.no.acl.found` is true.
+    NoAclFound,
+    /// Nothing allows it.
+    NotGranted,
+}
+
+impl Authorizer {
+    /// `files` are the `server.properties` of any nodes, or empty.
+    pub fn new(image: &Image, files: &[ServerProperties]) -> Self {
+        Self { acls: AclSet::from_image(image), settings: AuthorizerSettings::new(image, files) }
+    }
+
+    /// Decides on a request: one principal, resource and address. For a wider scope, this is the
+    /// decision on those of its requests that no narrower rule singles out.
+    // Kafka: StandardAuthorizerData.authorize.
+    pub fn decide(&self, scope: &Scope, operation: AclOperation) -> Decision<'_> {
+        let reason = if !self.settings.has_authorizer() {
+            Reason::NoAuthorizer
+        } else if self.is_super_user(&scope.principal) {
+            Reason::SuperUser
+        } else if let Some(acl) = self.acls.deciding(scope, operation) {
+            Reason::Acl(acl)
+        } else if self.is_open_by_default(&scope.resources) {
+            Reason::NoAclFound
+        } else {
+            Reason::NotGranted
+        };
+        Decision { is_allowed: reason.is_allow(), reason }
+    }
+
+    pub(crate) fn is_super_user(&self, principal: &Principal) -> bool {
+        matches!(principal, Principal::Named(name) if self.settings.super_users.contains(&**name))
+    }
+
+    /// Any ACL on a resource ends the default, even one for somebody else or one that never
+    /// matches.
+    pub(crate) fn is_open_by_default(&self, resources: &Resources) -> bool {
+        self.settings.allow_everyone_if_no_acl_found
+            && self.acls.for_resources(resources).next().is_none()
+    }
+
+    /// Why the real cluster may decide otherwise, in sentences. Empty if there is no such reason.
+    pub(crate) fn describe_doubts(&self) -> Vec<String> {
+        let mut doubts = Vec::new();
+        if self.settings.has_custom_authorizer() {
+            doubts.push(format!(
+                "The authorizer is {}, whose rules are unknown. This is what StandardAuthorizer \
+                 would decide.",
+                self.settings.authorizer
+            ));
+        }
+        if self.settings.has_authorizer()
+            && let Some((acl, original)) = self.acls.duplicates().next()
+        {
+            doubts.push(format!(
+                "ACL {} duplicates {}, so Kafka fails to load the ACLs: see `kraftlens explain \
+                 duplicate-acl`.",
+                acl.id, original.id
+            ));
+        }
+        doubts
+    }
+}
+
+impl Reason<'_> {
+    /// Whether the rule allows the requests that it decides on.
+    pub fn is_allow(&self) -> bool {
+        match self {
+            Self::NoAuthorizer | Self::SuperUser | Self::NoAclFound => true,
+            Self::Acl(acl) => acl.is_allow(),
+            Self::NotGranted => false,
+        }
+    }
+}

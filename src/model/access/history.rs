@@ -1,0 +1,195 @@
+//! Every ACL that a log has had, with the period in which it existed.
+
+use super::settings::AUTHORIZER_KEY;
+use super::{Acl, AclSet, Authorizer, Period};
+use crate::base::ids::{Offset, Uuid};
+use crate::image::{Broker, Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
+use crate::log::{BaseSnapshot, Log, ServerProperties};
+use crate::model::nodes::EventTime;
+use crate::source::RecordRef;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Who had access, from as far back as the files go up to one state. Kafka does not record
+/// `super.users` and `allow.everyone.if.no.acl.found`, so their last values count throughout.
+#[derive(Clone, Debug)]
+pub struct AccessHistory {
+    /// The authorizer of the state.
+    pub authorizer: Authorizer,
+    /// Including those that were removed.
+    pub(crate) all_acls: AclSet,
+    pub(super) all_denies: AclSet,
+    pub(super) periods_without_authorizer: Vec<Period>,
+}
+
+impl AccessHistory {
+    /// Reads the log of `image` once more, from its oldest files.
+    pub fn read(image: &Image, files: &[ServerProperties]) -> Self {
+        let log = image.log();
+        if log.may_have_unread_history()
+            && let Ok(longest) =
+                log.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
+        {
+            return Self::replay(&Arc::new(longest), image, files);
+        }
+        Self::replay(&Arc::new(Log::clone(log)), image, files)
+    }
+
+    /// Replays `log` as far as `image` goes. A running node may have written more since.
+    pub(crate) fn replay(log: &Arc<Log>, image: &Image, files: &[ServerProperties]) -> Self {
+        let authorizer = Authorizer::new(image, files);
+        let supports_ranges = authorizer.acls.supports_ranges;
+        let mut pass = ReplayPass::new(
+            log,
+            AccessRecorder::new(log, image.provenance().offset, supports_ranges),
+        );
+        pass.read_all();
+        let (_, mut recorder) = pass.pause();
+
+        let acls = recorder.take_acls(&authorizer.acls, image);
+        let denies = acls.iter().filter(|acl| !acl.is_allow()).cloned().collect();
+
+        let mut periods = recorder.periods_without_authorizer;
+        match periods.last_mut().filter(|last| last.is_current()) {
+            Some(last) if authorizer.settings.has_authorizer() => last.until = Some(by_end(image)),
+            None if !authorizer.settings.has_authorizer() => periods.push(Period::default()),
+            _ => {}
+        }
+
+        Self {
+            authorizer,
+            all_acls: AclSet::new(acls, supports_ranges),
+            all_denies: AclSet::new(denies, supports_ranges),
+            periods_without_authorizer: periods,
+        }
+    }
+}
+
+struct AccessRecorder<'a> {
+    log: &'a Log,
+    last_offset: Offset,
+    supports_ranges: bool,
+    current_acls: BTreeMap<Uuid, Acl>,
+    removed_acls: Vec<Acl>,
+    brokers_without_authorizer: BTreeSet<i32>,
+    periods_without_authorizer: Vec<Period>,
+}
+
+impl<'a> AccessRecorder<'a> {
+    fn new(log: &'a Log, last_offset: Offset, supports_ranges: bool) -> Self {
+        Self {
+            log,
+            last_offset,
+            supports_ranges,
+            current_acls: BTreeMap::new(),
+            removed_acls: Vec::new(),
+            brokers_without_authorizer: BTreeSet::new(),
+            periods_without_authorizer: Vec::new(),
+        }
+    }
+
+    fn read_acl(&self, record: Option<RecordRef>) -> Option<Acl> {
+        let acl = Acl::read(RecordResolver::from_log(self.log), record?, self.supports_ranges)?;
+        // The handle means nothing outside this log.
+        Some(Acl { record: None, ..acl })
+    }
+
+    fn on_acl(&mut self, before: Option<Acl>, after: Option<Acl>, time: Option<EventTime>) {
+        if before == after {
+            return;
+        }
+        if let Some(mut acl) = before.and_then(|acl| self.current_acls.remove(&acl.id)) {
+            acl.period.until = time;
+            self.removed_acls.push(acl);
+        }
+        if let Some(mut acl) = after {
+            acl.period.since = time;
+            self.current_acls.insert(acl.id, acl);
+        }
+    }
+
+    /// Whether a broker has an authorizer. `None` if it does not report that.
+    fn has_authorizer(&self, broker: Option<&Broker>) -> Option<bool> {
+        let configs = RecordResolver::from_log(self.log).static_configs(broker?)?;
+        let class = configs.get(AUTHORIZER_KEY)?.unwrap_or_default();
+        Some(!class.to_str().trim().is_empty())
+    }
+
+    fn on_broker(
+        &mut self,
+        id: i32,
+        before: Option<&Broker>,
+        after: Option<&Broker>,
+        time: Option<EventTime>,
+    ) {
+        if self.has_authorizer(after) == Some(false) {
+            if self.brokers_without_authorizer.is_empty() {
+                // A first report does not say since when it has been so.
+                let is_first_report = before.is_some() && self.has_authorizer(before).is_none();
+                let since = if is_first_report { None } else { time };
+                self.periods_without_authorizer.push(Period { since, until: None });
+            }
+            self.brokers_without_authorizer.insert(id);
+        } else if self.brokers_without_authorizer.remove(&id)
+            && self.brokers_without_authorizer.is_empty()
+            && let Some(period) = self.periods_without_authorizer.last_mut()
+        {
+            period.until = time;
+        }
+    }
+
+    /// All ACLs with their periods. If records are missing or damaged, the log does not lead to the
+    /// state. Then the state is right, and the times of what differs are upper bounds.
+    fn take_acls(&mut self, in_state: &AclSet, image: &Image) -> Vec<Acl> {
+        let mut acls = std::mem::take(&mut self.removed_acls);
+        for mut acl in in_state.iter().cloned() {
+            match self.current_acls.get(&acl.id) {
+                Some(replayed) if replayed.binding == acl.binding => {
+                    acl.period = replayed.period;
+                    self.current_acls.remove(&acl.id);
+                }
+                _ => acl.period.since = acl.record.and_then(|it| record_time(image.log(), it)),
+            }
+            acls.push(acl);
+        }
+
+        for mut acl in std::mem::take(&mut self.current_acls).into_values() {
+            acl.period.until = Some(by_end(image));
+            acls.push(acl);
+        }
+        acls
+    }
+}
+
+impl Observer for AccessRecorder<'_> {
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::SkipRoutineChanges
+    }
+
+    fn on_change(&mut self, handle: RecordRef, change: &Change) {
+        let time = record_time(self.log, handle);
+        if time.is_some_and(|it| it.is_exact && it.offset > self.last_offset) {
+            return;
+        }
+
+        match change {
+            Change::AclScramOrToken { before, after } => {
+                self.on_acl(self.read_acl(*before), self.read_acl(*after), time);
+            }
+            Change::Broker { id, before, after } => {
+                self.on_broker(*id, before.as_deref(), after.as_deref(), time);
+            }
+            _ => {}
+        }
+    }
+}
+
+fn record_time(log: &Log, record: RecordRef) -> Option<EventTime> {
+    log.origin(record).as_ref().map(EventTime::from)
+}
+
+/// At some point up to the end of the state.
+fn by_end(image: &Image) -> EventTime {
+    let end = image.provenance();
+    EventTime { offset: end.offset, time: end.time, is_exact: false }
+}

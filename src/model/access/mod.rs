@@ -1,0 +1,28 @@
+//! Who may do what: the one model of Kafka's StandardAuthorizer (KIP-801).
+//!
+//! An ACL is about a [`Scope`]: principals, resources and client addresses. In each of the three,
+//! two sets are either disjoint or one contains the other. So the ACLs that cover a scope can be
+//! looked up, and nothing here walks over topics or compares all ACLs with each other.
+
+mod acl;
+mod acl_set;
+mod authorizer;
+mod history;
+mod hosts;
+mod period;
+mod rights;
+mod scope;
+mod settings;
+mod users;
+
+pub use acl::Acl;
+pub(crate) use acl::is_harmless_operation;
+pub use acl_set::AclSet;
+pub use authorizer::{Authorizer, Decision, Reason};
+pub use history::AccessHistory;
+pub use hosts::Hosts;
+pub use period::Period;
+pub use rights::{AccessFilter, Answer, Right};
+pub use scope::{Principal, Resources, Scope};
+pub use settings::AuthorizerSettings;
+pub(crate) use users::{User, find_users};

@@ -1,0 +1,80 @@
+//! Fields of users.
+
+use super::{Field, FieldType as T};
+use crate::model::access::{Principal, User};
+use crate::model::{DerivedState, Id, Object};
+
+pub(super) static USER: &[Field] = &[
+    Field::text("principal", "TYPE:NAME; User:* has the ACLs for everyone and the default quotas")
+        .default_column()
+        .identity()
+        .read(|o, to| to.put(name(o))),
+    Field::new(
+        "login",
+        T::Texts,
+        "",
+        "SCRAM mechanisms, and token; other ways to log in are not in the metadata",
+    )
+    .default_column()
+    .derive_from_state(|o, d, to| {
+        to.put_all(user(o, d).into_iter().flat_map(|user| &user.logins).map(String::as_str))
+    }),
+    Field::flag("superUser", "it is in super.users; null if that config is unknown")
+        .default_column()
+        .derive_from_state(|o, d, to| {
+            if d.authorizer().settings.knows_super_users() {
+                to.put(d.authorizer().is_super_user(&Principal::new(name(o))));
+            } else {
+                to.null();
+            }
+        }),
+    Field::new("quotas", T::Texts, "", "the quotas that are set for it, as KEY=VALUE")
+        .default_column()
+        .derive_from_state(|o, d, to| {
+            let quotas = user(o, d).into_iter().flat_map(|user| &user.quotas);
+            to.put_all(quotas.map(|(key, value)| format!("{key}={value}")));
+        }),
+    Field::number("aclCount", "ACLs", "how many ACLs name it").derive_from_state(|o, d, to| {
+        to.put(d.authorizer().acls.with_principal(&Principal::new(name(o))).count())
+    }),
+    Field::new(
+        "rights",
+        T::Texts,
+        "",
+        "what the ACLs that name it allow or deny in effect; see `access`",
+    )
+    .default_column()
+    .derive_from_state(|o, d, to| to.put_all(describe_rights(o, d).into_iter())),
+];
+
+fn name<'o>(object: &'o Object<'_>) -> &'o str {
+    extract!(object.id(), Id::User(name) => &**name).unwrap_or_default()
+}
+
+fn user<'d>(object: &Object<'_>, derived: &'d DerivedState<'_>) -> Option<&'d User> {
+    derived.users().get(name(object))
+}
+
+/// `READ topic orders`. An operation that another one implies is left out.
+fn describe_rights(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<String> {
+    let authorizer = derived.authorizer();
+    let principal = Principal::new(name(object));
+    if !authorizer.settings.has_authorizer() {
+        return vec!["everything: no authorizer is on".to_owned()];
+    }
+    if authorizer.is_super_user(&principal) {
+        return vec!["everything".to_owned()];
+    }
+
+    let mut texts = Vec::new();
+    for acl in authorizer.acls.with_principal(&principal) {
+        let Some(mut right) = authorizer.effective_right(acl) else { continue };
+        if acl.is_allow() && right.operations.contains(&acl.binding.operation) {
+            right.operations = vec![acl.binding.operation];
+        }
+        let denial = if acl.is_allow() { "" } else { "not " };
+        let operations = right.describe_operations().replace(", ", "/");
+        texts.push(format!("{denial}{operations} {}", right.scope.describe_resources_and_hosts()));
+    }
+    texts
+}

@@ -1,0 +1,272 @@
+//! Who may do what, as `access`, the report and the browser show it.
+
+use crate::base::text::{
+    Thousands, Utc, UtcNoSuffix, counted, join_and, to_sentence, truncate_end,
+};
+use crate::history::HistoryBounds;
+use crate::image::Image;
+use crate::kafka::codes::{AclOperation, AclResourceType};
+use crate::log::Moment;
+use crate::model::access::{
+    AccessFilter, AccessHistory, Answer, Authorizer, Hosts, Principal, Reason, Resources, Right,
+    Scope, find_users,
+};
+use crate::model::nodes::EventTime;
+use crate::model::{Kind, Selector, TopicNames, suggest_selectors};
+use std::collections::BTreeSet;
+
+/// Rights as the cells of a table, the head first. It has the column `until` if any right ended.
+pub(crate) fn rights_table(rights: &[Right<'_>]) -> Vec<Vec<String>> {
+    /// Every row is padded to the longest name. This is more than any topic has.
+    const MAX_NAME_WIDTH: usize = 320;
+    const UNTIL_COLUMN: usize = 4;
+
+    let head = ["principal", "access", "resource", "since", "until", "through"];
+    let mut rows = vec![Vec::from(head.map(str::to_owned))];
+    for right in rights {
+        let denial = if right.reason.is_allow() { "" } else { "denied: " };
+        let cells = [
+            right.scope.principal.to_string(),
+            format!("{denial}{}", right.describe_operations()),
+            describe_resources(right),
+            right.period.since.map_or("unknown".to_owned(), describe_time),
+            right.period.until.map_or("-".to_owned(), describe_time),
+            describe_rule(right),
+        ];
+        rows.push(cells.iter().map(|it| truncate_end(it, MAX_NAME_WIDTH).to_string()).collect());
+    }
+
+    if rights.iter().all(|right| right.period.is_current()) {
+        for row in &mut rows {
+            row.remove(UNTIL_COLUMN);
+        }
+    }
+    rows
+}
+
+fn describe_resources(right: &Right<'_>) -> String {
+    let resources = right.scope.describe_resources_and_hosts();
+    if right.reason == Reason::NoAclFound && !right.scope.resources.is_single {
+        return format!("{resources} without an ACL");
+    }
+    resources
+}
+
+fn describe_time(when: EventTime) -> String {
+    if when.time.0 < 0 {
+        return "unknown".to_owned();
+    }
+    let bound = if when.is_exact { "" } else { "before " };
+    format!("{bound}{}", UtcNoSuffix(when.time))
+}
+
+/// Names the rule, and says in what an ACL is wider than the row.
+fn describe_rule(right: &Right<'_>) -> String {
+    let acl = match right.reason {
+        Reason::Acl(acl) => acl,
+        Reason::NoAuthorizer => return "no authorizer".to_owned(),
+        Reason::SuperUser => return "super.users".to_owned(),
+        Reason::NoAclFound | Reason::NotGranted => {
+            return "allow.everyone.if.no.acl.found".to_owned();
+        }
+    };
+
+    let mut text = format!("ACL {}", acl.id);
+    if acl.has_untyped_principal() {
+        return text + ", whose principal has no type";
+    }
+    if acl.scope.principal != right.scope.principal {
+        text += " for everyone";
+    }
+    if acl.scope.resources != right.scope.resources {
+        text += &format!(" on {}", acl.scope.resources);
+    }
+    text
+}
+
+/// The answer to "may this principal do that?", and its reason.
+pub(crate) fn describe_answer(
+    authorizer: &Authorizer,
+    scope: &Scope,
+    operation: AclOperation,
+    answer: Answer,
+) -> String {
+    let who = scope.principal.describe();
+    let what = format!("{operation} {}", scope.describe_resources_and_hosts());
+    let why = match authorizer.decide(scope, operation).reason {
+        Reason::NoAuthorizer => "No authorizer is on, so ACLs are not enforced".to_owned(),
+        Reason::SuperUser => format!("{who} is a super user"),
+        Reason::Acl(acl) if acl.has_untyped_principal() => {
+            "Requests fail, because the principal of an ACL has no type".to_owned()
+        }
+        Reason::Acl(acl) => format!("An ACL {}", acl.describe()),
+        Reason::NoAclFound => {
+            "It has no ACL, and allow.everyone.if.no.acl.found is true".to_owned()
+        }
+        Reason::NotGranted => "No ACL allows it".to_owned(),
+    };
+
+    match answer {
+        Answer::Yes => format!("Yes: {who} may {what}. {why}."),
+        Answer::No => format!("No: {who} may not {what}. {why}."),
+        Answer::Partly if scope.resources.is_single => {
+            format!("{who} may {what} only from some addresses. Ask about one with --host.")
+        }
+        Answer::Partly => format!(
+            "{who} may {what} only in part. Ask about one resource, and one address with --host."
+        ),
+    }
+}
+
+/// The sentence above a list of rights. Without a period, they are those of the state.
+pub(crate) fn summarize_rights(
+    rights: &[Right<'_>],
+    filter: &AccessFilter,
+    period: Option<HistoryBounds>,
+) -> String {
+    let is_past = period.is_some();
+    if !is_past && rights.iter().any(|right| right.reason == Reason::NoAuthorizer) {
+        return "No authorizer is on: everyone may do everything, and ACLs are not enforced."
+            .to_owned();
+    }
+
+    let granted = rights.iter().filter(|right| right.reason.is_allow());
+    let principals: BTreeSet<&Principal> = granted.map(|right| &right.scope.principal).collect();
+    let is_plural = principals.len() > 1 && !principals.contains(&Principal::Everyone);
+    let verb = if is_past {
+        "had"
+    } else if is_plural {
+        "have"
+    } else {
+        "has"
+    };
+    let subject = match (principals.first(), &filter.scope.principal) {
+        (None, Principal::Everyone) => format!("No principal {verb}"),
+        (None, asked) => format!("{asked} {verb} no"),
+        (Some(Principal::Everyone), _) => format!("Everyone {verb} some"),
+        (Some(only), _) if !is_plural => format!("{only} {verb}"),
+        _ => format!("{} principals {verb}", Thousands(principals.len() as u64)),
+    };
+
+    let mut sentence = subject;
+    if let Some(operation) = filter.operation {
+        sentence += &format!(" {operation}");
+    }
+    sentence += " access";
+    let resources = &filter.scope.resources;
+    if resources.is_single || !resources.name.is_empty() {
+        sentence += &format!(" to {resources}");
+    } else if *resources != Resources::everything() {
+        sentence += &format!(" to {}s", resources.type_noun());
+    }
+    if filter.scope.hosts != Hosts::Any {
+        sentence += &format!(" from {}", filter.scope.hosts);
+    }
+    if let Some(HistoryBounds { from, to }) = period {
+        let from = from.map_or("the start".to_owned(), describe_moment);
+        let to = to.map_or("the end of the log".to_owned(), describe_moment);
+        sentence += &format!(" between {from} and {to}");
+    }
+
+    let acls: BTreeSet<_> = rights
+        .iter()
+        .filter_map(|right| match right.reason {
+            Reason::Acl(acl) if !acl.is_allow() => Some(acl.id),
+            _ => None,
+        })
+        .collect();
+    if !principals.is_empty() && !acls.is_empty() {
+        let denies = counted(Thousands(acls.len() as u64), "ACL denies", "ACLs deny");
+        sentence += &format!(", except for what {denies}");
+    }
+    sentence + "."
+}
+
+fn describe_moment(moment: Moment) -> String {
+    match moment {
+        Moment::Time(time) => Utc(time).to_string(),
+        Moment::Offset(_) => moment.to_string(),
+    }
+}
+
+/// What a reader must know beside the rights, in sentences: likely typos, ACLs without effect, and
+/// the settings that had to be assumed.
+pub(crate) fn access_notes(
+    history: &AccessHistory,
+    image: &Image,
+    filter: &AccessFilter,
+) -> Vec<String> {
+    let authorizer = &history.authorizer;
+    let scope = &filter.scope;
+    let mut notes = authorizer.describe_doubts();
+    notes.extend(missing_topic_note(image, &scope.resources));
+    if let Principal::Named(name) = &scope.principal
+        && history.all_acls.with_principal(&scope.principal).next().is_none()
+        && !find_users(image, authorizer).contains_key(name)
+    {
+        notes.push(format!("{name} has no credential, ACL or quota. Check its spelling and case."));
+    }
+    notes.extend(unmatched_host_note(authorizer, scope));
+    notes.extend(cluster_permission_note(authorizer, filter));
+    notes.extend(authorizer.settings.describe_assumptions());
+    notes
+}
+
+fn missing_topic_note(image: &Image, resources: &Resources) -> Option<String> {
+    let is_topic = resources.resource_type == AclResourceType::TOPIC && resources.is_single;
+    if !is_topic || image.topics().by_name(&resources.name).is_some() {
+        return None;
+    }
+
+    let mut names = TopicNames::default();
+    for record in image.topics().iter().filter_map(|topic| image.records().read(topic.record())) {
+        names.insert(&record);
+    }
+    let selector = Selector::Named(Kind::Topic, (*resources.name).into());
+    let similar = suggest_selectors(&selector, image, &names);
+
+    let mut note = to_sentence(&format!("{resources} does not exist; ACLs apply to its name"));
+    if let Some(similar) = similar.iter().find(|name| name.starts_with("topic:")) {
+        note += &format!(" Did you mean {similar}?");
+    }
+    Some(note)
+}
+
+fn unmatched_host_note(authorizer: &Authorizer, scope: &Scope) -> Option<String> {
+    let mut unmatched = authorizer.acls.iter().filter(|acl| {
+        acl.scope.hosts == Hosts::Nobody
+            && Scope { hosts: Hosts::Any, ..acl.scope.clone() }.intersection(scope).is_some()
+    });
+    let first = unmatched.next()?;
+    let host = &first.binding.host;
+    let reason = Hosts::parse(host, authorizer.acls.supports_ranges).err()?;
+
+    let mut note = format!("ACL {} never matches its host {host}: {reason}.", first.id);
+    let others = unmatched.count();
+    if others > 0 {
+        note += &format!(" `kraftlens audit` reports {} more.", Thousands(others as u64));
+    }
+    Some(note)
+}
+
+// Kafka: ControllerApis.createTopics and deleteTopics ask about the cluster first.
+fn cluster_permission_note(authorizer: &Authorizer, filter: &AccessFilter) -> Option<String> {
+    if filter.scope.resources.resource_type != AclResourceType::TOPIC {
+        return None;
+    }
+    let cluster = Scope { resources: Resources::cluster(), ..filter.scope.clone() };
+    let mut operations = vec![AclOperation::CREATE, AclOperation::DELETE];
+    operations.retain(|operation| {
+        let is_allowed = authorizer.is_open_by_default(&cluster.resources)
+            || authorizer.acls.may_allow_part(&cluster, *operation);
+        is_allowed && filter.includes(*operation)
+    });
+    if operations.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "{} can also be done through the same right on the cluster, for every topic: see \
+         `kraftlens access PATH cluster`.",
+        join_and(operations)
+    ))
+}

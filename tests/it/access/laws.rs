@@ -1,0 +1,129 @@
+//! Laws on random histories of ACLs.
+
+use crate::support::builder::state;
+use crate::support::random_acls::{ADDRESSES, Request, random_acl_history, random_settings};
+use crate::support::random_history::random::Random;
+use kraftlens::internal::diff::{Comparison, RiskCode, Selection};
+use kraftlens::internal::log::ServerProperties;
+use kraftlens::internal::model::access::{
+    AccessFilter, AccessHistory, Answer, Authorizer, Hosts, Reason, Right, Scope,
+};
+
+fn seeds() -> std::ops::Range<u64> {
+    if std::env::var_os("KRAFTLENS_MANY_CASES").is_some() { 0..300 } else { 0..12 }
+}
+
+fn settings(random: &mut Random) -> [ServerProperties; 1] {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, random_settings(random)).unwrap();
+    [ServerProperties::read_from_disk(file.path()).unwrap()]
+}
+
+fn is_allowed(authorizer: &Authorizer, request: &Request) -> bool {
+    authorizer.decide(&request.scope(), request.operation).is_allowed
+}
+
+/// What a reader of the rows concludes about a request at an offset.
+fn rows_allow(rights: &[Right<'_>], request: &Request, offset: i64) -> bool {
+    let scope = request.scope();
+    let applying = rights.iter().filter(|right| {
+        right.operations.contains(&request.operation)
+            && right.scope.intersection(&scope).is_some()
+            && right.period.since.is_none_or(|since| since.offset.0 <= offset)
+            && right.period.until.is_none_or(|until| offset < until.offset.0)
+    });
+    let reasons: Vec<Reason<'_>> = applying.map(|right| right.reason).collect();
+    reasons.contains(&Reason::SuperUser)
+        || (!reasons.is_empty() && reasons.iter().all(Reason::is_allow))
+}
+
+#[test]
+fn periods_of_rights_match_the_decisions_at_every_offset() {
+    for seed in seeds() {
+        let mut random = Random::new(seed);
+        let records = random_acl_history(&mut random, 30);
+        let files = settings(&mut random);
+        let history = AccessHistory::read(state(&records).image(), &files);
+        let authorizers: Vec<Authorizer> = (1..=records.len())
+            .map(|count| Authorizer::new(state(&records[..count]).image(), &files))
+            .collect();
+        let all_rights = history.rights(&AccessFilter::default());
+
+        for _ in 0..40 {
+            let request = Request::random(&mut random);
+            let scope = Scope::from(request.resource.clone());
+            let by_resource = history.rights(&AccessFilter { scope, operation: None });
+            // The rows about one request need no exceptions.
+            let mut exact =
+                history.rights(&AccessFilter { scope: request.scope(), operation: None });
+            exact.retain(|right| right.reason.is_allow());
+
+            for (offset, authorizer) in (0..).zip(&authorizers) {
+                let expected = is_allowed(authorizer, &request);
+                let mut listings = vec![&exact, &by_resource];
+                // The rows of this default and of `*` do not list the resources they leave out.
+                if !authorizer.settings.allow_everyone_if_no_acl_found
+                    && !request.resource.escapes_wildcard()
+                {
+                    listings.push(&all_rights);
+                }
+                for rights in listings {
+                    let listed = rows_allow(rights, &request, offset);
+                    assert_eq!(listed, expected, "seed {seed}, offset {offset}: {request:?}");
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn answer_without_a_host_is_true_of_every_host() {
+    for seed in seeds() {
+        let mut random = Random::new(seed);
+        let state = state(&random_acl_history(&mut random, 40));
+        let authorizer = Authorizer::new(state.image(), &settings(&mut random));
+        for _ in 0..100 {
+            let request = Request::random(&mut random);
+            let scope = Scope { hosts: Hosts::Any, ..request.scope() };
+            let expected = match authorizer.answer(&scope, request.operation) {
+                Answer::Partly => continue,
+                answer => answer == Answer::Yes,
+            };
+            for address in ADDRESSES {
+                let request = Request { address, ..request.clone() };
+                assert_eq!(is_allowed(&authorizer, &request), expected, "{seed}: {request:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn diff_misses_no_access_that_opens_or_closes() {
+    let selection = Selection::default();
+    for seed in seeds() {
+        let mut random = Random::new(seed);
+        let records = random_acl_history(&mut random, 24);
+        let files = settings(&mut random);
+        let mut requests: Vec<Request> = (0..300).map(|_| Request::random(&mut random)).collect();
+        // Not modeled: the wildcard and the prefix `*` overlap in a resource that is called `*`.
+        requests.retain(|request| *request.resource.name != *"*");
+
+        for count in (1..records.len() - 2).step_by(2) {
+            let before = state(&records[..count]);
+            let after = state(&records[..=count + random.below(3)]);
+            let comparison =
+                Comparison::new(&before, &after, &selection).with_server_properties(&files);
+            let codes = comparison.run::<()>(&mut |_| Ok(())).unwrap().by_risk_code;
+
+            let before = Authorizer::new(before.image(), &files);
+            let after = Authorizer::new(after.image(), &files);
+            for request in &requests {
+                let is_open = is_allowed(&after, request);
+                if is_open != is_allowed(&before, request) {
+                    let code = if is_open { RiskCode::AclWidened } else { RiskCode::AclNarrowed };
+                    assert!(codes.contains_key(&code), "seed {seed}, {count}: {request:?}");
+                }
+            }
+        }
+    }
+}
