@@ -6,6 +6,7 @@
 //!     cargo bench --bench commands -- OTHER        # beside another build of kraftlens
 //!     cargo bench --bench commands -- --export     # only `export`
 //!     cargo bench --bench commands -- --count      # instructions, against instructions.txt
+//!     cargo bench --bench commands -- --access     # only the commands about ACLs
 //!
 //! Output is read from a pipe and dropped.
 
@@ -66,6 +67,9 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).filter(|arg| arg != "--bench").collect();
     if arguments.iter().any(|arg| arg == "--count") {
         return count(&large::write_snapshot(dir.path(), FEW_TOPICS, PARTITIONS));
+    }
+    if arguments.iter().any(|arg| arg == "--access") {
+        return measure_access(dir.path());
     }
     let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
     if arguments.iter().any(|arg| arg == "--export") {
@@ -149,7 +153,36 @@ fn main() -> ExitCode {
         "info of a small directory: {:.1} ms",
         median_time(KRAFTLENS, &small, &["info", "PATH"]) * 1e3
     );
-    ExitCode::SUCCESS
+    measure_access(dir.path())
+}
+
+/// With ten times as many ACLs and topics, a quadratic command would take 100 times as long.
+fn measure_access(directory: &Path) -> ExitCode {
+    const MAX_GROWTH: f64 = 25.0;
+    let few = directory.join("few-acls");
+    let many = directory.join("many-acls");
+    large::acls::write(&few, TOPICS / 10);
+    large::acls::write(&many, TOPICS);
+
+    let mut status = ExitCode::SUCCESS;
+    for line in [
+        "access PATH",
+        "access PATH --from 0 -o csv",
+        "access PATH topic:topic-1230",
+        "access PATH User:app-7 topics --operation write",
+        "list users PATH",
+        "audit PATH",
+        "diff PATH --from 5000",
+    ] {
+        let command: Vec<&str> = line.split(' ').collect();
+        let seconds = median_time(KRAFTLENS, &many, &command);
+        let growth = seconds / median_time(KRAFTLENS, &few, &command);
+        println!("100,000 ACLs: {line:50} {seconds:.2} s, {growth:.1} times that of 10,000");
+        if growth > MAX_GROWTH {
+            status = ExitCode::FAILURE;
+        }
+    }
+    status
 }
 
 /// Parquet should take at most 10 times as long as `READ`, and at most 200 MiB more.

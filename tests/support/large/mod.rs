@@ -1,6 +1,8 @@
 //! A deterministic snapshot with many partitions, for benchmarks and memory tests.
 
 #[allow(dead_code, reason = "only benchmarks use it")]
+pub(crate) mod acls;
+#[allow(dead_code, reason = "only benchmarks use it")]
 pub(crate) mod busy;
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};

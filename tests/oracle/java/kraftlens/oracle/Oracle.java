@@ -32,6 +32,11 @@ public final class Oracle {
                     System.out.println(Counts.of(Replay.of(Path.of(path), Long.MAX_VALUE).image()));
                 }
             }
+            case "authorize" -> {
+                for (String directory : operands) {
+                    System.out.println(Authorizations.decideAll(Path.of(directory)));
+                }
+            }
             case "records" -> records(operands);
             case "dump" -> DumpLog.toStandardOutput(operands);
             case "time" -> time(Path.of(operands.get(0)));
