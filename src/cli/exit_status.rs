@@ -178,7 +178,7 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
         }
         ErrorKind::NoMetadata => {
             "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of \
-             its log.dirs"
+             its log.dirs. An empty volume is not formatted, or not mounted"
         }
         ErrorKind::InvalidSchema(_) => {
             "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, \

@@ -1,9 +1,11 @@
 //! The first line of an answer.
 
-use super::{Diagnosis, Scope, Situation};
-use crate::base::problem::Code;
-use crate::base::text::{Thousands, counted};
+use super::{Cause, Diagnosis, Scope, Situation};
+use crate::base::problem::{Code, Severity};
+use crate::base::text::{Thousands, counted, join_with_noun};
 use crate::evidence::Cluster;
+use crate::predict::{Outcome, ReplicaFate};
+use std::collections::BTreeSet;
 
 impl Diagnosis {
     /// The first line of an answer: the worst problem, or the situation.
@@ -17,12 +19,10 @@ impl Diagnosis {
                         .to_owned()
                 }
                 _ if !self.situation.has_cluster_state() => situation,
-                _ => {
-                    format!(
-                        "{situation} {}",
-                        self.no_problem_caveat().unwrap_or_else(|| "No problem found.".to_owned())
-                    )
-                }
+                _ => match self.no_problem_caveat() {
+                    Some(caveat) => format!("{situation} {caveat}"),
+                    None => format!("No problem found. {situation}"),
+                },
             };
         };
         let problem = first.describe(cluster, self.offline_partition_count());
@@ -76,4 +76,43 @@ impl Diagnosis {
             )),
         }
     }
+}
+
+/// Who is hurt by the worst problem of the files, according to the outcome of a start.
+pub(super) fn describe_impact(
+    cause: &Cause,
+    cluster: &Cluster,
+    outcome: &Outcome,
+) -> Option<String> {
+    if cause.scope == Scope::State
+        || cause.problem.severity < Severity::Error
+        || cause.summary_names_nodes
+    {
+        return None;
+    }
+
+    let mut obstacles = cause.nodes.iter().flat_map(|&node| &outcome.nodes[node].obstacles);
+    let stops_nodes =
+        obstacles.any(|obstacle| obstacle.stops_node && obstacle.defect.code == cause.problem.code);
+    if stops_nodes && outcome.quorum.has_majority == Some(false) {
+        return Some("The cluster cannot start.".to_owned());
+    }
+    // A voter that is not here may have all records.
+    if cause.scope != Scope::Quorum && !cluster.absent_voters().is_empty() {
+        return None;
+    }
+
+    let loss = &outcome.loss;
+    let strays = loss.replicas.iter().filter(|replica| replica.fate == ReplicaFate::RenamedToStray);
+    let mut topics: BTreeSet<&str> = strays.map(|replica| &*replica.topic).collect();
+    topics.extend(loss.objects.iter().filter_map(|object| object.strip_prefix("topic:")));
+    let topics = match topics.len() {
+        0 if loss.may_reuse_ids_or_epochs && !outcome.data_ahead.is_empty() => {
+            return Some("After a start, brokers can silently drop new messages.".to_owned());
+        }
+        0 => return None,
+        1..=3 => join_with_noun("topic", &Vec::from_iter(topics)),
+        count => format!("{} topics", Thousands(count as u64)),
+    };
+    Some(format!("A start can lose the data of {topics}."))
 }

@@ -3,6 +3,7 @@
 //! `info`, `audit`, `verify` and the browser all call [`diagnose`], and only select from
 //! its result.
 
+mod all_disks;
 mod backup;
 mod causes;
 mod cross_node;
@@ -93,19 +94,30 @@ pub fn diagnose(
             causes.push(Cause::new(problem, Scope::State, []));
         }
     }
+    if causes.iter().all(|cause| cause.problem.code != Code::FAILED_ELECTIONS) {
+        causes.extend(find_isolated_voter(cluster, options));
+    }
     let misaddressed = cross_node::voter_addresses::check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
-    record_config_checks(&mut outcome, &election, &causes);
+    record_config_checks(&mut outcome, cluster, &causes);
+    if options.audit_options.overrides.active_controller_release.is_some() {
+        record_release_checks(&mut outcome, &causes);
+    }
+    outcome.quorum.has_majority = has_majority(&election, &outcome.nodes);
 
     let situation = Situation::from_audit(&audit);
     let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
     causes.splice(0..0, replicas::describe_incomplete_replicas(&outcome));
+    causes.splice(0..0, all_disks::check_disks(cluster, &outcome));
     causes.splice(0..0, cross_node::check_quorum(&election));
     for cause in &mut causes {
         severity_ranking::adjust_severity(cause, cluster, &situation);
     }
     let mut causes = links::move_symptoms_under_causes(causes);
     severity_ranking::sort_by_harm(&mut causes, &outcome);
+    if let Some(first) = causes.first_mut() {
+        first.impact = headline::describe_impact(first, cluster, &outcome);
+    }
 
     let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &outcome);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
@@ -153,9 +165,9 @@ fn check_nodes(
 }
 
 /// Adds to an outcome what the rules have found out about each node's configuration.
-fn record_config_checks(outcome: &mut Outcome, election: &QuorumElection<'_>, causes: &[Cause]) {
+fn record_config_checks(outcome: &mut Outcome, cluster: &Cluster, causes: &[Cause]) {
     let has_fatal_config = causes.iter().any(|cause| cause.fatal_config().is_some());
-    for (start, node) in outcome.nodes.iter_mut().zip(&election.cluster.nodes) {
+    for (start, node) in outcome.nodes.iter_mut().zip(&cluster.nodes) {
         if node.config.is_some() && !has_fatal_config {
             start.set_checked(StartCondition::Configuration);
         }
@@ -170,7 +182,38 @@ fn record_config_checks(outcome: &mut Outcome, election: &QuorumElection<'_>, ca
             }
         }
     }
-    outcome.quorum.has_majority = has_majority(election, &outcome.nodes);
+}
+
+/// Adds to an outcome what the rules have found out about the release that was given.
+fn record_release_checks(outcome: &mut Outcome, causes: &[Cause]) {
+    use rules::features::{old_metadata_version, unsupported_feature};
+    let codes = [old_metadata_version::RULE.code(), unsupported_feature::RULE.code()];
+    let mut problems = causes.iter().map(|cause| &cause.problem);
+    let refusal = problems
+        .find(|problem| codes.contains(&problem.code) && problem.severity == Severity::Error);
+    for start in &mut outcome.nodes {
+        if let Some(problem) = refusal {
+            start.set_failed(StartCondition::Release, problem.defect.clone());
+        } else if !start.metadata.events.iter().any(|event| event.code.depends_on_release()) {
+            start.set_checked(StartCondition::Release);
+        }
+    }
+}
+
+/// The failed elections of a node other than the best. Only records of those epochs clear them.
+fn find_isolated_voter(cluster: &Cluster, options: &DiagnoseOptions) -> Option<Cause> {
+    let (last_epoch, _) = cluster.best_node().log_end();
+    cluster.one_copy_per_node().into_iter().find_map(|index| {
+        let node = &cluster.nodes[index];
+        let epoch = node.log.side_files().quorum_state.as_ref()?.leader_epoch;
+        if index == cluster.best_node_index || epoch <= last_epoch {
+            return None;
+        }
+        let mut problem =
+            rule_runner::check_failed_elections(node.state(), &audit_options_for(node, options))?;
+        problem.summary = problem.summary.replace("this node", &cluster.node_name(index));
+        Some(Cause::new(problem, Scope::State, []))
+    })
 }
 
 fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {

@@ -85,6 +85,13 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
 
+    if cluster.is_series() {
+        phrases.push(
+            "the disks as they are now: of several copies of a node, the newest was judged"
+                .to_owned(),
+        );
+    }
+
     let absent = cluster.absent_voters();
     if !absent.is_empty() {
         phrases.push(format!("the metadata of {}", join_with_noun("voter", &absent)));
@@ -156,9 +163,7 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
     if cluster.log_dirs().any(|dir| dir.is_copy_without_segments) {
         phrases.push("the segments of some partitions".to_owned());
     } else if with_messages().any(|dir| dir.loaded_summary().is_none()) {
-        phrases.push(
-            "the segments of some partitions (run `verify` with read access to them)".to_owned(),
-        );
+        phrases.push("the segments of some partitions (unreadable, or in a pipe)".to_owned());
     } else {
         let depth = with_messages().filter_map(|dir| Some(dir.loaded_summary()?.depth)).min();
         match depth {

@@ -212,7 +212,9 @@ impl Group<'_> {
         let gone = self.sum(|entry| entry.partition.gone.count());
         let is_end_known = self.entries.iter().all(|entry| entry.partition.is_end_known);
         let messages = counted(Thousands(gone), "message is", "messages are");
-        if gone > 0 && is_end_known {
+        if self.fault == ReplicaFault::ShortLog && sentences.is_empty() {
+            sentences.push("No other disk has them".to_owned());
+        } else if gone > 0 && is_end_known {
             sentences.push(format!("{messages} on none of these disks"));
         } else if gone > 0 {
             sentences.push(format!("At least {messages} on none of these disks"));
@@ -233,6 +235,9 @@ impl Group<'_> {
         }
         ids.sort_unstable();
         ids.dedup();
+        if self.replicas().any(|replica| ids.contains(&replica.broker)) {
+            return "other replicas still have".to_owned();
+        }
         let has = if ids.len() == 1 { "has" } else { "have" };
         format!("{} still {has}", join_with_noun("broker", &ids))
     }

@@ -222,14 +222,14 @@ impl Situation {
             }
             Self::Running { last, brokers_up, stopped_cleanly, has_later_records } => {
                 let were = counted(brokers_up, "broker was", "brokers were");
-                let when = if *has_later_records {
-                    ""
+                let time = format_date_and_time(last);
+                if *has_later_records {
+                    format!("{were} up {time}.")
                 } else if *stopped_cleanly {
-                    "when this node was stopped "
+                    format!("{were} up when this node was stopped {time}.")
                 } else {
-                    "when this node was copied or killed "
-                };
-                format!("{were} up {when}{}.", format_date_and_time(last))
+                    format!("{were} up {time}, where this copy ends.")
+                }
             }
         }
     }

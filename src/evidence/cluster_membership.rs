@@ -2,7 +2,7 @@
 //! from web pages, reused when a cluster is reformatted, and written in different forms.
 
 use super::{Cluster, Node, normalize_cluster_id};
-use crate::base::ids::{NodeId, Offset};
+use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::evidence::copies::split_lineages;
 use crate::evidence::divergence::fork::are_clones;
@@ -160,20 +160,30 @@ fn are_reformatted_members(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
     };
     let image = newest.state().image();
     nodes.iter().all(|node| {
-        let Some(id) = node.id().filter(|_| !node.uses_zookeeper()) else { return false };
+        let Some(id) = node.id() else { return false };
+        if node.uses_zookeeper() {
+            return false;
+        }
+
         let is_absent = cluster.iter().all(|other| other.id().is_some_and(|other| other != id));
         let is_missing_voter = is_absent && newest.voter_ids().contains(&id);
         if node.has_records() {
-            let own = admin_endpoints(node.state().image()).controllers;
-            let has_same_addresses = !own.is_empty() && own == admin_endpoints(image).controllers;
+            let addresses = admin_endpoints(node.state().image()).controllers;
+            let has_same_addresses =
+                !addresses.is_empty() && addresses == admin_endpoints(image).controllers;
             return is_missing_voter
                 && (cluster_id(node) == cluster_id(newest) || has_same_addresses);
         }
         let is_registered =
             node.directory_id().is_some_and(|dir| registered_dirs(image, id.0).contains(&dir));
+        // A broker on a new disk shows its cluster only by the controllers that it is configured
+        // with.
+        let is_missing_broker = is_absent
+            && image.cluster().brokers().contains_key(&id.0)
+            && cluster.iter().any(|other| have_same_controllers(node, other));
         let is_same_quorum = newest.has_records() || node.voter_ids() == newest.voter_ids();
         node.damage_error_and_warning_counts().0 == 0
-            && (is_registered || is_missing_voter && is_same_quorum)
+            && (is_registered || is_missing_broker || (is_missing_voter && is_same_quorum))
     })
 }
 
@@ -195,14 +205,8 @@ fn find_collision(
     if id != other.id().and_then(normalize_cluster_id) {
         return None;
     }
-    let time_span = |cluster: &Cluster| {
-        let times = cluster.nodes.iter().filter_map(|node| node.time_span());
-        times.reduce(|all, own| (all.0.min(own.0), all.1.max(own.1)))
-    };
-    let ids = |cluster: &Cluster| {
-        cluster.nodes.iter().filter_map(|node| node.id()).collect::<BTreeSet<_>>()
-    };
-    let (time_span, other_time_span) = (time_span(one)?, time_span(other)?);
+    let time_span = cluster_time_span(one)?;
+    let other_time_span = cluster_time_span(other)?;
     let last_common =
         overlap(&one.best_node().log, &other.best_node().log).last_common.map(|(offset, _)| offset);
     if id.is_none() && last_common.is_none() {
@@ -216,7 +220,9 @@ fn find_collision(
     let (older, newer) = if is_first { (index, other_index) } else { (other_index, index) };
     let has_ended =
         if is_first { time_span.1 < other_time_span.0 } else { other_time_span.1 < time_span.0 };
-    let (ids, other_ids) = (ids(one), ids(other));
+
+    let ids = node_ids(one);
+    let other_ids = node_ids(other);
     let relation = if last_common.is_some() {
         ClusterRelation::Cloned
     } else if !has_ended || ids.is_disjoint(&other_ids) {
@@ -227,4 +233,19 @@ fn find_collision(
         ClusterRelation::Replaced
     };
     Some(IdCollision { older, newer, relation, last_common })
+}
+
+fn have_same_controllers(one: &Node, other: &Node) -> bool {
+    let Some((one, other)) = one.config.as_ref().zip(other.config.as_ref()) else { return false };
+    let keys = ["controller.quorum.voters", "controller.quorum.bootstrap.servers"];
+    keys.iter().any(|key| one.get(key).is_some() && one.get(key) == other.get(key))
+}
+
+fn cluster_time_span(cluster: &Cluster) -> Option<(Timestamp, Timestamp)> {
+    let spans = cluster.nodes.iter().filter_map(|node| node.time_span());
+    spans.reduce(|(first, last), (from, to)| (first.min(from), last.max(to)))
+}
+
+fn node_ids(cluster: &Cluster) -> BTreeSet<NodeId> {
+    cluster.nodes.iter().filter_map(|node| node.id()).collect()
 }

@@ -51,6 +51,9 @@ pub struct BrokerInventory<'a> {
     pub disks: Vec<(Uuid, Presence)>,
     /// Its log directories that are from before its last run, as after a restore from a backup.
     pub outdated_disks: Vec<&'a LogDir>,
+    /// Whether it has lost its metadata log. Nobody collects evidence and leaves that out, so what
+    /// else it lacks was not left out either.
+    is_wiped: bool,
 }
 
 impl<'a> Inventory<'a> {
@@ -86,6 +89,26 @@ impl<'a> Inventory<'a> {
         self.brokers.insert(broker.id, broker);
     }
 
+    /// Keeps what the same disks proved before their metadata was edited. With a copy of the log,
+    /// a blank disk looks like one whose partitions were left out, and a restored one looks
+    /// current.
+    pub(crate) fn keep_proofs_of(&mut self, earlier: &Inventory<'_>) {
+        for (id, broker) in &mut self.brokers {
+            let Some(before) = earlier.brokers.get(id) else { continue };
+            broker.is_wiped |= before.is_wiped;
+            for (directory, presence) in &mut broker.disks {
+                if before.disk_presence(*directory) == Some(Presence::Gone) {
+                    *presence = Presence::Gone;
+                }
+            }
+            for disk in &broker.node.log_dirs {
+                if before.is_outdated(disk) && !broker.is_outdated(disk) {
+                    broker.outdated_disks.push(disk);
+                }
+            }
+        }
+    }
+
     /// The brokers that have a directory with the name of a partition.
     pub(super) fn holders_of(&self, topic: &str, partition: i32) -> Vec<i32> {
         self.holders.get(&(topic, partition)).cloned().unwrap_or_default()
@@ -110,7 +133,11 @@ impl<'a> BrokerInventory<'a> {
             outdated_disks
                 .extend(node.log_dirs.iter().filter(|disk| is_outdated(node, disk, broker, image)));
         }
-        Self { id, index, node, run_state, disks: disks.collect(), outdated_disks }
+
+        let is_original =
+            node.config.is_some() || node.log_dirs.iter().any(|disk| disk.has_lock_file);
+        let is_wiped = is_original && node.log.dir().is_none();
+        Self { id, index, node, run_state, disks: disks.collect(), outdated_disks, is_wiped }
     }
 
     /// `None` if the broker has not registered this directory id.
@@ -157,11 +184,8 @@ impl<'a> BrokerInventory<'a> {
     /// Whether a disk has all the partitions that the original has. People often copy only
     /// `meta.properties` and the metadata log.
     fn is_complete_listing(&self, disk: &LogDir) -> bool {
-        // Nobody collects evidence and leaves out the metadata log too. Such a disk was wiped.
-        let is_original = self.node.config.is_some() || disk.has_lock_file;
-        let is_wiped = is_original && self.node.log.dir().is_none();
         let is_unformatted = disk.is_empty() && disk.meta_properties == Ok(None);
-        !disk.partitions.is_empty() || is_wiped || is_unformatted
+        !disk.partitions.is_empty() || self.is_wiped || is_unformatted
     }
 
     /// Whether a disk that it needs was not given. Before 3.7-IV2, only its replicas show that.

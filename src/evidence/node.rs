@@ -7,7 +7,9 @@ use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
 use crate::evidence::snapshots_and_epochs::{check_epochs, check_startup_files};
 use crate::history::shutdown::NodeExit;
 use crate::image::State;
-use crate::log::{Log, LogOptions, METADATA_DIR, MetaProperties, Record, ServerProperties};
+use crate::log::{
+    Log, LogOptions, METADATA_DIR, MetaProperties, ReadDepth, Record, ServerProperties,
+};
 use crate::source::FilePermissions;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -78,26 +80,31 @@ impl Node {
         Ok(Self { log_dirs, ..Self::from_log(Arc::new(log)) })
     }
 
-    /// Reads the same directories again, typically through an overlay.
+    /// Reads the same directories again, typically through an overlay. Its partitions stay as they
+    /// were read, since a broker can have 100,000 segments.
     ///
     /// # Errors
     /// As [`Log::open`].
     pub(crate) fn reload(&self, options: &LogOptions) -> Result<Self> {
-        let log_dirs = self
-            .log_dirs
-            .iter()
-            .map(|dir| LogDir::read(&dir.path, options))
-            .collect::<Result<Vec<_>>>()?;
-        let own = self.metadata_dir().or_else(|| Some(self.log.path().to_owned()));
-        let exists =
-            |path: &PathBuf| options.open_storage(path).is_ok_and(|files| files.is_dir(path));
-        let metadata =
-            log_dirs.first().and_then(|dir| dir.metadata_dir.clone()).or(own.filter(exists));
+        let listing = LogOptions { partition_depth: ReadDepth::Listing, ..options.clone() };
+        let mut log_dirs = Vec::new();
+        for dir in &self.log_dirs {
+            log_dirs.push(LogDir {
+                partitions: dir.partitions.clone(),
+                ..LogDir::read(&dir.path, &listing)?
+            });
+        }
+
+        let mut metadata = log_dirs.first().and_then(|dir| dir.metadata_dir.clone());
+        let former = self.metadata_dir().unwrap_or_else(|| self.log.path().to_owned());
+        if metadata.is_none()
+            && options.open_storage(&former).is_ok_and(|files| files.is_dir(&former))
+        {
+            metadata = Some(former);
+        }
         if metadata.is_none() && log_dirs.is_empty() {
-            return Ok(Self::from_log(Arc::new(Log::open_without_metadata_dir(
-                self.path(),
-                options,
-            )?)));
+            let log = Log::open_without_metadata_dir(self.path(), options)?;
+            return Ok(Self::from_log(Arc::new(log)));
         }
         Ok(Self {
             config: self.config.clone(),
@@ -220,6 +227,7 @@ impl Node {
     pub fn id(&self) -> Option<NodeId> {
         self.meta_properties()
             .and_then(|file| file.node_id)
+            .or_else(|| self.log_dirs.iter().find_map(LogDir::node_id).map(NodeId))
             .or_else(|| self.config.as_ref()?.node_id().map(NodeId))
     }
 
@@ -291,6 +299,16 @@ impl Node {
     /// Where its newest complete snapshot ends.
     pub(crate) fn snapshot_end(&self) -> Option<Offset> {
         self.log.snapshot()?.kind.snapshot_end()
+    }
+
+    /// Whether its segments or snapshots have errors. The small files beside them hold no records.
+    pub(crate) fn has_damaged_records(&self) -> bool {
+        self.defects().counts().any(|(code, severity, _)| {
+            let is_error = severity == Severity::Error || code == Code::SnapshotIdMismatch;
+            is_error
+                && code.is_data_damage()
+                && !matches!(code, Code::BadSideFile | Code::NoMetaProperties)
+        })
     }
 
     /// The number of errors and of warnings about damaged files.

@@ -1,7 +1,7 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
 use super::{Action, Condition, FileEdit, Plan, Safety, Step};
-use crate::base::problem::Command;
+use crate::base::problem::{Command, Fix};
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, shell_quote};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{Loss, MessageLoss, ReplicaFate};
@@ -35,13 +35,22 @@ impl Step {
     /// An instruction with its condition, without a capital or a full stop. Names are not escaped
     /// for a terminal.
     pub fn describe(&self, cluster: &Cluster) -> String {
-        let own = match &self.action {
-            Action::Fix { fix, .. } => fix.when.map(str::to_owned),
-            _ => None,
-        };
-        let condition = own.or_else(|| self.only_if.as_ref().map(Condition::describe));
-        condition.map_or_else(String::new, |condition| condition + ": ")
-            + &self.action.describe(cluster)
+        let action = self.action.describe(cluster);
+        match (&self.action, &self.only_if) {
+            (Action::Fix { fix: Fix { when: Some(condition), .. }, .. }, _) => {
+                format!("{condition}: {action}")
+            }
+            (_, Some(condition)) => format!("{}: {action}", condition.describe()),
+            (_, None) => action,
+        }
+    }
+
+    /// Like [`Self::describe`], but does not repeat the condition of the step before it.
+    pub(crate) fn describe_after(&self, previous: Option<&Self>, cluster: &Cluster) -> String {
+        if self.only_if.is_some() && previous.is_some_and(|step| step.only_if == self.only_if) {
+            return format!("then {}", self.action.describe(cluster));
+        }
+        self.describe(cluster)
     }
 }
 
@@ -135,7 +144,7 @@ impl FileEdit {
                 )
             }
             Self::WriteMetaProperties { path, lines } => {
-                format!("write {} with only these lines: {}", quote(path), lines.join(" "))
+                format!("write {} with one line each for {}", quote(path), join_and(lines))
             }
             Self::ChangeOwner { path, uid } => {
                 format!("give the files back to Kafka's user: `chown -R {uid} {}`", quote(path))
@@ -173,7 +182,7 @@ impl Loss {
             let objects = if self.objects.is_empty() {
                 String::new()
             } else {
-                format!(", with {}", join_and(&self.objects))
+                format!(", with {}", describe_objects(&self.objects))
             };
             phrases.push(format!("the metadata at offsets {}{objects}", join_and(ranges)));
         }
@@ -230,10 +239,10 @@ impl Plan {
             Safety::DoNotStart => format!("Do not start {stopped}: a start loses data."),
             Safety::DependsOnAbsentVoters => {
                 format!(
-                    "Do not start {stopped} yet: what is safe depends on voters that are not here."
+                    "Do not start {stopped} yet: what is safe depends on nodes that are not here."
                 )
             }
-            Safety::Safe if self.loss.is_empty() && !self.steps.iter().any(is_manual) => {
+            Safety::Safe if self.loss == Loss::default() && !self.steps.iter().any(is_manual) => {
                 format!(
                     "Do not start {stopped} yet. With these steps, in this order, nothing is lost."
                 )
@@ -255,4 +264,21 @@ fn describe_messages_at_risk(all: &[MessageLoss]) -> Option<String> {
     let each =
         losses.iter().map(|loss| format!("{} ({})", loss.partition, loss.at_risk.describe()));
     Some(format!("up to {}: {}", counted(Thousands(count), "message", "messages"), join_and(each)))
+}
+
+/// Names the topics and users among objects such as `topic:orders`, and counts the rest, whose
+/// ids mean nothing to a reader.
+fn describe_objects(objects: &[String]) -> String {
+    let mut phrases = Vec::new();
+    let split: Vec<_> = objects.iter().filter_map(|object| object.split_once(':')).collect();
+    for group in split.chunk_by(|(kind, _), (other, _)| kind == other) {
+        let names: Vec<&str> = group.iter().map(|(_, name)| *name).collect();
+        phrases.push(match group[0].0 {
+            "topic" => join_with_noun("topic", &names),
+            "user" | "scram" => join_with_noun("user", &names),
+            "acl" => counted(names.len(), "ACL", "ACLs"),
+            kind => counted(names.len(), kind, &format!("{kind}s")),
+        });
+    }
+    phrases.join("; ")
 }

@@ -8,7 +8,9 @@
 mod describe;
 mod node_repair;
 mod planner;
+mod replica_repair;
 pub mod revert;
+mod shell_commands;
 mod simulation;
 pub(crate) mod upgrade;
 
@@ -45,7 +47,7 @@ pub enum Safety {
     /// `loss`.
     #[default]
     Safe,
-    /// It depends on voters whose files are not here. They are unknown, not lost.
+    /// It depends on what the files do not show, such as voters that are not here.
     #[serde(rename = "unknown")]
     DependsOnAbsentVoters,
     /// No start is safe. Steps that accept the loss carry a condition.
@@ -161,10 +163,10 @@ pub enum FileEdit {
         #[serde(serialize_with = "serialize_path")]
         to: PathBuf,
     },
-    /// Put a copy of a metadata directory in the place of another, which is moved away if it
-    /// exists.
+    /// Put a copy of a metadata or partition directory in the place of another, which is moved away
+    /// if it exists.
     CopyLog {
-        /// The metadata directory to copy.
+        /// The directory to copy.
         #[serde(serialize_with = "serialize_path")]
         from: PathBuf,
         /// The one to replace.
@@ -191,6 +193,15 @@ pub enum FileEdit {
 }
 
 impl FileEdit {
+    /// Whether all that it changes is within a directory.
+    fn changes_only(&self, dir: &std::path::Path) -> bool {
+        match self {
+            Self::MoveAway { paths } => paths.iter().all(|path| path.starts_with(dir)),
+            Self::Rename { to, .. } | Self::CopyLog { to, .. } => to.starts_with(dir),
+            Self::WriteMetaProperties { .. } | Self::ChangeOwner { .. } => false,
+        }
+    }
+
     fn moved_away_paths(&self) -> &[PathBuf] {
         if let Self::MoveAway { paths } = self { paths } else { &[] }
     }

@@ -19,16 +19,17 @@ pub(super) fn simulate_node_repair(
     node: NodeIndex,
     causes: &[Cause],
 ) -> Simulation {
-    let own = causes.iter().filter(|cause| cause.needs_action() && cause.nodes.contains(&node));
+    let of_node = causes.iter().filter(|cause| cause.needs_action() && cause.nodes.contains(&node));
     let mut edits: Vec<FileEdit> = Vec::new();
-    for edit in own
-        .flat_map(Cause::problems)
-        .filter_map(|problem| propose_edit(problem, simulation.node(node)))
-    {
-        if !edits.contains(&edit) && edits.len() < MAX_EDITS_PER_NODE {
+    for problem in of_node.flat_map(Cause::problems) {
+        if let Some(edit) = propose_edit(problem, simulation.node(node))
+            && !edits.contains(&edit)
+            && edits.len() < MAX_EDITS_PER_NODE
+        {
             edits.push(edit);
         }
     }
+
     // A file that is in the wrong place may be the one that another problem misses.
     sort_by_key(&mut edits, |edit| !matches!(edit, FileEdit::Rename { .. }));
     for edit in edits {
@@ -42,68 +43,73 @@ pub(super) fn simulate_node_repair(
 
 /// The edit that might remove a problem, if it is one of this node's files.
 fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
-    let is_own = |path: &Path| {
-        node.log_dirs.iter().any(|dir| path.starts_with(&dir.path))
-            || node.log.dir().is_some_and(|dir| path.starts_with(dir))
-    };
-    let path = problem
-        .location
-        .file
-        .as_deref()
-        .filter(|path| is_own(path) && problem.severity > Severity::Info)?;
+    let path = problem.location.file.as_deref()?;
+    let disk = node.log_dirs.iter().map(|dir| &*dir.path).find(|dir| path.starts_with(dir));
+    let is_in_log = node.log.dir().is_some_and(|dir| path.starts_with(dir));
+    if problem.severity == Severity::Info || (disk.is_none() && !is_in_log) {
+        return None;
+    }
+
     if let Some((from, to)) = problem.suggested_rename.clone() {
         return Some(FileEdit::Rename { from, to });
     }
     if problem.code == Code::WrongOwner {
-        let disk = node.log_dirs.iter().map(|dir| &*dir.path).find(|dir| path.starts_with(dir));
-        return Some(FileEdit::ChangeOwner {
-            path: disk.unwrap_or(node.path()).into(),
-            uid: node.kafka_user()?.uid,
-        });
+        let path = disk.unwrap_or(node.path()).into();
+        return Some(FileEdit::ChangeOwner { path, uid: node.kafka_user()?.uid });
     }
-    let name = path.file_name()?.to_string_lossy();
-    let is_dispensable = match FileKind::from_name(&name) {
-        _ if !problem.fixes.is_empty() || !node.log.storage().is_file(path) => false,
-        Some(FileKind::Segment { .. }) if problem.code != Code::MisnamedFile => {
-            let is_empty = node
-                .log
-                .segments()
-                .iter()
-                .any(|file| *file.path == *path && file.batch_indexes.is_empty());
-            is_empty && matches!(problem.code, Code::OffsetGap | Code::OffsetOverlap)
-                || problem.code == Code::SegmentNameMismatch
-                    && problem.startup_effect == Some(StartupEffect::Refuses)
+
+    let is_in_partition = path.parent() != node.log.dir() && path.parent() != disk;
+    if is_in_partition || !problem.fixes.is_empty() || !is_dispensable(path, problem, node) {
+        return None;
+    }
+    Some(FileEdit::MoveAway { paths: vec![path.into()] })
+}
+
+/// Whether a node may do better without the file that has a problem.
+fn is_dispensable(path: &Path, problem: &Problem, node: &Node) -> bool {
+    if !node.log.storage().is_file(path) || path.ends_with("meta.properties") {
+        return false;
+    }
+    let code = problem.code;
+    if code == Code::MisnamedFile {
+        return true;
+    }
+
+    match FileKind::from_name(&crate::log::file_name(path)) {
+        Some(FileKind::Segment { .. }) if code == Code::SegmentNameMismatch => {
+            problem.startup_effect == Some(StartupEffect::Refuses)
         }
-        // An older snapshot that is damaged does no harm.
-        Some(FileKind::Snapshot { .. }) if problem.code != Code::MisnamedFile => {
-            let is_bad =
-                problem.code.is_data_damage() || problem.code == Code::SnapshotDiffersFromLog;
-            is_bad && problem.severity == Severity::Error && !problem.code.is_undecodable_record()
+        // Only its name is wrong, since it has no records.
+        Some(FileKind::Segment { .. }) => {
+            let mut segments = node.log.segments().iter();
+            matches!(code, Code::OffsetGap | Code::OffsetOverlap)
+                && segments.any(|file| *file.path == *path && file.batch_indexes.is_empty())
         }
-        _ => {
-            matches!(problem.code, Code::BadSideFile | Code::MisnamedFile)
-                || name == "partition.metadata"
+        // An older snapshot that is damaged does no harm, and is no error.
+        Some(FileKind::Snapshot { .. }) => {
+            let is_bad = code.is_data_damage() || code == Code::SnapshotDiffersFromLog;
+            is_bad && problem.severity == Severity::Error && !code.is_undecodable_record()
         }
-    };
-    let is_in_partition = path.parent().is_some_and(|dir| {
-        Some(dir) != node.log.dir() && node.log_dirs.iter().all(|own| *own.path != *dir)
-    });
-    (is_dispensable && !is_in_partition && name != "meta.properties")
-        .then(|| FileEdit::MoveAway { paths: vec![path.into()] })
+        // Kafka writes the small files again.
+        _ => code == Code::BadSideFile || path.ends_with("partition.metadata"),
+    }
 }
 
 fn is_no_worse(before: &Node, after: &Node) -> bool {
-    let has_error = |node: &Node, code| {
-        node.defects().counts().any(|(own, severity, _)| (own, severity) == (code, Severity::Error))
-    };
-    let is_new = |(code, severity, _)| severity == Severity::Error && !has_error(before, code);
-    let is_complete = after
-        .log
-        .find_record_loss_defect()
-        .is_none_or(|problem| problem.code == Code::MissingLogEnd);
-    after.contiguous_end() >= before.contiguous_end()
-        && !after.defects().counts().any(is_new)
-        && (is_complete || !StartupPrediction::predict(after).is_log_unusable())
+    let known = error_codes(before);
+    let has_new_error = error_codes(after).iter().any(|code| !known.contains(code));
+    if has_new_error || after.contiguous_end() < before.contiguous_end() {
+        return false;
+    }
+
+    let loss = after.log.find_record_loss_defect();
+    loss.is_none_or(|defect| defect.code == Code::MissingLogEnd)
+        || !StartupPrediction::predict(after).is_log_unusable()
+}
+
+fn error_codes(node: &Node) -> Vec<Code> {
+    let errors = node.defects().counts().filter(|(_, severity, _)| *severity == Severity::Error);
+    errors.map(|(code, ..)| code).collect()
 }
 
 /// The last resort for a log on which no node starts: going back to the snapshot before it.

@@ -1,9 +1,12 @@
 //! Carries out file edits in memory, and reads the changed nodes again.
 
 use super::FileEdit;
+use crate::evidence::log_dirs::PartitionDir;
 use crate::evidence::{Cluster, Node, NodeIndex};
-use crate::log::LogOptions;
+use crate::log::{LogOptions, file_name};
 use crate::source::Overlay;
+use itertools::Itertools as _;
+use std::path::Path;
 use std::sync::Arc;
 
 /// A cluster's nodes as they would be after some edits. No file is changed.
@@ -12,37 +15,85 @@ pub(crate) struct Simulation {
     nodes: Vec<Arc<Node>>,
     overlay: Overlay,
     edits: Vec<(NodeIndex, FileEdit)>,
+    /// The nodes from which a partition is copied.
+    sources: Vec<NodeIndex>,
 }
 
 impl Simulation {
     pub(crate) fn new(cluster: &Cluster) -> Self {
-        Self { nodes: cluster.nodes.clone(), overlay: Overlay::default(), edits: Vec::new() }
+        Self {
+            nodes: cluster.nodes.clone(),
+            overlay: Overlay::default(),
+            edits: Vec::new(),
+            sources: Vec::new(),
+        }
     }
 
     /// The simulation after one more edit. `None` if the node's files cannot be opened afterwards.
     pub(crate) fn with_edit(&self, node: NodeIndex, edit: FileEdit) -> Option<Self> {
-        let options = |overlay: &Overlay| LogOptions {
-            overlay: Some(Arc::new(overlay.clone())),
-            ..self.nodes[node].log.options().clone()
-        };
-        let files = |path| options(&self.overlay).open_storage(path).ok();
         let mut next = self.clone();
         match &edit {
-            FileEdit::MoveAway { paths } => paths.iter().for_each(|path| next.overlay.remove(path)),
+            FileEdit::MoveAway { paths } => {
+                for path in paths {
+                    next.overlay.remove(path);
+                }
+            }
             FileEdit::Rename { from, to } => {
-                next.overlay.copy_from(to, files(from)?, from);
+                next.overlay.copy_from(to, self.log_options(node).open_storage(from).ok()?, from);
                 next.overlay.remove(from);
             }
-            FileEdit::CopyLog { from, to } => next.overlay.copy_from(to, files(from)?, from),
+            FileEdit::CopyLog { from, to } => {
+                next.overlay.copy_from(to, self.log_options(node).open_storage(from).ok()?, from);
+            }
             FileEdit::WriteMetaProperties { path, lines } => {
-                next.overlay.write(path, (lines.join("\n") + "\n").into_bytes())
+                next.overlay.write(path, (lines.join("\n") + "\n").into_bytes());
             }
             // Owners affect only Kafka, not what is read here.
             FileEdit::ChangeOwner { .. } => {}
         }
-        next.nodes[node] = Arc::new(self.nodes[node].reload(&options(&next.overlay)).ok()?);
+        next.nodes[node] = Arc::new(self.nodes[node].reload(&next.log_options(node)).ok()?);
         next.edits.push((node, edit));
         Some(next)
+    }
+
+    /// The simulation after a partition directory has taken the place `to` on a node. One of the
+    /// same node is renamed, and one of another is copied. This moves its summary, which a bundle
+    /// has too.
+    pub(super) fn with_partition(&self, node: NodeIndex, from: &Path, to: &Path) -> Option<Self> {
+        let source = self.nodes.iter().position(|node| node.find_partition_dir(from).is_some())?;
+        let mut dir: PartitionDir = self.nodes[source].find_partition_dir(from)?.clone();
+        dir.name = file_name(to).into();
+
+        let mut edited = self.nodes[node].reload(&self.log_options(node)).ok()?;
+        let disk = edited.log_dirs.iter_mut().find(|disk| to.parent() == Some(&disk.path))?;
+        disk.partitions
+            .retain(|other| other.name != dir.name && disk.path.join(&*other.name) != from);
+        disk.partitions.push(dir.with_parsed_name().ok()?);
+        disk.sort_partitions();
+
+        let mut next = self.clone();
+        next.nodes[node] = Arc::new(edited);
+        next.sources.push(source);
+        let from = from.to_owned();
+        let to = to.to_owned();
+        let edit = if source == node {
+            FileEdit::Rename { from, to }
+        } else {
+            FileEdit::CopyLog { from, to }
+        };
+        next.edits.push((node, edit));
+        Some(next)
+    }
+
+    fn log_options(&self, node: NodeIndex) -> LogOptions {
+        let overlay = Some(Arc::new(self.overlay.clone()));
+        LogOptions { overlay, ..self.nodes[node].log.options().clone() }
+    }
+
+    /// The nodes that must not run during the edits, sorted.
+    pub(super) fn touched_nodes(&self) -> Vec<NodeIndex> {
+        let edited = self.edits.iter().map(|(node, _)| node);
+        edited.chain(&self.sources).copied().sorted().dedup().collect()
     }
 
     pub(crate) fn node(&self, node: NodeIndex) -> &Node {

@@ -60,7 +60,11 @@ pub fn outcome(cluster: &Cluster, scenario: &Scenario<'_>) -> Outcome {
 impl Outcome {
     pub(crate) fn new(election: &QuorumElection<'_>, scenario: &Scenario<'_>) -> Self {
         let cluster = election.cluster;
-        let inventory = take_inventory(cluster);
+        let mut inventory = take_inventory(cluster);
+        if let Some(before) = scenario.before_edits {
+            inventory.keep_proofs_of(&take_inventory(before));
+        }
+
         let indexes = cluster.node_indexes().into_par_iter();
         let nodes: Vec<_> =
             indexes.map(|index| NodeStart::predict(election, &inventory, index)).collect();

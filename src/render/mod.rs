@@ -15,7 +15,7 @@ pub(crate) use pages::cluster_names::{cluster_label, describe_id_collisions};
 pub use pages::details::details_page;
 pub(crate) use pages::details::stopped_cluster_note;
 pub(crate) use pages::info::{evidence_gaps_row, roles};
-pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows};
+pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows, step_rows_with_shell_lines};
 pub(crate) use pages::preflight::preflight_page;
 pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
 pub(crate) use pages::verify::describe_agreement;

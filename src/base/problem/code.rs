@@ -367,6 +367,8 @@ codes! {
     MissingSegments = "missing-segments", Warning;
     /// A replica with invalid bytes in the place of committed messages.
     CorruptReplica = "corrupt-replica", Warning;
+    /// Log directories without any segment, of the metadata or of a topic.
+    NoSegments = "no-segments", Error;
     /// A log directory from before the last run of its broker.
     OutdatedDisk = "outdated-disk", Warning;
     /// A time index that ends long before the messages of its segment.

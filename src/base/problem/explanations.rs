@@ -487,6 +487,14 @@ impl Code {
                 "Unless the topic was once compacted, restore the segments from a backup or from \
                  another replica.",
             ),
+            Self::NoSegments => help(
+                "Most likely the copy left them out, as an ignore rule for *.log does. Otherwise \
+                 a cleanup script deleted them as if they were text logs.",
+                "Kafka starts from the newest snapshot with empty partitions, and only warns \
+                 about the index files.",
+                "Copy the files again, with *.log. If the disks themselves lack them, restore \
+                 them before any node starts.",
+            ),
             Self::OutdatedDisk => help(
                 "The disk was restored from a backup or a volume snapshot, or an old copy was \
                  given together with newer ones of the other nodes.",

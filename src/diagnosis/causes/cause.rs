@@ -1,7 +1,8 @@
 //! Groups problems under their causes, so that one fault raises one alarm.
 
 use crate::base::error::Location;
-use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
+use crate::base::ids::Offset;
+use crate::base::problem::{Code, ConsequenceKind, DataLoss, Problem, Severity};
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::{FileKind, file_name};
@@ -43,6 +44,9 @@ pub struct Cause {
     /// Whether the summary of the problem says itself which nodes it is about.
     #[serde(skip)]
     pub summary_names_nodes: bool,
+    /// Who is hurt, as a sentence, if the summary does not say that.
+    #[serde(skip)]
+    pub impact: Option<String>,
 }
 
 impl Cause {
@@ -59,6 +63,7 @@ impl Cause {
             omitted_count: 0,
             lost_messages: None,
             summary_names_nodes: false,
+            impact: None,
         }
     }
 
@@ -114,6 +119,9 @@ impl Cause {
     /// `total_offline_partitions` counts them for all causes together.
     pub(crate) fn describe(&self, cluster: &Cluster, total_offline_partitions: u64) -> String {
         let mut text = to_sentence(&self.title(cluster));
+        if let Some(impact) = &self.impact {
+            text = format!("{text} {impact}");
+        }
         if let Some(offline) = self.problem.find_consequence(ConsequenceKind::Offline) {
             let all = total_offline_partitions.max(offline.partition_count);
             let name = match &offline.first_partition {
@@ -132,6 +140,32 @@ impl Cause {
     pub(crate) fn add_as_symptom(&mut self, mut other: Self) {
         self.symptoms.push(other.problem);
         self.symptoms.append(&mut other.symptoms);
+    }
+
+    /// Takes over the missing log end of another node. Real damage differs a little between nodes,
+    /// and is still one fault. Returns false if these are no two such ends.
+    fn merge_missing_end(&mut self, other: &Self) -> bool {
+        let Some((first, last)) = self.missing_end() else { return false };
+        let Some((other_first, other_last)) = other.missing_end() else { return false };
+        if self.problem.summary == other.problem.summary {
+            return false;
+        }
+
+        let first = first.max(other_first);
+        let last = last.max(other_last);
+        self.problem.summary =
+            format!("the end of the log is missing, from offset {first} to {last} at least");
+        self.problem.lost = Some(DataLoss::from_offsets(first..last.plus(1)));
+        self.nodes.extend(&other.nodes);
+        self.add_as_symptom(other.clone());
+        true
+    }
+
+    fn missing_end(&self) -> Option<(Offset, Offset)> {
+        if self.problem.code != Code::MissingLogEnd || !self.loses_records() {
+            return None;
+        }
+        self.problem.lost_offsets()
     }
 
     fn explains(&self, other: &Problem) -> bool {
@@ -196,6 +230,9 @@ pub(crate) fn group_by_cause(all: impl IntoIterator<Item = Cause>) -> Vec<Cause>
 pub(crate) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
     let mut causes: Vec<Cause> = Vec::new();
     for mut next in all {
+        if causes.iter_mut().any(|cause| cause.merge_missing_end(&next)) {
+            continue;
+        }
         let is_same = |cause: &&mut Cause| {
             let one = &cause.problem;
             let other = &next.problem;

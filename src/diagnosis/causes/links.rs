@@ -77,6 +77,11 @@ const CAUSAL_LINKS: &[CausalLink] = {
             &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
             always,
         ),
+        (&[NoSegments], &[MissingReplica], always),
+        (&[NoSegments], &[MissingLogEnd], |_, symptom| !is_error(symptom)),
+        (&[StrayDirectory], &[StrayDirectory], |cause, symptom| {
+            cause.summary_names_nodes && symptom.needs_action()
+        }),
         (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
         (&[Code::ELR_WITHOUT_FEATURE], &[PrematureRecordVersion], |cause, _| is_error(cause)),
         (&[Code::CONFLUENT_SERVER], &[UnknownRecordType, UnknownRecordVersion, UnknownTag], always),

@@ -54,7 +54,10 @@ enum Rank {
 pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
     // Lost metadata can cost entire topics. But damage that another node makes up for costs
     // nothing.
-    let loses_metadata = !outcome.loss.offsets.is_empty() || !outcome.data_ahead.is_empty();
+    let loss = &outcome.loss;
+    let loses_objects =
+        !loss.offsets.is_empty() && !(loss.objects.is_empty() && loss.replicas.is_empty());
+    let loses_metadata = loses_objects || !outcome.data_ahead.is_empty();
     sort_by_key(causes, |cause| {
         (
             Reverse(severity_for_sorting(cause)),
@@ -66,7 +69,7 @@ pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
 
 fn rank(cause: &Cause, loses_metadata: bool) -> Rank {
     let code = cause.problem.code;
-    if matches!(code, Code::BadArchive | Code::PartlyAppliedPlan) {
+    if matches!(code, Code::BadArchive | Code::NoSegments | Code::PartlyAppliedPlan) {
         return Rank::MayExplainAnything;
     }
     if cause.loses_records() || matches!(code, Code::MetadataBehindData | Code::ForeignMetadata) {

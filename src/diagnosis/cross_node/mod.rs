@@ -5,6 +5,7 @@ pub(super) mod voter_addresses;
 use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
+use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect};
 use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
 use crate::diagnosis::node_files::metadata_files::at_risk_objects_fact;
@@ -373,13 +374,18 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
         vote = singular_or_plural(&holders, ", which has no vote", ", which have no vote");
     }
     let last = startups[source].recovered_log_end.1.plus(-1);
-    let offsets = if from == last {
-        format!("offset {from} is")
-    } else {
-        format!("offsets {from} to {last} are")
-    };
-    let summary = format!("{offsets} only on {}{vote}", cluster.node_names(&holders));
     let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
+    let missing = if from == Offset(0) {
+        "the metadata".to_owned()
+    } else {
+        format!("the metadata at {}", OffsetSet::from(from..last.plus(1)).describe())
+    };
+    let summary = format!(
+        "{} {} {missing}, and can elect a leader without it. It is only on {}{vote}",
+        cluster.node_names(&nodes),
+        singular_or_plural(&nodes, "lacks", "lack"),
+        cluster.node_names(&holders)
+    );
     let kafka = format!(
         "lets {} elect a leader without these records, which are then lost",
         cluster.node_names(&nodes)
@@ -416,6 +422,9 @@ fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     );
     let summary = if lost.is_empty() {
         format!("these nodes have only {votes}")
+    } else if lost.iter().all(|&node| cluster.nodes[node].meta_properties().is_none()) {
+        let have = singular_or_plural(&lost, "has", "have");
+        format!("{} {have} no meta.properties, which leaves {votes}", cluster.node_names(&lost))
     } else {
         let disks = singular_or_plural(&lost, "the disk that it has", "the disks that they have");
         format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.node_names(&lost))

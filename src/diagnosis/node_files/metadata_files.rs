@@ -112,6 +112,12 @@ pub(crate) fn apply_startup_effects(
             .remove(index)
             .severity(Severity::Error)
             .startup_effect(event.effect, &event.description);
+        // Such a summary only names the record, which is too little for the first line.
+        if problem.summary.starts_with("a change of")
+            && let Some(offset) = problem.location.offset
+        {
+            problem.summary = format!("the record at offset {offset} is {}", problem.summary);
+        }
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
         // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.
         let used = election.cluster.nodes[node].log.snapshot().map(|file| &file.path);

@@ -80,15 +80,7 @@ fn check_partition_dir(
 fn check_stray_dir(dir: &PartitionDir, metadata: Option<&StateWithDeletedTopics>) -> Problem {
     let summary =
         format!("a broker renamed partition {} of topic {} to -stray", dir.partition, dir.topic());
-    let is_unknown = dir.valid_topic_id().zip(metadata).is_some_and(|(id, metadata)| {
-        let partition = metadata
-            .state
-            .image()
-            .topics()
-            .by_id(id)
-            .and_then(|topic| topic.partition(dir.partition));
-        partition.is_none() && !metadata.deleted_topics.contains_key(&id)
-    });
+    let is_unknown = metadata.is_some_and(|metadata| metadata.has_no_trace_of(dir));
     let problem = if is_unknown && dir.may_have_messages() {
         let summary = summary + ", and the metadata has neither that partition nor its deletion";
         Problem::without_location(Code::StrayDirectory, summary).severity(Severity::Warning)

@@ -99,6 +99,12 @@ pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> 
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
+/// Runs the rule about a node's own quorum-state, of which no other copy knows.
+pub(crate) fn check_failed_elections(state: &State, options: &AuditOptions) -> Option<Problem> {
+    let context = options.new_context(state, state.image().provenance().time);
+    run_state_rule(&super::rules::quorum::failed_elections::RULE, &context, options)?.into_problem()
+}
+
 /// Runs a rule, if it needs only the final state.
 fn run_state_rule<'a>(
     rule: &'static Rule,

@@ -1,41 +1,72 @@
 //! Which copy of the metadata to keep: first the history with the best claim, then its newest
 //! intact log.
 
+use crate::base::ids::Offset;
+use crate::evidence::LogEnd;
 use crate::evidence::copies::{Cluster, CommitProof, LogLineage, NodeIndex, Voters};
 use std::cmp::Reverse;
 
+/// The claim of a history to be kept. Earlier fields count more.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct HistoryRank {
+    has_intact_copy: bool,
+    is_legitimate: bool,
+    /// Its nodes, if a majority of the voters has records that another history lacks.
+    committed_on: usize,
+}
+
+/// The worth of one copy within its history. Earlier fields count more.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct CopyRank {
+    has_records: bool,
+    has_intact_records: bool,
+    end: LogEnd,
+    errors_and_warnings: Reverse<(u64, u64)>,
+    start: Reverse<Offset>,
+    is_voter: bool,
+}
+
 impl Cluster {
     pub(super) fn choose_best_copy(&self) -> NodeIndex {
-        let priority = |history: &&LogLineage| {
-            let is_rejected =
-                self.forks.iter().any(|fork| fork.node_to_discard == Some(history.nodes[0]));
-            let has_intact = history.nodes.iter().any(|&node| !self.is_damaged(node));
-            // A majority of the voters has records that another history lacks.
-            let is_committed = history.commit_proof == Some(CommitProof::Majority)
-                && self
-                    .fork_offsets(history)
-                    .max()
-                    .is_some_and(|fork| history.committed_below > fork);
-            (has_intact, !is_rejected, if is_committed { history.nodes.len() } else { 0 })
-        };
         // Of equal ones `max_by_key` takes the last, and the newest come first.
-        let history = self.lineages.iter().rev().max_by_key(priority).unwrap_or(&self.lineages[0]);
-        let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
-        let rank = |&index: &NodeIndex| {
-            let node = &self.nodes[index];
-            let start = node
-                .log
-                .applicable_batches()
-                .next()
-                .map_or(node.log_end().1, |batch| batch.header.base_offset);
-            let extent = (node.has_records(), !self.is_damaged(index), node.log_end());
-            (
-                extent,
-                Reverse(node.damage_error_and_warning_counts()),
-                Reverse(start),
-                voters.contains(node),
-            )
+        let histories = self.lineages.iter().rev();
+        let Some(history) = histories.max_by_key(|history| self.rank_history(history)) else {
+            return 0;
         };
-        history.nodes.iter().rev().copied().max_by_key(rank).unwrap_or(0)
+
+        let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
+        let copies = history.nodes.iter().rev().copied();
+        copies.max_by_key(|&index| self.rank_copy(index, &voters)).unwrap_or(0)
+    }
+
+    fn rank_history(&self, history: &LogLineage) -> HistoryRank {
+        let last_fork = self.fork_offsets(history).max();
+        let is_committed = history.commit_proof == Some(CommitProof::Majority)
+            && last_fork.is_some_and(|fork| history.committed_below > fork);
+        HistoryRank {
+            has_intact_copy: history.nodes.iter().any(|&node| self.has_intact_records(node)),
+            is_legitimate: self
+                .forks
+                .iter()
+                .all(|fork| fork.node_to_discard != Some(history.nodes[0])),
+            committed_on: if is_committed { history.nodes.len() } else { 0 },
+        }
+    }
+
+    fn rank_copy(&self, index: NodeIndex, voters: &Voters) -> CopyRank {
+        let node = &self.nodes[index];
+        let first_batch = node.log.applicable_batches().next();
+        CopyRank {
+            has_records: node.has_records(),
+            has_intact_records: self.has_intact_records(index),
+            end: node.log_end(),
+            errors_and_warnings: Reverse(node.damage_error_and_warning_counts()),
+            start: Reverse(first_batch.map_or(node.log_end().1, |batch| batch.header.base_offset)),
+            is_voter: voters.contains(node),
+        }
+    }
+
+    fn has_intact_records(&self, node: NodeIndex) -> bool {
+        !self.nodes[node].has_damaged_records() && !self.damaged_headers.contains_key(&node)
     }
 }

@@ -123,7 +123,8 @@ impl Cluster {
         for index in 0..cluster.lineages.len() {
             if let Some((end, proof)) = cluster.find_commit_point(&cluster.lineages[index]) {
                 let lineage = &mut cluster.lineages[index];
-                (lineage.committed_below, lineage.commit_proof) = (end, Some(proof));
+                lineage.committed_below = end;
+                lineage.commit_proof = Some(proof);
             }
         }
         cluster.best_node_index = cluster.choose_best_copy();
@@ -190,6 +191,25 @@ impl Cluster {
         by_id.into_values().collect()
     }
 
+    /// Whether a node is here at several times of one history, as in nightly backups. Only its
+    /// newest copy is judged.
+    pub(crate) fn is_series(&self) -> bool {
+        if !self.forks.is_empty() {
+            return false;
+        }
+        let history =
+            self.lineage_of(self.best_node_index).nodes.iter().map(|&node| &self.nodes[node]);
+        let copies = history.filter(|node| node.log.dir().is_some() && node.id().is_some());
+        let mut ends = BTreeMap::new();
+        for node in copies {
+            let other = ends.insert((node.id(), node.directory_id()), node.log_end());
+            if other.is_some_and(|end| end != node.log_end()) {
+                return true;
+            }
+        }
+        false
+    }
+
     /// The log directories of all nodes.
     pub(crate) fn log_dirs(&self) -> impl Iterator<Item = &LogDir> {
         self.nodes.iter().flat_map(|node| &node.log_dirs)
@@ -211,7 +231,8 @@ impl Cluster {
             .filter(|node| node.log.segments().is_empty())
             .flat_map(|node| &node.log_dirs);
         waiting.flat_map(|dir| &dir.recovery_backup_dirs).find_map(|(plan, _)| {
-            let lacks = |dir: &LogDir| dir.recovery_backup_dirs.iter().all(|(own, _)| own != plan);
+            let lacks =
+                |dir: &LogDir| dir.recovery_backup_dirs.iter().all(|(applied, _)| applied != plan);
             let mut nodes = self.one_copy_per_node();
             nodes.retain(|&node| self.nodes[node].log_dirs.iter().any(lacks));
             (!nodes.is_empty()).then_some((plan.as_str(), nodes))

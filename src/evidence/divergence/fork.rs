@@ -5,6 +5,7 @@ use crate::base::text::join_and;
 use crate::evidence::divergence::overlap::{RecordDifference, overlap};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::EpochLeader;
+use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -127,84 +128,105 @@ pub(crate) fn find_fork(
     let right_node = &all_nodes[right[0]];
     let shared = overlap(&left_node.log, &right_node.log);
     let difference = shared.first_difference?;
-    let (offset, last_common) = (difference.offset, shared.last_common.map(|(offset, _)| offset));
-    let fork = |kind, node_to_discard, reasons| {
-        Some(Fork { newest_per_side: nodes, offset, last_common, kind, node_to_discard, reasons })
+    let offset = difference.offset;
+    let mut fork = Fork {
+        newest_per_side: nodes,
+        offset,
+        last_common: shared.last_common.map(|(offset, _)| offset),
+        kind: ForkKind::SplitBrain,
+        node_to_discard: None,
+        reasons: Vec::new(),
     };
-    match side_that_ended_first(left_node, right_node, &difference) {
-        Some(old) if is_sole_voter_rollback(left_node, right_node, &difference) => {
-            return fork(ForkKind::DiskRolledBack, Some(nodes[old]), Vec::new());
+
+    // Two histories that follow each other in time never competed.
+    if let Some(side) = side_that_ended_first(left_node, right_node, &difference) {
+        let old = nodes[side];
+        let new = nodes[1 - side];
+        if is_sole_voter_rollback(left_node, right_node, &difference) {
+            return Some(Fork {
+                kind: ForkKind::DiskRolledBack,
+                node_to_discard: Some(old),
+                ..fork
+            });
         }
-        Some(old) if offset == Offset(0) && !shared.has_same_tail => {
-            let is_voter = |id| all_nodes[nodes[old]].voter_ids().contains(&id);
-            if all_nodes[nodes[1 - old]].voter_ids().into_iter().all(is_voter) {
-                return fork(ForkKind::Reformatted, Some(nodes[1 - old]), Vec::new());
-            }
+        let old_voters = all_nodes[old].voter_ids();
+        let has_same_voters = all_nodes[new].voter_ids().iter().all(|id| old_voters.contains(id));
+        if offset == Offset(0) && !shared.has_same_tail && has_same_voters {
+            return Some(Fork { kind: ForkKind::Reformatted, node_to_discard: Some(new), ..fork });
         }
-        _ => {}
     }
+
     // Raft: any two majorities of a voter set overlap, an epoch has one leader, and a leader has
     // every committed record. Each proof of a split brain is a violation of one of these.
-    let mut proofs = Vec::new();
-    let epoch = difference.left.1;
-    if epoch == difference.right.1 {
-        // Kafka: a follower truncates where its epochs diverge from the leader's, and assumes that
-        // earlier records match.
-        proofs.push(format!(
-            "both records at offset {offset} have epoch {epoch}, but an epoch has one leader; \
-             Kafka compares only epochs, so a restart does not fix it"
-        ));
+    fork.reasons.extend(prove_two_leaders(&difference));
+    fork.reasons.extend(prove_disjoint_votes(left_node, right_node, offset));
+    let minorities = nodes
+        .into_iter()
+        .filter_map(|node| Some((node, prove_minority(&all_nodes[node], offset)?)));
+    if let Ok((node, proof)) = minorities.exactly_one() {
+        fork.node_to_discard = Some(node);
+        fork.reasons.push(proof);
     }
-    // Later elections prove nothing: the voters may have been replaced one by one.
-    let leaders = [first_leader_from(left_node, offset), first_leader_from(right_node, offset)];
-    let describe_votes = |leader: &EpochLeader| {
-        format!(
-            "leader {} of epoch {} got votes only from {}",
-            leader.leader,
-            leader.epoch,
-            join_and(&leader.granting_voters)
-        )
-    };
-    if let [Some(one), Some(other)] = leaders
-        && have_disjoint_votes(one, other)
-    {
-        proofs.push(format!("{}, and {}", describe_votes(one), describe_votes(other)));
-    }
-    // The typical case is a node that was started with a different voter list and elected itself.
-    let mut minorities = nodes.into_iter().zip(leaders).filter_map(|(node, leader)| {
-        let leader = leader.filter(|leader| !leader.granting_voters.is_empty())?;
-        let voters = static_voters_before(&all_nodes[node], offset)?;
-        let granted = leader.granting_voters.iter().filter(|id| voters.contains(id)).count();
-        (granted <= voters.len() / 2).then_some((node, leader, voters))
-    });
-    let minority = minorities.next().filter(|_| minorities.next().is_none());
-    if let Some((_, leader, voters)) = minority {
-        proofs.push(format!(
-            "{}, which is not a majority of the earlier voters {}",
-            describe_votes(leader),
-            join_and(voters)
-        ));
-    }
-    if let Some(end) = right
-        .iter()
-        .filter_map(|&node| all_nodes[node].snapshot_end())
-        .max()
-        .filter(|end| *end > offset)
+    let snapshot_end = right.iter().filter_map(|&node| all_nodes[node].snapshot_end()).max();
+    if let Some(end) = snapshot_end
+        && end > offset
     {
         let last = end.plus(-1);
-        proofs.push(format!(
+        fork.reasons.push(format!(
             "the older side has a snapshot up to offset {last}, and snapshots have only \
              committed records"
         ));
     }
-    if !proofs.is_empty() {
-        return fork(ForkKind::SplitBrain, minority.map(|(node, ..)| node), proofs);
+
+    if fork.reasons.is_empty() {
+        let last = right_node.log_end().1.plus(-1);
+        let (_, epoch) = difference.right;
+        fork.kind = ForkKind::UncommittedTail;
+        fork.reasons.push(format!(
+            "nothing proves that offsets {offset} to {last} of epoch {epoch} were committed"
+        ));
     }
-    let last = right_node.log_end().1.plus(-1);
-    let older = difference.right.1;
-    let reason =
-        format!("nothing proves that offsets {offset} to {last} of epoch {older} were committed");
-    fork(ForkKind::UncommittedTail, None, vec![reason])
+    Some(fork)
+}
+
+// Kafka: a follower truncates where its epochs diverge from the leader's, and assumes that earlier
+// records match.
+fn prove_two_leaders(difference: &RecordDifference) -> Option<String> {
+    let RecordDifference { offset, left: (_, epoch), right: (_, other_epoch) } = difference;
+    if epoch != other_epoch {
+        return None;
+    }
+    Some(format!(
+        "both records at offset {offset} have epoch {epoch}, but an epoch has one leader; Kafka \
+         compares only epochs, so a restart does not fix it"
+    ))
+}
+
+/// Later elections than the first prove nothing: the voters may have been replaced one by one.
+fn prove_disjoint_votes(left: &Node, right: &Node, offset: Offset) -> Option<String> {
+    let one = first_leader_from(left, offset)?;
+    let other = first_leader_from(right, offset)?;
+    if !have_disjoint_votes(one, other) {
+        return None;
+    }
+    Some(format!("{}, and {}", describe_votes(one), describe_votes(other)))
+}
+
+/// The typical case is a node that was started with a different voter list and elected itself.
+fn prove_minority(node: &Node, offset: Offset) -> Option<String> {
+    let leader = first_leader_from(node, offset)?;
+    let voters = static_voters_before(node, offset)?;
+    let granted = leader.granting_voters.iter().filter(|id| voters.contains(id)).count();
+    if leader.granting_voters.is_empty() || granted > voters.len() / 2 {
+        return None;
+    }
+    let votes = describe_votes(leader);
+    Some(format!("{votes}, which is not a majority of the earlier voters {}", join_and(voters)))
+}
+
+fn describe_votes(leader: &EpochLeader) -> String {
+    let voters = join_and(&leader.granting_voters);
+    format!("leader {} of epoch {} got votes only from {voters}", leader.leader, leader.epoch)
 }
 
 /// The first leader whose epoch begins at this offset or later.

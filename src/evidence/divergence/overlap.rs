@@ -47,7 +47,8 @@ pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
     loop {
         if a.records.is_none()
             && b.records.is_none()
-            && let (Some(x), Some(y)) = (a.batch, b.batch)
+            && let Some(x) = a.batch
+            && let Some(y) = b.batch
             && x.bytes() == y.bytes()
         {
             let count = u64::try_from(x.header.record_count).unwrap_or(0);
@@ -56,9 +57,9 @@ pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
             b.next_batch();
             continue;
         }
-        let (Some((x, batch_x)), Some((y, batch_y))) = (a.peek(), b.peek()) else {
-            return overlap;
-        };
+
+        let Some((x, batch_x)) = a.peek() else { return overlap };
+        let Some((y, batch_y)) = b.peek() else { return overlap };
         if x.offset != y.offset {
             // One log starts earlier, or the other is damaged here.
             let behind = if x.offset < y.offset { &mut a } else { &mut b };

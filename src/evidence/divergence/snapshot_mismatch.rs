@@ -83,7 +83,9 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
                     Ok::<_, Infallible>(())
                 },
             );
-            mismatches.extend((mismatch.differing_object_count > 0).then_some(mismatch));
+            if mismatch.differing_object_count > 0 {
+                mismatches.push(mismatch);
+            }
         }
     }
     mismatches

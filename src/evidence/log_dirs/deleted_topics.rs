@@ -36,21 +36,32 @@ impl StateWithDeletedTopics {
         let mut topic_ids =
             dirs.flat_map(|dir| &dir.partitions).filter_map(PartitionDir::valid_topic_id);
         let has_unknown = topic_ids.any(|id| image.topics().by_id(id).is_none());
-        let earliest = has_unknown
-            .then(|| image.log().reopen(image.log().cutoff_offset(), BaseSnapshot::Earliest).ok());
-        let replayed = earliest.flatten().map(Arc::new).map(|log| {
-            State::read_with_changes(Arc::clone(&log), &mut |record, change| {
+
+        let mut replayed = None;
+        if has_unknown
+            && let Ok(log) = image.log().reopen(image.log().cutoff_offset(), BaseSnapshot::Earliest)
+        {
+            let log = Arc::new(log);
+            replayed = Some(State::read_with_changes(Arc::clone(&log), &mut |record, change| {
                 if let Change::TopicRemoved { before, .. } = change {
-                    let topic = DeletedTopic {
-                        name: before.name().clone(),
-                        deletion_origin: log.origin(record),
-                    };
-                    deleted_topics.insert(before.id(), topic);
+                    let name = before.name().clone();
+                    let deletion_origin = log.origin(record);
+                    deleted_topics.insert(before.id(), DeletedTopic { name, deletion_origin });
                 }
-            })
-        });
+            }));
+        }
+
         let has_full_history = has_full_history(replayed.as_ref().unwrap_or(state));
         Self { state: state.clone(), deleted_topics, has_full_history }
+    }
+
+    /// Whether the metadata has neither the partition of a directory, nor the deletion of its
+    /// topic.
+    pub(crate) fn has_no_trace_of(&self, dir: &PartitionDir) -> bool {
+        let Some(id) = dir.valid_topic_id() else { return false };
+        let topic = self.state.image().topics().by_id(id);
+        topic.and_then(|topic| topic.partition(dir.partition)).is_none()
+            && !self.deleted_topics.contains_key(&id)
     }
 
     /// The error that reports missing records, which may contain topics.

@@ -253,7 +253,7 @@ impl LogDir {
     }
 }
 
-const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
+pub(crate) const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
 pub(super) const SYMLINK_REASON: &str = "it is a link, and links are not followed";
 
 fn read_meta_properties(

@@ -215,7 +215,9 @@ impl EpochTracker {
         }
         // Kafka: ReplicaKey. Only voters of a dynamic quorum have directory ids.
         let kraft = image.quorum().kraft_version().map_or(0, |(level, _)| level);
-        if let Some(id) = file.voted_directory_id.filter(|_| kraft == 0) {
+        if let Some(id) = file.voted_directory_id
+            && kraft == 0
+        {
             let message = format!(
                 "quorum-state has a vote for {} with directory id {id}, which only dynamic \
                  quorums use, but the log says that kraft.version is 0",

@@ -28,7 +28,9 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
     defects.extend(check_footerless_snapshot(log));
     // Opening does not report an empty log, because a new log is empty too.
     let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
-    if let Some(file) = log.files().first().filter(|_| is_empty) {
+    if let Some(file) = log.files().first()
+        && is_empty
+    {
         defects.push(Defect::new(
             Code::EmptyLog,
             file.location(),
@@ -111,8 +113,8 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     let mut defects = check_snapshot_file(path, log);
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
-        (defect.startup_effect, defect.kafka_behavior) =
-            (None, Some("does not load this file".to_owned()));
+        defect.startup_effect = None;
+        defect.kafka_behavior = Some("does not load this file".to_owned());
         defect.special_case = Some(crate::base::problem::DefectSpecialCase::InUnusedSnapshot);
     });
     defects

@@ -63,7 +63,9 @@ fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defec
         if !matches!(decoded, DecodedRecord::Builtin(_) | DecodedRecord::Undecodable(_)) {
             // Kafka's encoding of this record is unknown.
             let defect = decoded.defect(|| batch.record_location(record));
-            if let Some(defect) = defect.filter(|_| !is_reported) {
+            if let Some(defect) = defect
+                && !is_reported
+            {
                 defects.push(defect);
             }
             return;

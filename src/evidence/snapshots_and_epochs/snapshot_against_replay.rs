@@ -21,7 +21,9 @@ use std::sync::Arc;
 pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
     let mut defects = Defects::default();
     let has_same_end = replayed.image().provenance().offset == loaded.image().provenance().offset;
-    if let Some(snapshot) = loaded.image().log().snapshot().filter(|_| has_same_end) {
+    if let Some(snapshot) = loaded.image().log().snapshot()
+        && has_same_end
+    {
         let location = Location::file(Arc::clone(&snapshot.path));
         let Ok(()) = diff(
             replayed,

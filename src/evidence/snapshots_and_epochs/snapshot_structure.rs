@@ -37,8 +37,10 @@ pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut D
 pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects) {
     let FileKind::Snapshot { snapshot_end, epoch } = file.kind else { return };
     let last_offset = snapshot_end.plus(-1);
-    let Some(batch) = log.trusted_batch_at(last_offset).filter(|_| !file.kind.is_bootstrap())
-    else {
+    if file.kind.is_bootstrap() {
+        return;
+    }
+    let Some(batch) = log.trusted_batch_at(last_offset) else {
         return;
     };
     // A snapshot from a different history is reported when the log is opened.

@@ -124,9 +124,13 @@ impl Shutdown {
             };
             let ms_until_last_kill =
                 last_killed.map(|last| entry.uptime_ms_to_log_end - last.uptime_ms_to_log_end);
+            // A broker that leads nothing stops without a controlled shutdown.
+            let is_just_before_shutdown = last_controlled.is_some_and(|last| {
+                entry.uptime_ms_to_log_end - last.uptime_ms_to_log_end <= MAX_FAILOVER_MS
+            });
             let id = match entry.event {
                 E::FencedUncleanly(_)
-                    if precedes(last_controlled)
+                    if (precedes(last_controlled) && !is_just_before_shutdown)
                         || ms_until_last_kill > Some(MAX_FENCING_SPREAD_MS) =>
                 {
                     break;
@@ -235,7 +239,10 @@ impl Shutdown {
         // on.
         let is_stopped = match NodeExit::detect(before.log()) {
             NodeExit::CleanlyStopped => true,
-            NodeExit::RunningOrKilled => self.stopped_local_broker(before.log()).is_some(),
+            NodeExit::RunningOrKilled => {
+                self.stopped_local_broker(before.log()).is_some()
+                    || self.ends_before_resignation(before.log())
+            }
             NodeExit::Unknown => self.is_controlled(),
         };
         // A combined node also leaves as a voter, and one that was already down had no vote.
@@ -274,6 +281,18 @@ impl Shutdown {
         let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
         !fenced.is_empty() && image.topics().partition_counts().offline > 0
             || !up.is_empty() && partitions.any(|partition| up.contains(&partition.leader().0))
+    }
+
+    /// Whether this node still led when its files end, moments after the last broker left. It has
+    /// then not outlived its majority.
+    // Kafka: LeaderState.timeUntilCheckQuorumExpires has such a leader resign after three seconds.
+    fn ends_before_resignation(&self, log: &Log) -> bool {
+        const CHECK_QUORUM_MS: i64 = 3000;
+        let files = log.side_files();
+        let node = files.meta_properties.as_ref().and_then(|file| file.node_id);
+        let is_leader =
+            files.quorum_state.as_ref().is_some_and(|file| Some(file.leader_id) == node);
+        is_leader && self.ms_to_end_ignoring_cutoff < CHECK_QUORUM_MS
     }
 
     /// The id of this node, if its broker took part.

@@ -35,9 +35,13 @@ impl NodeExit {
         let last_entry = log.storage().tail(&segment.path.with_extension("index"), 8).ok();
         let has_file_at_end =
             |extension| log.storage().is_file(&dir.join(format!("{:020}.{extension}", end.0)));
-        if last_entry.is_some_and(|entry| entry == [0; 8]) {
+        let was_closed = has_file_at_end("snapshot") && !has_file_at_end("log");
+        // The last node of a quorum can finish its shutdown without trimming the index.
+        if last_entry.is_some_and(|entry| entry == [0; 8])
+            && !(was_closed && has_clean_shutdown_file(log))
+        {
             Self::RunningOrKilled
-        } else if has_file_at_end("snapshot") && !has_file_at_end("log") {
+        } else if was_closed {
             Self::CleanlyStopped
         } else if log_dir_has_file(log, ".lock") && !has_clean_shutdown_file(log) {
             Self::RunningOrKilled

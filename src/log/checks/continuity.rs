@@ -14,9 +14,6 @@ use std::cmp::Ordering;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 
-/// A segment of more zeros than this, one disk block, is taken to have held records.
-const DISK_BLOCK_SIZE: u64 = 4096;
-
 /// A batch of a file.
 type FileBatch<'a> = (&'a ScannedFile, &'a BatchEntry);
 
@@ -84,10 +81,10 @@ pub(crate) fn check_continuity<'a>(
                 if file.tail == Tail::Zeros
                     && is_last
                     && is_contiguous
-                    && file.size <= DISK_BLOCK_SIZE =>
+                    && file.entries.is_empty() =>
             {
                 defect.summary = format!(
-                    "the newest segment has only {} zero bytes, from one unfinished write",
+                    "the newest segment has only {} zero bytes, as after a crash",
                     file.size
                 );
                 defects.push(defect.severity(Severity::Info));

@@ -37,11 +37,12 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let ends =
         bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.snapshot_end()));
     let end = ends.max().unwrap_or_default();
+    let lacks_segments = segments.is_empty() || were_segments_emptied(log, end);
     let is_log_missing = end == Offset(0);
     let (missing, kafka) = if is_log_missing {
         let kafka = "silently starts an empty cluster, and treats all topic partitions as strays";
         ("the metadata log is gone".to_owned(), kafka.to_owned())
-    } else if segments.is_empty() {
+    } else if lacks_segments {
         (
             "the segments of the log are gone".to_owned(),
             format!("silently begins an empty log at offset {end}"),
@@ -78,7 +79,7 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
             file,
             format!("the segment that begins at offset {base} is missing, but its index is there"),
         ),
-        _ if !segments.is_empty() => return None,
+        _ if !lacks_segments => return None,
         (.., Some(file)) if is_log_missing => (file, missing),
         (.., Some(file)) => {
             (file, format!("{missing}: whether there was more after offset {end} is unknown"))
@@ -99,4 +100,12 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         Some((path, correct_name)) => defect.suggest_rename(path, &correct_name),
         None => defect,
     })
+}
+
+/// Whether the segments have no records, although the list of epochs shows some before `end`.
+// Kafka: a node that fetches a snapshot begins a segment at its end, and clears that list.
+fn were_segments_emptied(log: &Log, end: Offset) -> bool {
+    let mut epochs = log.side_files().leader_epochs.iter().flat_map(|file| &file.entries);
+    epochs.any(|(_, start)| *start < end)
+        && log.segments().iter().all(|file| file.size == 0 && file.kind.base_offset() < Some(end))
 }

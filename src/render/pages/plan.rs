@@ -14,15 +14,52 @@ pub(crate) fn loss_on_start_rows(Assessment { plan, .. }: &Assessment) -> Vec<Ro
 
 /// The numbered steps. The advice of a single problem is included if `is_shown` accepts the index
 /// of its cause.
-pub(crate) fn step_rows(
+pub(crate) fn step_rows(assessment: &Assessment, is_shown: &dyn Fn(usize) -> bool) -> Vec<Row> {
+    rows_of_steps(assessment, is_shown, |_| None)
+}
+
+/// Like [`step_rows`], with a line to paste below each step that changes files.
+pub(crate) fn step_rows_with_shell_lines(
+    assessment: &Assessment,
+    is_shown: &dyn Fn(usize) -> bool,
+) -> Vec<Row> {
+    let Assessment { cluster, plan, .. } = assessment;
+    let mut rows = rows_of_steps(assessment, is_shown, |action| action.shell_line(cluster));
+    if plan.steps.iter().any(|step| step.action.shell_line(cluster).is_some()) {
+        rows.insert(
+            0,
+            Row::new(
+                "first",
+                "set SAVE_DIR to a directory with free space, outside all log directories",
+            ),
+        );
+    }
+    rows
+}
+
+fn rows_of_steps(
     Assessment { cluster, plan, .. }: &Assessment,
     is_shown: &dyn Fn(usize) -> bool,
+    shell_line: impl Fn(&Action) -> Option<String>,
 ) -> Vec<Row> {
     let steps = plan.steps.iter().filter(|step| match step.action {
         Action::Fix { cause_index, .. } => is_shown(cause_index),
         _ => true,
     });
-    numbered_steps(steps.map(|step| (step.describe(cluster), step.action.command())))
+
+    let mut rows = Vec::new();
+    let mut previous = None;
+    for (number, step) in (1..).zip(steps) {
+        rows.push(Row::new(format!("step {number}"), step.describe_after(previous, cluster)));
+        if let Some(command) = step.action.command() {
+            rows.push(Row::command("", command));
+        }
+        if let Some(line) = shell_line(&step.action) {
+            rows.push(Row::command("", line));
+        }
+        previous = Some(step);
+    }
+    rows
 }
 
 /// A row for each instruction, with its command below it.

@@ -336,17 +336,18 @@ fn lost_quorum_does_not_hide_blank_broker_disks() {
 /// Kafka 4.4.0 was started on an old backup, and renamed the newer topics and `orders-3` to
 /// `-stray`.
 #[test]
-fn stray_that_the_metadata_never_had_is_a_warning() {
+fn stray_that_the_metadata_never_had_is_an_error() {
     let assessment = assess_dir(Drill::new("backup-started-once").root());
     // The disks also have producer ids that the backup has yet to give out.
     assert_eq!(
         alarms(&assessment),
-        [(Code::MetadataBehindData, Severity::Error), (Code::StrayDirectory, Severity::Warning)]
+        [(Code::MetadataBehindData, Severity::Error), (Code::StrayDirectory, Severity::Error)]
     );
     let name =
         |path: &std::path::Path| path.file_name()?.to_str()?.split('.').next().map(str::to_owned);
     let strays = assessment.diagnosis.causes[1]
-        .problems()
+        .symptoms
+        .iter()
         .filter_map(|stray| name(stray.location.file.as_ref()?));
     // Node 3 also has a stray of `clicks-0`, which the metadata has on broker 1.
     assert_eq!(

@@ -1,6 +1,8 @@
 //! Predictions of what Kafka would do, checked against what it did.
 
 pub(crate) mod outage;
+#[cfg(feature = "cli")]
+pub(crate) mod outcome;
 pub(crate) mod real_starts;
 #[cfg(feature = "cli")]
 pub(crate) mod upgrade;

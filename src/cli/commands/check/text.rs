@@ -201,7 +201,7 @@ fn add_check_page(
     let mut plan = render::loss_on_start_rows(assessment);
     if is_wanted && !assessment.plan.has_only_advice_steps() {
         let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
-        plan.extend(render::step_rows(assessment, &is_shown));
+        plan.extend(render::step_rows_with_shell_lines(assessment, &is_shown));
     }
     if !plan.is_empty() {
         page.blank_line();

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::image::State;
 use crate::kafka::features;
 use crate::predict::upgrade::RegisteredNode;
 
@@ -20,7 +21,7 @@ pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Ch
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.cluster_features();
     if let Some(release) = context.overrides.active_controller_release
-        && let Some((level, record)) = context.image().features().metadata_version()
+        && let Some((level, record)) = level_at_start(context)
         && let Some(needed) =
             levels::first_production_release(level).filter(|needed| *needed > release)
     {
@@ -31,7 +32,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(
             Id::Feature(METADATA_VERSION.into()),
             record,
-            format!("raised {}", context.format_at(record)),
+            record.map_or("set by formatting".to_owned(), |record| {
+                format!("raised {}", context.format_at(record))
+            }),
         );
         violations.set_severity(Severity::Error);
         return violations.add_fix(format!("start the nodes with Kafka {needed} or later"));
@@ -78,4 +81,13 @@ fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<St
         0 => format!("{name} is {level}, but it does not know the feature"),
         _ => format!("{name} is {level}, but it supports {min} to {max}"),
     })
+}
+
+/// The metadata.version with its record, or else the one in `bootstrap.checkpoint`.
+fn level_at_start(context: &Context<'_>) -> Option<(i16, Option<RecordRef>)> {
+    if let Some((level, record)) = context.image().features().metadata_version() {
+        return Some((level, Some(record)));
+    }
+    let bootstrap = State::read(Arc::new(context.log().open_bootstrap()?));
+    Some((bootstrap.image().features().metadata_version()?.0, None))
 }

@@ -203,7 +203,7 @@ fn fixes_match_what_kafka_accepts() {
 }
 
 #[test]
-fn large_zero_segment_is_error() {
+fn zero_segment_is_a_loss_only_if_another_file_shows_it() {
     let copy = tempfile::tempdir().unwrap();
     copy_dir(&case("segments/fatal-or-harmless-damage/zeros-after-a-roll"), copy.path());
     let severity =
@@ -211,7 +211,12 @@ fn large_zero_segment_is_error() {
     assert_eq!(severity(), Info);
     std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000033.log"), [0; 50_000])
         .unwrap();
-    assert_eq!(severity(), Error);
+    assert_eq!(severity(), Info);
+
+    std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000090.snapshot"), "")
+        .unwrap();
+    let audited = audit(&open(copy.path()), &AuditOptions::default());
+    assert_eq!(problem(&audited, "missing-end").severity, Error);
 }
 
 #[test]

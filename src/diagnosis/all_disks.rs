@@ -1,0 +1,72 @@
+//! Faults that show in the same way all over the disks, and so have one explanation.
+
+use super::{Cause, Scope};
+use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::base::text::{Thousands, counted};
+use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
+use crate::evidence::{Cluster, NodeIndex};
+use crate::predict::Outcome;
+use std::collections::BTreeSet;
+
+pub(super) fn check_disks(cluster: &Cluster, outcome: &Outcome) -> Vec<Cause> {
+    let causes = [check_no_segments(cluster, outcome), check_strayed_topics(cluster)];
+    causes.into_iter().flatten().collect()
+}
+
+fn cause_on(problem: Problem, nodes: impl IntoIterator<Item = NodeIndex>) -> Cause {
+    Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, nodes) }
+}
+
+fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
+    let mut dirs = cluster.log_dirs().flat_map(|disk| &disk.partitions);
+    let has_segment = cluster.nodes.iter().any(|node| !node.log.segments().is_empty())
+        || dirs.any(|dir| {
+            dir.loaded_summary().is_none_or(|log| log.newest_segment_base_and_size.is_some())
+        });
+    let gone =
+        outcome.loss.messages.iter().map(|loss| loss.gone.count()).fold(0, u64::saturating_add);
+    if has_segment || gone == 0 {
+        return None;
+    }
+
+    let messages = counted(Thousands(gone), "message", "messages");
+    let summary = format!(
+        "there is no .log file at all, of the metadata or of any topic. Unless the copy left \
+         them out, {messages} and the newest metadata are gone"
+    );
+    Some(cause_on(Problem::without_location(Code::NoSegments, summary), cluster.node_indexes()))
+}
+
+/// Reports the `-stray` directories of partitions that the metadata has neither kept nor deleted.
+fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
+    let mut strays: Vec<(NodeIndex, &PartitionDir)> = Vec::new();
+    for index in cluster.one_copy_per_node() {
+        let dirs = cluster.nodes[index].partition_dirs().map(|(_, dir)| (index, dir));
+        strays.extend(dirs.filter(|(_, dir)| dir.suffix == Some(DirSuffix::Stray)));
+    }
+    if strays.len() < 2 || !cluster.best_node().has_records() {
+        return None;
+    }
+
+    let metadata = StateWithDeletedTopics::new(cluster.best_node().state(), cluster.log_dirs());
+    strays.retain(|(_, dir)| metadata.has_no_trace_of(dir));
+    if !strays.iter().any(|(_, dir)| dir.may_have_messages()) {
+        return None;
+    }
+
+    let topics: BTreeSet<&str> = strays.iter().map(|(_, dir)| dir.topic()).collect();
+    let topics = counted(Thousands(topics.len() as u64), "topic", "topics");
+    let replicas = counted(Thousands(strays.len() as u64), "replica", "replicas");
+    let summary = format!(
+        "the brokers set {replicas} of {topics} aside, because the metadata lacks them. The \
+         messages are still in -stray directories"
+    );
+
+    // In records that are no longer here, the topics may have been deleted on purpose.
+    let severity = if metadata.has_full_history { Severity::Error } else { Severity::Warning };
+    let problem = Problem::without_location(Code::StrayDirectory, summary)
+        .severity(severity)
+        .kafka_behavior("does not serve them, and never deletes them")
+        .fix(Fix::new("to get them back, stop all nodes and run `kraftlens recover`"));
+    Some(cause_on(problem, strays.iter().map(|(node, _)| *node).collect::<BTreeSet<_>>()))
+}

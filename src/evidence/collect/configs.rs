@@ -1,0 +1,202 @@
+//! Which `server.properties` belongs to a node, and which disks it says that the node has.
+
+use super::Collector;
+use crate::evidence::Node;
+use crate::evidence::log_dirs::LogDir;
+use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
+use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, METADATA_DIR, ServerProperties};
+use crate::source::{Storage, default_to_current_dir};
+use std::path::{Path, PathBuf};
+
+impl Collector<'_> {
+    /// Searches all formatted disks of a node, if one was found at the very path that its
+    /// configuration names.
+    pub(super) fn search_configured_disks(&mut self, config: &ServerProperties) {
+        let found: Vec<_> =
+            self.discovery.log_dirs.iter().map(|dir| Storage::Disk.canonical(dir)).collect();
+        let mut disks = config.metadata_and_log_dirs();
+        disks
+            .retain(|dir| dir.is_absolute() && Storage::Disk.is_file(&dir.join("meta.properties")));
+
+        let (given, others): (Vec<_>, Vec<_>) =
+            disks.into_iter().partition(|dir| found.contains(&Storage::Disk.canonical(dir)));
+        if !given.is_empty() {
+            for dir in others {
+                self.search(dir);
+            }
+        }
+    }
+
+    /// The `server.properties` in or beside a log directory, whichever node it is for.
+    fn config_near(&self, dir: &Path) -> Option<ServerProperties> {
+        let storage = self.storage_for(dir);
+        let mut places = vec![dir.to_owned()];
+        if let Some(parent) = storage.parent(dir) {
+            places.extend([parent.clone(), parent.join("config")]);
+        }
+        places.iter().find_map(|place| {
+            ServerProperties::load(&storage, &place.join("server.properties")).ok()
+        })
+    }
+
+    /// Whether the `server.properties` beside a directory has its name among the log directories.
+    pub(super) fn is_named_by_config(&self, dir: &Path) -> bool {
+        let place = self.storage_for(dir).canonical(dir);
+        self.config_near(dir).is_some_and(|config| {
+            config
+                .metadata_and_log_dirs()
+                .iter()
+                .any(|named| named.file_name() == place.file_name())
+        })
+    }
+
+    /// The `server.properties` in or beside a node's log directory. One that other nodes share must
+    /// name this node.
+    pub(super) fn find_config(&self, node: &Node) -> Option<ServerProperties> {
+        let bundled = node.bundled_config_dir()?.join(BUNDLED_SERVER_PROPERTIES);
+        if let Ok(given) = ServerProperties::load(node.log.storage(), &bundled) {
+            return Some(given);
+        }
+
+        let dir = &node.log_dirs.first()?.path;
+        let config = self.config_near(dir)?;
+        let configured = config.metadata_and_log_dirs();
+        let has_same_id = config.node_id() == node.id().map(|id| id.0);
+        let may_be_named = self.is_named_by_config(dir)
+            || configured.iter().any(|named| is_masked_or_from_provider(named.to_str()));
+
+        let belongs = if may_be_named {
+            has_same_id || self.has_all_sibling_disks(node)
+        } else {
+            // The directory was renamed, or the file has a typo. The one in `config` may just be
+            // Kafka's example.
+            let is_example = config.path.ends_with("config/server.properties");
+            let storage = self.storage_for(dir);
+            has_same_id
+                && configured
+                    .iter()
+                    .all(|named| !is_example && storage.is_missing(&beside(dir, named)))
+        };
+        belongs.then_some(config)
+    }
+
+    fn has_all_sibling_disks(&self, node: &Node) -> bool {
+        self.sibling_log_dirs(node.path()).iter().all(|sibling| {
+            node.log_dirs.iter().any(|dir| dir.path.file_name() == sibling.file_name())
+        })
+    }
+
+    /// Whether a directory exists, and has nothing but what a new or wiped disk has.
+    fn is_blank_disk(&self, dir: &Path) -> bool {
+        let Ok(entries) = self.storage_for(dir).list(dir) else { return false };
+        entries.iter().all(|path| path.ends_with("lost+found") || path.ends_with(".lock"))
+    }
+
+    /// Adds the unformatted and missing disks of a node's configuration. In a copy, blank ones are
+    /// looked for beside its first, and a missing one may only have been left out.
+    pub(super) fn add_configured_disks(&mut self, node: &mut Node) {
+        let Some(config) = node.config.clone() else { return };
+        let Some(first) = node.log_dirs.first().map(|dir| dir.path.clone()) else { return };
+        let storage = node.log_dirs[0].storage.clone();
+        let is_in_place = node.is_in_place();
+        let is_named = self.is_named_by_config(&first);
+
+        for named in config.metadata_and_log_dirs() {
+            if is_masked_or_from_provider(named.to_str()) {
+                continue;
+            }
+            let path = if is_in_place { named.to_owned() } else { beside(&first, named) };
+            let is_its_place = if is_in_place {
+                named.is_absolute()
+            } else {
+                is_named && leads_beside(&storage, named, &first)
+            };
+            let is_unformatted = storage.is_missing(&path.join("meta.properties"))
+                && storage.is_missing(&path.join(METADATA_DIR));
+
+            if self.is_blank_disk(&path)
+                || (is_its_place && is_unformatted && node.meta_properties().is_some())
+            {
+                self.add_unformatted_disk(node, &redact_nonexistent_suffix(&storage, &path));
+            }
+        }
+    }
+
+    /// The node of a `server.properties` that no other node has, if its log directory belongs
+    /// beside the file, and is blank or gone.
+    pub(super) fn load_unformatted_node(&self, path: &Path, nodes: &[Node]) -> Option<Node> {
+        let storage = self.storage_for(path);
+        let config = ServerProperties::load(&storage, path).ok()?;
+        let id = config.node_id()?;
+        let named = *config.metadata_and_log_dirs().first()?;
+        let dir = beside(path, named);
+
+        // A node with other disks gets its blank ones in `add_configured_disks`.
+        let mut taken = nodes.iter().filter_map(|node| node.config.as_ref());
+        if taken.any(|other| storage.canonical(&other.path) == storage.canonical(path))
+            || nodes.iter().any(|node| node.path() == dir)
+        {
+            return None;
+        }
+
+        let is_gone = storage.is_missing(&dir)
+            && leads_beside(&storage, named, path)
+            && redact_nonexistent_suffix(&storage, &dir) == dir
+            && !nodes.iter().filter_map(Node::id).any(|other| other.0 == id);
+        let options = if is_gone {
+            // Only through an overlay can a path be opened that does not exist.
+            LogOptions {
+                overlay: Some(self.options.overlay.clone().unwrap_or_default()),
+                ..self.options.clone()
+            }
+        } else if self.is_blank_disk(&dir) {
+            self.options.clone()
+        } else {
+            return None;
+        };
+
+        let disk = LogDir::read_or_empty(storage, &dir, &options).ok()?;
+        let mut node = Node::load(None, vec![disk], &options).ok()?;
+        node.config = Some(config);
+        Some(node)
+    }
+}
+
+/// The path beside `neighbor` with the file name of `named`.
+fn beside(neighbor: &Path, named: &Path) -> PathBuf {
+    neighbor.with_file_name(named.file_name().unwrap_or_default())
+}
+
+/// Whether a configured path, absolute or relative, leads into the directory that has `neighbor`.
+fn leads_beside(storage: &Storage, named: &Path, neighbor: &Path) -> bool {
+    let Some(named_parent) = named.parent().filter(|parent| parent.file_name().is_some()) else {
+        return false;
+    };
+    let parent = storage.parent(neighbor);
+    parent.is_some_and(|parent| {
+        storage.canonical(default_to_current_dir(&parent)).ends_with(named_parent)
+    })
+}
+
+/// The part of a configured path that does not exist may be a remark, and the path goes into
+/// bundles and reports.
+fn redact_nonexistent_suffix(storage: &Storage, path: &Path) -> PathBuf {
+    let existing = path.ancestors().find(|dir| storage.is_dir(dir)).unwrap_or(Path::new(""));
+    let missing = path.strip_prefix(existing).unwrap_or(path).to_string_lossy();
+    if missing.is_empty() { path.to_owned() } else { existing.join(redact_free_text(&missing)) }
+}
+
+/// Gives each file to the nodes that it names. The only file belongs to the only node, whatever it
+/// says.
+pub(super) fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
+    let is_only = nodes.len() == 1 && configs.len() == 1;
+    for node in nodes {
+        let id = node.id().map(|id| id.0);
+        let config = configs
+            .iter()
+            .find(|config| is_only || config.node_id().is_none() || config.node_id() == id);
+        if let Some(config) = config {
+            node.config = Some(config.clone());
+        }
+    }
+}

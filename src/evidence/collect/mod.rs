@@ -1,0 +1,278 @@
+//! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
+
+mod configs;
+mod disks;
+
+use super::bundle_manifest::{Manifest, open_unless_damaged_bundle};
+use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluster};
+use super::{Cluster, Node};
+use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::problem::{Code, Defect};
+use crate::base::sort::sort_by;
+use crate::evidence::log_dirs::LogDir;
+use crate::log::{DiscoveredPaths, Log, LogOptions, ServerProperties, discover};
+use crate::source::Storage;
+use itertools::Itertools as _;
+use rayon::prelude::*;
+use std::collections::HashSet;
+use std::io;
+use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
+
+/// More than any cluster has. Comparing logs takes quadratic time, and an archive can hold many
+/// tiny ones.
+const MAX_NODES: usize = 1000;
+
+/// Everything that was found in a set of paths.
+#[derive(Debug, Default)]
+pub struct Evidence {
+    /// Those with a cluster.id first.
+    pub clusters: Vec<Cluster>,
+    /// Clusters that share a cluster.id.
+    pub cluster_id_collisions: Vec<IdCollision>,
+    /// Paths that may hold a node, but could not be read. They could contradict any conclusion
+    /// about the others.
+    pub read_errors: Vec<Error>,
+    /// Given paths that hold nothing of Kafka's, each with the reason.
+    pub non_kafka_path_errors: Vec<Error>,
+}
+
+impl Evidence {
+    /// The evidence of one log by itself. This is how an earlier state is judged: today's disks say
+    /// nothing about it.
+    pub fn from_log(log: Arc<Log>, config: Option<ServerProperties>) -> Self {
+        let mut node = Node::from_log(log);
+        node.config = config;
+        Self { clusters: vec![Cluster::new(vec![Arc::new(node)])], ..Self::default() }
+    }
+}
+
+/// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are
+/// `server.properties` files that were given; they take the place of those that are found. Nothing
+/// is replayed for a single node.
+pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Evidence {
+    let mut collector =
+        Collector { options, discovery: DiscoveredPaths::default(), evidence: Evidence::default() };
+    collector.preload_archives(paths);
+    for path in paths {
+        collector.search(path);
+    }
+    for config in configs {
+        collector.search_configured_disks(config);
+    }
+
+    let mut manifests = std::mem::take(&mut collector.discovery.manifests);
+    let mut nodes = collector.load_nodes();
+    manifests.extend(
+        nodes.iter().filter_map(|node| Manifest::find_above(node.log.storage(), node.path())),
+    );
+    collector.apply_manifests(&collector.deduplicate(manifests), &mut nodes);
+    if let [node] = nodes.as_mut_slice() {
+        collector.add_given_empty_disks(node, paths);
+    }
+    configs::assign_configs(&mut nodes, configs);
+    for node in &mut nodes {
+        collector.add_configured_disks(node);
+    }
+    disks::remove_claimed_disks(&mut nodes);
+
+    sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
+    let mut evidence = collector.evidence;
+    evidence.clusters = group_by_cluster(nodes.into_iter().map(Arc::new).collect())
+        .into_iter()
+        .map(Cluster::new)
+        .collect();
+    evidence.cluster_id_collisions = find_id_collisions(&evidence.clusters);
+    if evidence.clusters.is_empty() {
+        evidence.read_errors.append(&mut evidence.non_kafka_path_errors);
+    }
+    evidence
+}
+
+struct Collector<'a> {
+    options: &'a LogOptions,
+    discovery: DiscoveredPaths,
+    evidence: Evidence,
+}
+
+impl Collector<'_> {
+    /// Decompresses the bundles of a cluster in parallel. Errors come back when each is opened.
+    fn preload_archives(&self, paths: &[PathBuf]) {
+        if paths.len() > 1 {
+            let files = paths.par_iter().filter(|path| Storage::Disk.is_file(path));
+            files.for_each(|path| drop(self.options.open_storage(path)));
+        }
+    }
+
+    fn search(&mut self, path: &Path) {
+        let files = match open_unless_damaged_bundle(path, self.options) {
+            Ok(files) => files,
+            Err(error) => return self.evidence.read_errors.push(error),
+        };
+        self.discovery.manifests.extend(Manifest::find_above(&files, path));
+        if !files.is_dir(path) && path.ends_with("server.properties") {
+            return self.discovery.server_properties_files.push(path.to_owned());
+        }
+        let mut found = match files.is_dir(path).then(|| discover(&files, path)) {
+            Some(Ok(found)) => found,
+            Some(Err(error)) => return self.evidence.read_errors.push(error),
+            None => DiscoveredPaths::default(),
+        };
+        self.preload_archives(&found.archives);
+        for archive in std::mem::take(&mut found.archives) {
+            // Most archives near a Kafka installation are something else.
+            match open_unless_damaged_bundle(&archive, self.options)
+                .and_then(|files| discover(&files, &archive))
+            {
+                Ok(inside) => found.append(inside),
+                Err(error) => self.evidence.read_errors.push(error),
+            }
+        }
+        if found.has_kafka_data() || !found.unreadable_dirs.is_empty() {
+            return self.discovery.append(found);
+        }
+        self.discovery.server_properties_files.append(&mut found.server_properties_files);
+        // A single file, or an error that says what it is instead.
+        match Log::open(path, self.options) {
+            Ok(log) => self
+                .discovery
+                .single_files
+                .push(log.files().first().map_or(path, |file| &file.path).to_owned()),
+            Err(error) if is_not_kafka_data(&error, &files, path) => {
+                self.evidence.non_kafka_path_errors.push(error)
+            }
+            Err(error) => self.evidence.read_errors.push(error),
+        }
+    }
+
+    fn load_nodes(&mut self) -> Vec<Node> {
+        let found = std::mem::take(&mut self.discovery);
+        let denied = found
+            .unreadable_dirs
+            .iter()
+            .map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
+        self.evidence.read_errors.extend(denied);
+        let mut logs = self.deduplicate(
+            [found.metadata_dirs, found.empty_metadata_dirs, found.single_files].concat(),
+        );
+        if let Some(first) = logs.get(MAX_NODES) {
+            let message = format!(
+                "more than {MAX_NODES} copies of the metadata; give a subdirectory to see the rest"
+            );
+            self.evidence.read_errors.push(Error::io(io::Error::other(message), first));
+            logs.truncate(MAX_NODES);
+        }
+
+        let mut log_dirs = found.log_dirs;
+        log_dirs.extend(logs.iter().filter_map(|path| self.parent_log_dir(path)));
+        let mut dirs = self.read_log_dirs(log_dirs);
+
+        let mut nodes = Vec::new();
+        for path in &logs {
+            let log_dir = self.take_parent_log_dir(path, &mut dirs);
+            nodes.extend(self.load_node(Some(path), log_dir.into_iter().collect()));
+        }
+        self.assign_data_disks(dirs, &mut nodes);
+        if let [node] = nodes.as_mut_slice() {
+            self.add_sibling_disks(node);
+        }
+
+        for node in &mut nodes {
+            node.config = self.find_config(node);
+        }
+        for path in found.server_properties_files {
+            nodes.extend(self.load_unformatted_node(&path, &nodes));
+        }
+        nodes
+    }
+
+    fn read_log_dirs(&mut self, paths: Vec<PathBuf>) -> Vec<LogDir> {
+        let paths = self.deduplicate(paths);
+        let results: Vec<_> =
+            paths.par_iter().map(|path| LogDir::read(path, self.options)).collect();
+        let (dirs, errors): (Vec<LogDir>, Vec<Error>) = results.into_iter().partition_result();
+        self.evidence.read_errors.extend(errors);
+        dirs
+    }
+
+    /// Gives the nodes of a bundle their unformatted disks. If the bundle was changed, that is
+    /// their first problem.
+    fn apply_manifests(&mut self, paths: &[PathBuf], nodes: &mut [Node]) {
+        let manifests = paths.par_iter().map(|path| {
+            let storage = self.storage_for(path.parent().unwrap_or(path));
+            Manifest::load_and_verify_files(&storage, path)
+        });
+        let manifests: Vec<_> = manifests.collect();
+
+        for (path, manifest) in paths.iter().zip(manifests) {
+            let root = path.parent().unwrap_or(path);
+            let storage = self.storage_for(root);
+            for node in nodes.iter_mut().filter(|node| is_inside(&storage, node.path(), root)) {
+                match &manifest {
+                    Ok(manifest) => self.add_bundled_disks(node, manifest, root),
+                    Err(message) => {
+                        let location = Location::file(&**path);
+                        node.bundle_defect = Some(Defect::new(Code::BadArchive, location, message));
+                    }
+                }
+            }
+            if let Err(message) = manifest {
+                self.evidence.read_errors.push(Error::io(io::Error::other(message), root));
+            }
+        }
+    }
+
+    fn add_bundled_disks(&mut self, node: &mut Node, manifest: &Manifest, root: &Path) {
+        let storage = self.storage_for(root);
+        let first = node.log_dirs.first().map(|dir| storage.canonical(&dir.path));
+        for (name, owner) in manifest.disk_owners.iter().take(MAX_NODES) {
+            if first != Some(storage.canonical(&root.join(owner))) {
+                continue;
+            }
+
+            // A manifest must not lead out of its bundle.
+            let disk = root.join(name);
+            let is_plain =
+                Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));
+            if is_inside(&storage, &disk, root) || (is_plain && storage.is_missing(&disk)) {
+                self.add_unformatted_disk(node, &disk);
+            }
+        }
+    }
+
+    fn load_node(&mut self, metadata: Option<&Path>, dirs: Vec<LogDir>) -> Option<Node> {
+        match Node::load(metadata, dirs, self.options) {
+            Ok(node) => Some(node),
+            Err(error) => {
+                self.evidence.read_errors.push(error);
+                None
+            }
+        }
+    }
+
+    /// Sorts paths, and keeps one of those that lead to the same place.
+    fn deduplicate(&self, mut paths: Vec<PathBuf>) -> Vec<PathBuf> {
+        let mut seen = HashSet::new();
+        paths.retain(|path| seen.insert(self.storage_for(path).canonical(path)));
+        paths.sort();
+        paths
+    }
+
+    fn storage_for(&self, path: &Path) -> Storage {
+        self.options.open_storage(path).unwrap_or_default()
+    }
+}
+
+/// Whether a path failed to open only because it is something else, which a directory search would
+/// skip too.
+fn is_not_kafka_data(error: &Error, files: &Storage, path: &Path) -> bool {
+    let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
+    let is_damaged = files.archive().is_some() && !files.archive_defects(path).is_empty();
+    matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. })
+        && !is_named
+        && !is_damaged
+}
+
+fn is_inside(storage: &Storage, path: &Path, root: &Path) -> bool {
+    storage.canonical(path).starts_with(storage.canonical(root))
+}

@@ -1,0 +1,143 @@
+//! Plans for a quorum of which some voters are not here. They are unknown, not lost.
+
+use super::Planner;
+use crate::base::ids::Offset;
+use crate::base::problem::Code;
+use crate::evidence::{Cluster, Node, NodeIndex};
+use crate::plan::{Action, Condition, Safety};
+use crate::predict::{Loss, QuorumElection, StartupPrediction, truncated_ranges};
+use std::sync::Arc;
+
+impl Planner<'_> {
+    /// Whether voters that are not here may have records that no node here has.
+    pub(super) fn may_have_absent_voters(&self) -> bool {
+        self.voters.ids.is_empty() || !self.cluster.absent_voters().is_empty()
+    }
+
+    /// Whether the voters that are not here can have a leader without the damaged nodes, while
+    /// those here cannot elect one with all records.
+    pub(super) fn depends_on_absent_voters(&self, election: &QuorumElection<'_>) -> bool {
+        let intact = self.intact_voters(election).len();
+        let majority = self.voters.majority();
+        let can_others_elect =
+            self.voters.ids.is_empty() || intact + self.cluster.absent_voters().len() >= majority;
+        if !self.may_have_absent_voters() || !can_others_elect || self.has_rival_logs() {
+            return false;
+        }
+        let Some(newest) = election.newest_usable_node() else { return true };
+
+        let mut loss = Loss::default();
+        let end = election.startups[newest].applied_end_offset();
+        loss.add_lost_records(self.cluster, &election.state_after_start(newest), end);
+        intact < majority || !loss.is_empty()
+    }
+
+    /// That the others have a leader is not enough: it may lack records that only these nodes have.
+    pub(super) fn plan_with_absent_voters(&mut self, election: &QuorumElection<'_>) {
+        let to_refetch = self.nodes_needing_refetch(election);
+        let dependent = self.present_nodes_where(|node| {
+            to_refetch.contains(&node) || self.needs_leader(election, node)
+        });
+        let mut nodes = [dependent.clone(), self.simulation.touched_nodes()].concat();
+        nodes.sort_unstable();
+        nodes.dedup();
+
+        // No controller can bring back what a broker lacks.
+        if nodes.is_empty() || !self.brokers_that_erase_messages(&self.diagnosis.outcome).is_empty()
+        {
+            return self.plan_start_without_repair();
+        }
+        self.plan.loss.messages = self.diagnosis.outcome.loss.messages.clone();
+
+        self.push(Action::Stop { nodes: self.current_copies(&nodes) }, None);
+        self.push_backup(&nodes);
+        let mut condition = None;
+        if !dependent.is_empty() {
+            self.require_audit_of_absent_voters();
+            condition = Some(self.leader_has_all_records());
+        }
+        self.push_edits(&to_refetch, condition.as_ref());
+        self.push_drop_log_steps(&to_refetch, condition.as_ref());
+        self.push(Action::Start { nodes: self.current_copies(&nodes) }, condition);
+        self.nodes_covered_by_steps = nodes;
+    }
+
+    /// Whether a node lacks records or its vote even after the edits, and so must not help to
+    /// elect.
+    fn needs_leader(&self, election: &QuorumElection<'_>, index: NodeIndex) -> bool {
+        let original = &self.cluster.nodes[index];
+        let repaired = &election.cluster.nodes[index];
+        let is_empty_voter = self.voters.contains(original)
+            && !repaired.has_records()
+            && self.cluster.best_node().has_records();
+        let defect = repaired.log.find_record_loss_defect();
+        let lacks_end = defect.is_some_and(|defect| defect.code == Code::MissingLogEnd);
+
+        let mut loss = Loss::default();
+        let (_, end) = election.startups[index].recovered_log_end;
+        loss.add_lost_records(&Cluster::new(vec![Arc::clone(original)]), repaired.state(), end);
+
+        is_empty_voter || lacks_end || !loss.is_empty() || self.loses_quorum_state(index)
+    }
+
+    fn leader_has_all_records(&self) -> Condition {
+        let nodes = self.cluster.nodes.iter().zip(&self.diagnosis.outcome.nodes);
+        match nodes.filter_map(|(node, start)| last_known_offset(node, &start.metadata)).max() {
+            Some(offset) => Condition::LeaderHasOffset { offset },
+            None => Condition::HasLeader,
+        }
+    }
+
+    /// Makes the rest of the plan depend on the voters that are not here.
+    pub(super) fn require_audit_of_absent_voters(&mut self) {
+        self.plan.safety = Safety::DependsOnAbsentVoters;
+        self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
+    }
+
+    /// Adds the way to a majority if too few voters are here, and the others may be gone.
+    // Checked with Kafka 4.4.0: new disks with the ids of lost voters and a copy of the log elect a
+    // leader.
+    pub(super) fn replace_lost_voters(&mut self) {
+        let absent = self.cluster.absent_voters();
+        // That no controller is here raises no alarm, but those who have lost them all need the way
+        // back.
+        let has_only_observers =
+            self.diagnosis.has_code(Code::TooFewVoters) && self.present_voters().is_empty();
+        let is_needed =
+            has_only_observers || !self.nodes_with_problem(Code::TooFewVoters).is_empty();
+        if !is_needed || absent.is_empty() || self.is_start_forbidden() {
+            return;
+        }
+
+        if self.plan.has_only_advice_steps() {
+            self.require_audit_of_absent_voters();
+        }
+        if !self.cluster.best_node().has_records() {
+            return;
+        }
+
+        let missing = self.voters.majority().saturating_sub(self.present_voters().len());
+        for &voter in absent.iter().take(missing) {
+            let directory_id = self.voters.directory_ids.get(&voter).copied();
+            let action =
+                Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_index };
+            self.push(action, Some(Condition::VotersLost { voters: absent.clone() }));
+        }
+    }
+}
+
+/// The last offset that a node has, or is known to have had.
+fn last_known_offset(node: &Node, startup: &StartupPrediction) -> Option<Offset> {
+    let mut last = node.log_end().1.plus(-1);
+    for defect in node.defects().stored() {
+        if (defect.code == Code::MissingLogEnd || defect.startup_effect.is_some())
+            && let Some((_, lost)) = defect.lost_offsets()
+        {
+            last = last.max(lost);
+        }
+    }
+    for (_, truncated) in truncated_ranges(&startup.events) {
+        last = last.max(truncated);
+    }
+    (last >= Offset(0)).then_some(last)
+}

@@ -1,0 +1,117 @@
+//! Writes the `meta.properties` that the cluster expects of a node.
+
+use super::Planner;
+use crate::base::ids::Uuid;
+use crate::base::problem::Code;
+use crate::evidence::NodeIndex;
+use crate::evidence::inventory::Presence;
+use crate::evidence::log_dirs::MetaPropertiesError;
+use crate::plan::FileEdit;
+use itertools::Itertools as _;
+
+impl Planner<'_> {
+    /// Whether a node has the disk of another voter.
+    pub(super) fn has_swapped_disks(&self) -> bool {
+        self.present_nodes.iter().map(|&node| &self.cluster.nodes[node]).any(|node| {
+            let mut voters = self.voters.directory_ids.iter();
+            voters.any(|(id, directory)| {
+                node.directory_id() == Some(*directory) && node.id() != Some(*id)
+            })
+        })
+    }
+
+    pub(super) fn give_blank_disk_its_identity(&mut self, index: NodeIndex) {
+        if !self.has_nothing_of_value(index) {
+            return;
+        }
+        let node = self.simulation.node(index);
+        let directory = match node.meta_properties() {
+            Some(file) => file.directory_id,
+            None => self.voter_directory(index),
+        };
+        self.write_identity(index, directory);
+    }
+
+    /// Writes a lost `meta.properties` again, if the log beside it is this cluster's and the
+    /// metadata leaves only one directory id for it.
+    pub(super) fn restore_lost_identity(&mut self, index: NodeIndex) {
+        let node = self.simulation.node(index);
+        if node.meta_properties().is_some()
+            || !node.has_records()
+            || !self.cluster.agrees_with_best(index)
+        {
+            return;
+        }
+        // A file that only this user may not read is fine.
+        let Some(disk) = node.log_dirs.first() else { return };
+        if matches!(disk.meta_properties, Err(MetaPropertiesError::Unreadable(_))) {
+            return;
+        }
+
+        let mut directory = self.voter_directory(index);
+        if directory.is_none() && !disk.partitions.is_empty() {
+            let disks = self.diagnosis.outcome.nodes[index].disks.iter();
+            let Ok(unseen) =
+                disks.filter(|(_, presence)| *presence != Presence::Seen).at_most_one()
+            else {
+                return;
+            };
+            directory = unseen.map(|(id, _)| *id);
+        }
+        self.write_identity(index, directory);
+    }
+
+    /// Gives a voter's disk the directory id under which the quorum knows that voter.
+    pub(super) fn give_voter_its_vote(&mut self, index: NodeIndex) {
+        let node = self.simulation.node(index);
+        // A disk of another cluster is evidence of a mix-up, which a new file would hide.
+        if node.cluster_id() == self.cluster.id() || self.has_nothing_of_value(index) {
+            let directory = self.voter_directory(index).or(node.directory_id());
+            self.write_identity(index, directory);
+        }
+    }
+
+    fn voter_directory(&self, index: NodeIndex) -> Option<Uuid> {
+        self.voters.directory_ids.get(&self.simulation.node(index).id()?).copied()
+    }
+
+    /// Whether a node has one disk that is as good as new, in a cluster that is not.
+    fn has_nothing_of_value(&self, index: NodeIndex) -> bool {
+        let node = self.simulation.node(index);
+        let [disk] = node.log_dirs.as_slice() else { return false };
+        let is_reformatted = self.nodes_with_problem(Code::ReformattedVoter).contains(&index);
+
+        // If messages depend on the old disk, somebody should look for it first.
+        let mut replicas = self.diagnosis.outcome.incomplete_replicas();
+        let lacks_messages =
+            replicas.any(|(_, replica)| replica.node == index && replica.is_certain_loss());
+
+        (!node.has_records() || is_reformatted)
+            && disk.partitions.is_empty()
+            && !lacks_messages
+            && self.cluster.best_node().has_records()
+    }
+
+    fn write_identity(&mut self, index: NodeIndex, directory: Option<Uuid>) {
+        let node = self.simulation.node(index);
+        let Some(disk) = node.log_dirs.first() else { return };
+        let Some(id) = node.id() else { return };
+        let Some(cluster_id) = self.cluster.id() else { return };
+        let is_right = node.cluster_id() == Some(cluster_id) && node.directory_id() == directory;
+        // A directory that does not exist is most likely a disk that is not mounted.
+        if is_right || !disk.exists || node.uses_zookeeper() {
+            return;
+        }
+
+        let mut lines = vec![
+            "version=1".to_owned(),
+            format!("cluster.id={cluster_id}"),
+            format!("node.id={id}"),
+        ];
+        if let Some(directory) = directory {
+            lines.push(format!("directory.id={directory}"));
+        }
+        let path = disk.path.join("meta.properties");
+        self.simulate_edit(index, FileEdit::WriteMetaProperties { path, lines });
+    }
+}

@@ -1,0 +1,332 @@
+//! Builds a plan in fixed phases: stop, back up, repair files and identities, start the voters that
+//! may lead, wait, start the rest, run admin commands.
+//!
+//! The planner only chooses edits and an order. What they lose is the [`Outcome`] of a start on the
+//! edited files.
+
+mod absent_voters;
+mod advice;
+mod identity;
+mod restart;
+mod verdict;
+
+use super::node_repair::{fall_back_to_snapshot, simulate_node_repair};
+use super::replica_repair::simulate_replica_repair;
+use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
+use crate::base::problem::Code;
+use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
+use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters};
+use crate::predict::{Outcome, QuorumElection, Scenario};
+
+/// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
+pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
+    let mut planner = Planner {
+        cluster,
+        diagnosis,
+        voters: cluster.voters(),
+        present_nodes: cluster.one_copy_per_node(),
+        simulation: Simulation::new(cluster),
+        nodes_covered_by_steps: Vec::new(),
+        plan: Plan::default(),
+    };
+    if cluster.partly_applied_recovery().is_some() {
+        planner.plan.safety = Safety::DoNotStart;
+        planner.push(Action::Stop { nodes: planner.present_nodes.clone() }, None);
+        return planner.plan;
+    }
+
+    planner.plan_start();
+    planner.replace_lost_voters();
+    planner.end_plan_before_masked_copy();
+    planner.add_fixes();
+    planner.withhold_unproven_safety();
+    planner.plan
+}
+
+struct Planner<'a> {
+    cluster: &'a Cluster,
+    diagnosis: &'a Diagnosis,
+    voters: Voters,
+    /// The nodes that a start would run.
+    present_nodes: Vec<NodeIndex>,
+    simulation: Simulation,
+    /// The nodes whose metadata files the steps take care of.
+    nodes_covered_by_steps: Vec<NodeIndex>,
+    plan: Plan,
+}
+
+impl Planner<'_> {
+    fn plan_start(&mut self) {
+        // Where disks are in the wrong machines, every id that a repair would use is in doubt.
+        if self.present_nodes.is_empty() || self.has_swapped_disks() {
+            return self.plan_start_without_repair();
+        }
+
+        if let Some(repaired) = simulate_replica_repair(self.cluster, &self.diagnosis.outcome) {
+            self.simulation = repaired;
+            self.plan_repair();
+        } else if self.diagnosis.actionable_causes().any(|cause| self.may_need_edits(cause)) {
+            self.plan_repair();
+        } else {
+            self.plan_start_without_repair();
+        }
+    }
+
+    fn may_need_edits(&self, cause: &Cause) -> bool {
+        let code = cause.problem.code;
+        match cause.scope {
+            Scope::Quorum | Scope::Files => true,
+            Scope::Node if code == Code::REPLACED_VOTER_DIRECTORY => {
+                cause.nodes.iter().any(|&node| !self.cluster.nodes[node].has_records())
+            }
+            Scope::Node => {
+                matches!(code, Code::MissingLogEnd | Code::NoMetaProperties | Code::BadSideFile)
+            }
+            Scope::State => false,
+        }
+    }
+
+    /// No file is edited, but a start may still cost partitions.
+    fn plan_start_without_repair(&mut self) {
+        let outcome = &self.diagnosis.outcome;
+        self.forbid_start_if_lossy(outcome);
+
+        let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
+        let comes_back = outcome.is_intact() && outcome.quorum.has_majority == Some(true);
+        if is_stopped
+            && comes_back
+            && self.present_nodes.len() > 1
+            && self.diagnosis.worst_severity().is_none()
+            && !self.cluster.is_series()
+        {
+            self.push(Action::Start { nodes: self.nodes_to_start() }, None);
+        }
+    }
+
+    fn plan_repair(&mut self) {
+        self.simulate_local_repairs();
+        let repaired = self.simulation.cluster();
+        let election = QuorumElection::new(&repaired);
+        if self.depends_on_absent_voters(&election) {
+            return self.plan_with_absent_voters(&election);
+        }
+
+        if election.newest_usable_node().is_none()
+            && let Some(next) = fall_back_to_snapshot(&self.simulation, repaired.best_node_index)
+        {
+            self.simulation = next;
+        }
+        let repaired = self.simulation.cluster();
+        let election = QuorumElection::new(&repaired);
+        match election.newest_usable_node() {
+            Some(source) => self.plan_restart_from(&election, source),
+            None => self.plan_without_usable_log(&election),
+        }
+    }
+
+    /// The edits for which a node needs nothing from the others.
+    fn simulate_local_repairs(&mut self) {
+        for node in self.present_nodes.clone() {
+            self.simulation =
+                simulate_node_repair(self.simulation.clone(), node, &self.diagnosis.causes);
+        }
+        for node in self.nodes_with_problem(Code::TwoMetadataLogs) {
+            self.simulate_edit(node, self.drop_log_edit(node));
+        }
+        for node in self.present_nodes.clone() {
+            self.give_blank_disk_its_identity(node);
+            self.restore_lost_identity(node);
+        }
+    }
+
+    /// The plan if no node has a log to go on from.
+    fn plan_without_usable_log(&mut self, election: &QuorumElection<'_>) {
+        let scenario = Scenario { before_edits: Some(self.cluster), ..Scenario::default() };
+        self.forbid_start_if_lossy(&Outcome::new(election, &scenario));
+        if self.is_start_forbidden() {
+            return;
+        }
+
+        let had_log = self.present_nodes.iter().any(|&node| {
+            !election.has_usable_log(node)
+                || self.cluster.nodes[node].log.find_record_loss_defect().is_some()
+        });
+        if had_log {
+            self.forbid_start(self.present_nodes.clone());
+            return self.ask_for_better_copy();
+        }
+
+        // The cluster is new.
+        let nodes = self.simulation.touched_nodes();
+        self.push(Action::Stop { nodes: nodes.clone() }, None);
+        self.push_edits(&[], None);
+        self.push(Action::Start { nodes: nodes.clone() }, None);
+        self.nodes_covered_by_steps = nodes;
+    }
+
+    /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier
+    /// edits go too.
+    fn end_plan_before_masked_copy(&mut self) {
+        let masked = self.plan.steps.iter().find_map(|step| {
+            let node = self.copied_node(&step.action)?;
+            self.cluster.nodes[node].log.is_masked().then(|| (node, step.only_if.clone()))
+        });
+        let Some((node, only_if)) = masked else { return };
+
+        let first_edit = self.plan.steps.iter().position(|step| {
+            matches!(step.action, Action::Edit { .. } | Action::ReplaceVoter { .. })
+        });
+        self.plan.steps.truncate(first_edit.unwrap_or_default());
+        self.push(Action::UseOriginal { node }, only_if);
+    }
+
+    /// The node whose metadata a step copies.
+    fn copied_node(&self, action: &Action) -> Option<NodeIndex> {
+        match action {
+            Action::ReplaceVoter { source, .. } => Some(*source),
+            Action::Edit { edit, .. } => self.source_of_metadata(edit),
+            _ => None,
+        }
+    }
+
+    fn source_of_metadata(&self, edit: &FileEdit) -> Option<NodeIndex> {
+        let FileEdit::CopyLog { from, .. } = edit else { return None };
+        self.cluster
+            .node_indexes()
+            .find(|&node| self.simulation.node(node).metadata_dir().as_ref() == Some(from))
+    }
+}
+
+// Adding steps.
+impl Planner<'_> {
+    /// Adds a step, unless it has nothing to act on.
+    fn push(&mut self, action: Action, only_if: Option<Condition>) {
+        let is_empty = match &action {
+            Action::Stop { nodes } | Action::Start { nodes } => nodes.is_empty(),
+            Action::Backup { paths } => paths.is_empty(),
+            Action::AuditWithBrokers { brokers } => brokers.is_empty(),
+            _ => false,
+        };
+        if !is_empty {
+            self.plan.steps.push(Step { action, only_if });
+        }
+    }
+
+    /// Adds the simulated edits, except those within a log that is dropped anyway.
+    fn push_edits(&mut self, to_refetch: &[NodeIndex], only_if: Option<&Condition>) {
+        for (node, edit) in self.simulation.edits().to_vec() {
+            let log_dir = self.cluster.nodes[node].metadata_dir();
+            let is_in_log = log_dir.is_some_and(|dir| edit.changes_only(&dir));
+            if !(is_in_log && to_refetch.contains(&node)) {
+                self.push(Action::Edit { node, edit }, only_if.cloned());
+            }
+        }
+    }
+
+    fn push_backup(&mut self, nodes: &[NodeIndex]) {
+        let dirs = nodes.iter().filter_map(|&node| self.cluster.nodes[node].log.dir());
+        self.push(Action::Backup { paths: dirs.map(Into::into).collect() }, None);
+    }
+
+    /// Adds the steps after which these nodes fetch the whole log from the leader.
+    fn push_drop_log_steps(&mut self, nodes: &[NodeIndex], only_if: Option<&Condition>) {
+        for &node in nodes {
+            self.push(Action::Edit { node, edit: self.drop_log_edit(node) }, only_if.cloned());
+        }
+    }
+
+    fn drop_log_edit(&self, node: NodeIndex) -> FileEdit {
+        FileEdit::MoveAway { paths: self.cluster.nodes[node].metadata_dir().into_iter().collect() }
+    }
+
+    fn simulate_edit(&mut self, node: NodeIndex, edit: FileEdit) {
+        if let Some(next) = self.simulation.with_edit(node, edit) {
+            self.simulation = next;
+        }
+    }
+}
+
+// Selecting nodes.
+impl Planner<'_> {
+    fn present_nodes_where(&self, predicate: impl Fn(NodeIndex) -> bool) -> Vec<NodeIndex> {
+        self.present_nodes.iter().copied().filter(|&node| predicate(node)).collect()
+    }
+
+    fn nodes_with_problem(&self, code: Code) -> Vec<NodeIndex> {
+        let causes = self.diagnosis.actionable_causes().filter(|cause| cause.problem.code == code);
+        causes.flat_map(|cause| cause.nodes.iter().copied()).collect()
+    }
+
+    /// The current nodes that have a voter's node id, whatever their disk.
+    fn present_voters(&self) -> Vec<NodeIndex> {
+        self.present_nodes_where(|node| {
+            self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id))
+        })
+    }
+
+    /// The current nodes, without controllers that were removed from the voters.
+    fn nodes_to_start(&self) -> Vec<NodeIndex> {
+        self.present_nodes_where(|node| {
+            let was_removed = self.diagnosis.causes.iter().any(|cause| {
+                cause.problem.code == Code::REMOVED_CONTROLLER && cause.nodes.contains(&node)
+            });
+            !was_removed && !self.cluster.nodes[node].uses_zookeeper()
+        })
+    }
+
+    /// The current nodes with the same ids as these, which may be older copies.
+    fn current_copies(&self, nodes: &[NodeIndex]) -> Vec<NodeIndex> {
+        let ids: Vec<_> = nodes.iter().map(|&node| self.cluster.nodes[node].id()).collect();
+        self.present_nodes_where(|node| ids.contains(&self.cluster.nodes[node].id()))
+    }
+
+    /// The current nodes that must not start with the log that they have.
+    fn nodes_needing_refetch(&self, election: &QuorumElection<'_>) -> Vec<NodeIndex> {
+        let source = election.newest_usable_node();
+        let standalone = self.nodes_with_problem(Code::StandaloneVoter);
+        self.present_nodes_where(|node| {
+            !election.has_usable_log(node)
+                || has_diverged(election.cluster, node)
+                || standalone.contains(&node)
+                || source.is_some_and(|source| election.fails_to_fetch_from(node, source))
+        })
+    }
+
+    /// The voters that have records, and may start with them.
+    fn intact_voters(&self, election: &QuorumElection<'_>) -> Vec<NodeIndex> {
+        let to_refetch = self.nodes_needing_refetch(election);
+        let mut voters = election.voting_nodes();
+        voters.retain(|node| {
+            !to_refetch.contains(node) && election.cluster.nodes[*node].has_records()
+        });
+        voters
+    }
+
+    /// Whether an edit removes a voter's quorum-state. It could then vote twice in one epoch.
+    fn loses_quorum_state(&self, node: NodeIndex) -> bool {
+        let votes_with_others = match self.voters.ids.len() {
+            0 => true,
+            1 => false,
+            _ => self.present_voters().contains(&node),
+        };
+        let edits = self.simulation.edits().iter().filter(|(edited, _)| *edited == node);
+        let mut removed = edits.flat_map(|(_, edit)| edit.moved_away_paths());
+        votes_with_others && removed.any(|path| path.ends_with("quorum-state"))
+    }
+
+    /// Whether two groups of nodes each have a log that they take for committed.
+    fn has_rival_logs(&self) -> bool {
+        let mut forks = self.cluster.forks.iter();
+        forks.any(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reformatted))
+            && self.cluster.damaged_headers.is_empty()
+    }
+}
+
+/// Whether a node has other records than the copy to keep, and would not truncate them itself.
+fn has_diverged(cluster: &Cluster, node: NodeIndex) -> bool {
+    let side = cluster.lineage_of(node).nodes[0];
+    let mut forks = cluster.forks.iter();
+    let is_tail =
+        forks.any(|fork| fork.kind == ForkKind::UncommittedTail && fork.newest_per_side[1] == side);
+    !cluster.agrees_with_best(node) && !is_tail
+}

@@ -1,0 +1,232 @@
+//! Restarts a quorum so that whoever is elected has the log to keep.
+
+use super::Planner;
+use crate::base::ids::{NodeId, Offset};
+use crate::base::problem::Code;
+use crate::base::sort::sort_by_key;
+use crate::evidence::NodeIndex;
+use crate::image::Image;
+use crate::kafka::admin_commands::AdminCommand;
+use crate::model::nodes::admin_endpoints;
+use crate::plan::{Action, Condition, FileEdit, Safety};
+use crate::predict::{Outcome, QuorumElection, Scenario};
+use std::cmp::Reverse;
+
+/// How the nodes come up after the edits.
+struct RestartOrder {
+    /// The nodes that have to be down before the first edit.
+    to_stop: Vec<NodeIndex>,
+    /// The voters to start first. Any leader that they elect has all that can be kept.
+    first_voters: Vec<NodeIndex>,
+    /// The nodes that drop their log once there is a leader, and fetch it again.
+    to_refetch: Vec<NodeIndex>,
+}
+
+impl Planner<'_> {
+    /// Makes sure that a majority of the voters elects a leader with the log of `source`.
+    pub(super) fn plan_restart_from(&mut self, election: &QuorumElection<'_>, source: NodeIndex) {
+        let mut order = match self.choose_first_voters(election, source) {
+            Some(first_voters) => self.start_intact_voters(election, first_voters),
+            None => self.copy_log_to_voters(election, source),
+        };
+        self.remove_stale_quorum_state(&mut order);
+        self.judge_and_add_steps(&order);
+    }
+
+    /// Voters that can only elect a leader with all changes of `source`, if there are enough.
+    fn choose_first_voters(
+        &self,
+        election: &QuorumElection<'_>,
+        source: NodeIndex,
+    ) -> Option<Vec<NodeIndex>> {
+        let majority = self.voters.majority();
+        let is_complete = |node: &NodeIndex| election.first_missing_change(*node, source).is_none();
+
+        // A voter that has forgotten its vote joins later, if the others can do without it.
+        let intact = self.intact_voters(election);
+        let mut with_vote = intact.clone();
+        with_vote.retain(|&node| !self.loses_quorum_state(node));
+        let mut first = [with_vote, intact]
+            .into_iter()
+            .find(|voters| voters.len() >= majority && voters.iter().any(is_complete))?;
+
+        // A bare majority cannot elect a leader without the vote of its newest log.
+        if !election.possible_leaders(&first).iter().all(is_complete) {
+            sort_by_key(&mut first, |&node| Reverse(election.startups[node].recovered_log_end));
+            first.truncate(majority);
+            first.sort_unstable();
+        }
+        Some(first)
+    }
+
+    fn start_intact_voters(
+        &self,
+        election: &QuorumElection<'_>,
+        first_voters: Vec<NodeIndex>,
+    ) -> RestartOrder {
+        let to_refetch = self.nodes_needing_refetch(election);
+        if self.has_rival_logs() {
+            return RestartOrder { to_stop: self.present_nodes.clone(), first_voters, to_refetch };
+        }
+
+        // The first voters may keep running, unless that could give one epoch two leaders.
+        let stops_all_voters = self.diagnosis.has_code(Code::VoterListsDiffer)
+            || first_voters.iter().any(|&node| self.loses_quorum_state(node));
+        let mut to_stop = self.present_voters();
+        if !stops_all_voters {
+            to_stop.retain(|node| !first_voters.contains(node));
+        }
+        to_stop.extend(&to_refetch);
+        to_stop.extend(self.simulation.touched_nodes());
+        RestartOrder { to_stop: self.current_copies(&to_stop), first_voters, to_refetch }
+    }
+
+    // Checked with Kafka 4.4.0: voters on new disks with a copy of a broker's log elect a leader,
+    // and lose nothing.
+    fn copy_log_to_voters(
+        &mut self,
+        election: &QuorumElection<'_>,
+        source: NodeIndex,
+    ) -> RestartOrder {
+        let nodes = &election.cluster.nodes;
+        let mut to_refetch = self.nodes_needing_refetch(election);
+        let first_voters = self.present_voters();
+        for &voter in &first_voters {
+            self.give_voter_its_vote(voter);
+            let lacks_changes = election.first_missing_change(voter, source).is_some();
+            if (lacks_changes || to_refetch.contains(&voter))
+                && let Some(from) = nodes[source].metadata_dir()
+                && let Some(to) = nodes[voter].metadata_dir()
+            {
+                self.simulate_edit(voter, FileEdit::CopyLog { from, to });
+            }
+        }
+        to_refetch.retain(|node| !first_voters.contains(node));
+        RestartOrder { to_stop: self.present_nodes.clone(), first_voters, to_refetch }
+    }
+
+    /// A voter without its quorum-state must not hear from the others that it is their leader.
+    // Checked with Kafka 4.4.0: it stops, with "leader ... is inconsistent with current leader".
+    fn remove_stale_quorum_state(&mut self, order: &mut RestartOrder) {
+        let without_state =
+            order.first_voters.iter().filter(|&&node| self.leader_known_to(node).is_none());
+        let ids: Vec<NodeId> =
+            without_state.filter_map(|&node| self.cluster.nodes[node].id()).collect();
+
+        for &node in &order.first_voters {
+            if self.leader_known_to(node).is_some_and(|leader| ids.contains(&leader))
+                && let Some(dir) = self.simulation.node(node).metadata_dir()
+            {
+                self.simulate_edit(
+                    node,
+                    FileEdit::MoveAway { paths: vec![dir.join("quorum-state")] },
+                );
+                order.to_stop.extend(self.present_voters());
+            }
+        }
+        order.to_stop = self.current_copies(&order.to_stop);
+    }
+
+    /// The leader in a node's quorum-state. `None` if it has no such file after the edits.
+    fn leader_known_to(&self, node: NodeIndex) -> Option<NodeId> {
+        Some(self.simulation.node(node).log.side_files().quorum_state.as_ref()?.leader_id)
+    }
+
+    fn judge_and_add_steps(&mut self, order: &RestartOrder) {
+        let edited = self.simulation.cluster();
+        let election = QuorumElection::new(&edited);
+        let scenario =
+            Scenario { before_edits: Some(self.cluster), first_voters: Some(&order.first_voters) };
+        let outcome = Outcome::new(&election, &scenario);
+
+        let mut leader = outcome.quorum.possible_leaders.last().copied();
+        // With too few voters here, the others have to join.
+        if leader.is_none() && self.may_have_absent_voters() {
+            leader = election.newest_usable_node();
+        }
+        let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
+
+        self.forbid_start_if_lossy(&outcome);
+        if self.is_start_forbidden() {
+            // So far, only the nodes that must not start are stopped.
+            let mut nodes = order.to_stop.clone();
+            nodes.retain(|node| !self.nodes_covered_by_steps.contains(node));
+            self.push(Action::Stop { nodes }, Some(Condition::LossAccepted));
+        } else if self.has_work(order) {
+            self.push_stop_and_backup(order);
+        } else {
+            return;
+        }
+
+        let (_, end) = election.startups[leader].recovered_log_end;
+        self.push_edits_and_starts(order, outcome.surviving_state.image(), end.plus(-1));
+        self.nodes_covered_by_steps = self.present_nodes.clone();
+    }
+
+    fn has_work(&self, order: &RestartOrder) -> bool {
+        !self.simulation.edits().is_empty()
+            || !order.to_stop.is_empty()
+            || self.diagnosis.actionable_causes().any(|cause| cause.problem.lost.is_some())
+    }
+
+    fn push_stop_and_backup(&mut self, order: &RestartOrder) {
+        self.push(Action::Stop { nodes: order.to_stop.clone() }, None);
+
+        let stops_all = order.to_stop.len() == self.present_nodes.len();
+        let mut to_save: Vec<NodeIndex> = self.cluster.node_indexes().collect();
+        if !stops_all && !self.diagnosis.has_code(Code::RecordsAtRisk) {
+            to_save.retain(|node| {
+                self.diagnosis.actionable_causes().any(|cause| cause.nodes.contains(node))
+            });
+        }
+        self.push_backup(&to_save);
+
+        if self.may_have_absent_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter))
+        {
+            self.require_audit_of_absent_voters();
+        }
+    }
+
+    /// `image` is the metadata that the cluster continues from, and `offset` its last record.
+    fn push_edits_and_starts(&mut self, order: &RestartOrder, image: &Image, offset: Offset) {
+        let mut edits = self.simulation.edits().iter();
+        let copies_log = edits.any(|(_, edit)| self.source_of_metadata(edit).is_some());
+        if copies_log {
+            self.push(Action::AuditWithBrokers { brokers: self.absent_brokers(image) }, None);
+        }
+
+        let condition = match self.plan.safety {
+            Safety::Safe => None,
+            Safety::DependsOnAbsentVoters => {
+                Some(Condition::VotersLost { voters: self.cluster.absent_voters() })
+            }
+            Safety::DoNotStart => Some(Condition::LossAccepted),
+        };
+        self.push_edits(&order.to_refetch, condition.as_ref());
+
+        // A broker that reaches a controller with the wrong log truncates its own, so the
+        // controllers go first.
+        let mut later = self.nodes_to_start();
+        later.retain(|node| !order.first_voters.contains(node));
+        let waits_for_leader = !order.to_refetch.is_empty()
+            || (copies_log && !later.is_empty())
+            || later.iter().any(|node| self.present_voters().contains(node));
+        if !waits_for_leader {
+            return self.push(Action::Start { nodes: self.nodes_to_start() }, condition);
+        }
+
+        let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(image));
+        self.push(Action::Start { nodes: order.first_voters.clone() }, condition.clone());
+        self.push(Action::WaitForLeader { offset, command }, condition.clone());
+        self.push_drop_log_steps(&order.to_refetch, condition.as_ref());
+        self.push(Action::Start { nodes: later }, condition);
+    }
+
+    /// The brokers of `image` that are no voters, and of which no disk is here.
+    fn absent_brokers(&self, image: &Image) -> Vec<NodeId> {
+        let mut ids: Vec<NodeId> = image.cluster().brokers().keys().copied().map(NodeId).collect();
+        ids.retain(|id| !self.voters.ids.contains(id));
+        ids.retain(|&id| self.cluster.nodes.iter().all(|node| node.id() != Some(id)));
+        ids
+    }
+}

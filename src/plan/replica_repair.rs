@@ -1,0 +1,94 @@
+//! Replaces the few replicas that make a start unsafe with complete ones.
+
+use super::{FileEdit, Simulation};
+use crate::evidence::log_dirs::{CLEAN_SHUTDOWN_FILE, LogDir};
+use crate::evidence::{Cluster, Node, RunState};
+use crate::predict::{self, IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, Scenario};
+use std::path::{Path, PathBuf};
+
+/// With more, `recover` is less work and leaves less room for a slip.
+const MAX_REPLICAS_BY_HAND: usize = 4;
+
+/// The edits after which it no longer matters which replicas lead. `None` if there is no need for
+/// them, or if they would not be enough.
+pub(super) fn simulate_replica_repair(cluster: &Cluster, outcome: &Outcome) -> Option<Simulation> {
+    let replicas: Vec<_> =
+        outcome.incomplete_replicas().filter(|(_, replica)| replica.makes_start_unsafe()).collect();
+    if replicas.is_empty() || replicas.len() > MAX_REPLICAS_BY_HAND {
+        return None;
+    }
+    // Which replica is the right one depends on the metadata.
+    if !cluster.absent_voters().is_empty() || !outcome.data_ahead.is_empty() {
+        return None;
+    }
+    // Stopping two brokers of a running cluster can cost its quorum.
+    if cluster.nodes.iter().any(|node| node.run_state() == RunState::Running) {
+        return None;
+    }
+
+    let mut simulation = Simulation::new(cluster);
+    for (partition, replica) in replicas {
+        simulation = replace_replica(&simulation, cluster, partition, replica)?;
+    }
+
+    let after = predict::outcome(&simulation.cluster(), &Scenario::default());
+    let is_unsafe = after.incomplete_replicas().any(|(_, replica)| replica.makes_start_unsafe());
+    if is_unsafe { None } else { Some(simulation) }
+}
+
+fn replace_replica(
+    simulation: &Simulation,
+    cluster: &Cluster,
+    partition: &PartitionOutcome,
+    replica: &IncompleteReplica,
+) -> Option<Simulation> {
+    // A person has to look for the right disk first, or to decide between two sets of messages.
+    if matches!(
+        replica.fault,
+        ReplicaFault::NoDisk | ReplicaFault::OutdatedDisk | ReplicaFault::Diverged
+    ) {
+        return None;
+    }
+    if let Some(renamed) = &replica.renamed_dir
+        && replica.path.is_none()
+        && partition.complete_replicas.is_empty()
+    {
+        return simulation.with_partition(
+            replica.node,
+            renamed,
+            &renamed.with_file_name(partition.name()),
+        );
+    }
+
+    let node = simulation.node(replica.node);
+    let (_, from) = partition.complete_replicas.first()?;
+    let to = replica.path.clone().or_else(|| former_path(node, partition))?;
+    let copied = simulation.with_partition(replica.node, from, &to)?;
+
+    // The indexes of a log that was not closed are padded. Only without the marker does Kafka
+    // rebuild them.
+    let target = find_disk(node.log_dirs.iter(), &to)?;
+    if target.has_clean_shutdown_file
+        && !find_disk(cluster.log_dirs(), from)?.has_clean_shutdown_file
+    {
+        let paths = vec![target.path.join(CLEAN_SHUTDOWN_FILE)];
+        return copied.with_edit(replica.node, FileEdit::MoveAway { paths });
+    }
+    Some(copied)
+}
+
+/// Where a replica was, according to the checkpoints of its broker.
+fn former_path(node: &Node, partition: &PartitionOutcome) -> Option<PathBuf> {
+    let mut disks = node.log_dirs.iter();
+    let disk = disks.find(|disk| {
+        disk.checkpoints.get(&partition.topic, partition.partition).reached().is_some()
+    })?;
+    Some(disk.path.join(partition.name()))
+}
+
+fn find_disk<'a>(
+    mut disks: impl Iterator<Item = &'a LogDir>,
+    partition: &Path,
+) -> Option<&'a LogDir> {
+    disks.find(|disk| partition.parent() == Some(&disk.path))
+}

@@ -1,0 +1,56 @@
+//! The steps that change files, as lines for a POSIX shell. None of them deletes anything.
+
+use super::{Action, FileEdit};
+use crate::base::text::shell_quote;
+use crate::evidence::Cluster;
+use itertools::Itertools as _;
+use std::path::Path;
+
+/// A new directory for what is saved or moved away. Without the variable, the command fails.
+const NEW_DIR: &str = r#""$(mktemp -d "${SAVE_DIR:?}/XXXXXX")""#;
+const NEW_FILE: &str = r#""$(mktemp "${SAVE_DIR:?}/tar.XXXXXX")""#;
+
+impl Action {
+    /// The line that carries out a backup or an edit. There is none if the files are in an archive,
+    /// whose paths are not those on the nodes.
+    pub fn shell_line(&self, cluster: &Cluster) -> Option<String> {
+        if cluster.nodes.iter().any(|node| node.log.storage().archive().is_some()) {
+            return None;
+        }
+        match self {
+            Self::Backup { paths } => {
+                let paths = paths.iter().map(|path| quote(path)).join(" ");
+                Some(format!("tar -cSf {NEW_FILE} {paths}"))
+            }
+            Self::Edit { edit, .. } => Some(edit.shell_line()),
+            _ => None,
+        }
+    }
+}
+
+impl FileEdit {
+    fn shell_line(&self) -> String {
+        match self {
+            Self::MoveAway { paths } => {
+                format!("mv {} {NEW_DIR}", paths.iter().map(|path| quote(path)).join(" "))
+            }
+            Self::Rename { from, to } => format!("mv -n {} {}", quote(from), quote(to)),
+            Self::CopyLog { from, to } => {
+                let to = quote(to);
+                format!("mkdir -p {to} && mv {to} {NEW_DIR} && cp -a {} {to}", quote(from))
+            }
+            Self::WriteMetaProperties { path, lines } => {
+                let lines = lines.iter().map(|line| shell_quote(line)).join(" ");
+                format!("printf '%s\\n' {lines} > {}", quote(path))
+            }
+            Self::ChangeOwner { path, uid } => format!("chown -R {uid} {}", quote(path)),
+        }
+    }
+}
+
+/// A path as one argument, which no program takes for an option.
+fn quote(path: &Path) -> String {
+    let text = path.to_string_lossy();
+    let prefix = if text.starts_with('-') { "./" } else { "" };
+    format!("{prefix}{}", shell_quote(&text))
+}

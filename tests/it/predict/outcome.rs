@@ -1,0 +1,286 @@
+//! The outcome of a start, on the disks of real clusters with one fault at a time. In the healthy
+//! drill, `orders-1` has seven batches of ten messages on brokers 4, 5 and 6, which are all in
+//! sync.
+
+use crate::assessed::{
+    alarms, assess_changed, assess_only, assess_path, codes, describe, edits, evidence, find, ids,
+};
+use crate::cli::{arg, command, kraftlens};
+use crate::evidence::partition_summary::write_segment;
+use crate::recover::Drill;
+use crate::support::{case, copy_dir, samples};
+use kraftlens::internal::base::offset_set::OffsetSet;
+use kraftlens::internal::base::problem::Severity;
+use kraftlens::internal::evidence::log_dirs::PartitionSummary;
+use kraftlens::internal::log::ReadDepth;
+use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
+use kraftlens::internal::predict::{
+    ConditionStatus, Doubt, PartitionOutcome, ReplicaFault, StartCondition,
+};
+use kraftlens::{LogOptions, Offset};
+use std::fs;
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+
+const BATCH_BYTES: usize = 331;
+
+fn offsets(range: Range<i64>) -> OffsetSet {
+    OffsetSet::from(Offset(range.start)..Offset(range.end))
+}
+
+fn change_file(path: &Path, change: impl FnOnce(&mut Vec<u8>)) {
+    let mut bytes = fs::read(path).unwrap();
+    change(&mut bytes);
+    fs::write(path, bytes).unwrap();
+}
+
+fn change_segment(drill: &Drill, broker: i32, change: impl FnOnce(&mut Vec<u8>)) {
+    let path = format!("broker-{broker}/data/orders-1/00000000000000000000.log");
+    change_file(&drill.path(&path), change);
+}
+
+#[track_caller]
+fn only_partition(answer: &Assessment) -> &PartitionOutcome {
+    let [partition] = &answer.diagnosis.outcome.partitions[..] else {
+        panic!("{}", describe(answer))
+    };
+    partition
+}
+
+#[test]
+fn new_disk_under_the_last_in_sync_replica_forbids_its_start() {
+    let answer = assess_path(&case("disks/new-data-disk-beside-the-metadata/last-in-sync"));
+    assert_eq!(alarms(&answer)[0], (Severity::Error, "absent-directory"));
+    assert_eq!(only_partition(&answer).at_risk, offsets(0..20));
+    assert_eq!(answer.plan.safety, Safety::DoNotStart);
+    let Action::Stop { nodes } = &answer.plan.steps[0].action else {
+        panic!("{}", describe(&answer))
+    };
+    assert_eq!(ids(&answer.cluster, nodes), [4]);
+}
+
+#[test]
+fn short_copies_lack_the_same_offsets_whether_or_not_they_were_running() {
+    for (name, doubt) in
+        [("copied-while-running", Some(Doubt::CopiedWhileRunning)), ("stopped-in-order", None)]
+    {
+        let answer = assess_path(&case("disks/copy-of-a-running-broker").join(name));
+        let partition = only_partition(&answer);
+        assert_eq!(partition.gone, offsets(40..42));
+        let doubts: Vec<_> = partition.replicas.iter().map(|replica| replica.doubt).collect();
+        assert_eq!(doubts, [doubt; 3]);
+    }
+}
+
+#[test]
+fn wrong_base_offset_does_not_make_a_short_replica_the_longest() {
+    let drill = Drill::healthy();
+    change_segment(&drill, 4, |log| {
+        log.truncate(6 * BATCH_BYTES);
+        log[5 * BATCH_BYTES + 6] = 1;
+    });
+    let answer = assess_path(drill.root());
+    let partition = only_partition(&answer);
+    assert_eq!(partition.at_risk, offsets(50..70));
+    assert_eq!(partition.replicas[0].fault, ReplicaFault::Corrupt);
+}
+
+#[test]
+fn high_watermark_counts_without_its_directory() {
+    let drill = Drill::healthy();
+    drill.remove("broker-5/data/orders-1");
+    for broker in [4, 6] {
+        change_segment(&drill, broker, |log| log.truncate(6 * BATCH_BYTES));
+        for name in ["replication", "recovery-point"] {
+            let file = format!("broker-{broker}/data/{name}-offset-checkpoint");
+            drill.edit(&file, |text| text.replace("orders 1 70", "orders 1 60"));
+        }
+    }
+    let answer = assess_path(drill.root());
+    assert_eq!(only_partition(&answer).gone, offsets(60..70));
+    assert_eq!(only_partition(&answer).at_risk, offsets(0..60));
+}
+
+#[test]
+fn uncommitted_tail_on_one_replica_is_no_loss() {
+    let drill = Drill::healthy();
+    change_segment(&drill, 4, |log| {
+        log.extend_from_within(6 * BATCH_BYTES..);
+        log[7 * BATCH_BYTES..][..8].copy_from_slice(&70i64.to_be_bytes());
+    });
+    assert!(assess_path(drill.root()).diagnosis.outcome.partitions.is_empty());
+}
+
+/// Runs the lines of a plan in a shell, as an operator would.
+fn paste_steps(answer: &Assessment) {
+    let save_dir = tempfile::tempdir().unwrap();
+    for line in answer.plan.steps.iter().filter_map(|step| step.action.shell_line(&answer.cluster))
+    {
+        let mut shell = std::process::Command::new("sh");
+        let output = shell.args(["-c", &line]).env("SAVE_DIR", save_dir.path()).output().unwrap();
+        assert!(output.status.success(), "{line}: {output:?}");
+    }
+}
+
+#[test]
+fn pasted_steps_replace_a_replica_that_could_erase_the_others() {
+    let drill = Drill::healthy();
+    drill.remove("broker-5/data/orders-1");
+    let answer = assess_path(drill.root());
+    assert_eq!(only_partition(&answer).possible_leaders, [4, 5, 6]);
+    assert!(matches!(edits(&answer)[..], [(5, FileEdit::CopyLog { .. })]), "{}", describe(&answer));
+    assert_eq!(answer.plan.safety, Safety::Safe);
+
+    paste_steps(&answer);
+    assert!(assess_path(drill.root()).diagnosis.outcome.partitions.is_empty());
+}
+
+#[test]
+fn pasted_steps_bring_back_a_majority() {
+    let drill = Drill::new("majority-lost-static");
+    let answer = assess_path(drill.root());
+    assert!(!answer.diagnosis.outcome.is_intact());
+    paste_steps(&answer);
+    assert!(assess_path(drill.root()).diagnosis.outcome.is_intact());
+}
+
+#[test]
+fn lost_meta_properties_are_written_again_with_their_ids() {
+    let drill = Drill::healthy();
+    let files = ["controller-2", "controller-3", "broker-4"]
+        .map(|node| drill.path(node).join("data/meta.properties"));
+    let originals = files.each_ref().map(|file| fs::read_to_string(file).unwrap());
+    for file in &files {
+        fs::remove_file(file).unwrap();
+    }
+
+    let answer = assess_path(drill.root());
+    assert_eq!(answer.diagnosis.outcome.quorum.has_majority, Some(false));
+    paste_steps(&answer);
+    for (file, original) in files.iter().zip(originals) {
+        let written = fs::read_to_string(file).unwrap();
+        assert!(
+            original.lines().all(|line| line.starts_with('#') || written.contains(line)),
+            "{written}"
+        );
+    }
+}
+
+#[test]
+fn broker_by_itself_does_not_show_whether_its_start_is_safe() {
+    let drill = Drill::healthy();
+    drill.remove("broker-5/data/orders-1");
+    let answer = assess_path(&drill.path("broker-5"));
+    assert_eq!(alarms(&answer), [(Severity::Warning, "missing-replica")]);
+    assert_eq!(answer.plan.safety, Safety::DependsOnAbsentVoters);
+}
+
+#[test]
+fn running_replica_makes_a_missing_one_harmless() {
+    let drill = Drill::healthy();
+    drill.remove("broker-5/data/orders-1");
+    let lock = fs::File::create(drill.path("broker-4/data/.lock")).unwrap();
+    rustix::fs::fcntl_lock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive).unwrap();
+
+    // A process does not see its own lock.
+    let output = command().args(["audit", "-o", "json", arg(drill.root())]).output().unwrap();
+    let document: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    let answer = &document["clusters"][0];
+    assert_eq!(answer["nodes"][3]["runState"], "running");
+    assert_eq!(answer["start"]["partitions"][0]["replicas"][0]["recovery"], "copied");
+}
+
+#[test]
+fn configured_disk_that_does_not_exist_is_gone() {
+    let drill = Drill::healthy();
+    drill.remove("broker-5/data");
+    let answer = assess_path(drill.root());
+    assert_eq!(alarms(&answer)[0], (Severity::Error, "absent-directory"));
+
+    drill.remove("broker-5");
+    assert!(find(&assess_path(drill.root()), "absent-directory").is_none());
+}
+
+#[test]
+fn copy_of_the_metadata_does_not_make_blank_brokers_safe() {
+    let drill = Drill::new("corrupt-batch-everywhere");
+    for disk in ["node-2/data", "node-3/data"] {
+        drill.remove(disk);
+        fs::create_dir(drill.path(disk)).unwrap();
+    }
+    let answer = assess_path(drill.root());
+    let at_risk = answer.plan.loss.messages.iter().find(|loss| loss.partition == "orders-1");
+    assert_eq!(at_risk.unwrap().at_risk, offsets(0..70), "{}", describe(&answer));
+}
+
+#[test]
+fn full_disk_stops_the_node() {
+    let mut found = evidence(&[case("disks/no-free-byte/data")], &[]);
+    Arc::get_mut(&mut found.clusters[0].nodes[0]).unwrap().log_dirs[0].free_bytes = Some(0);
+    let answer = assess_only(found, &Default::default());
+    assert_eq!(alarms(&answer), [(Severity::Error, "disk-full")]);
+
+    let start = &answer.diagnosis.outcome.nodes[0];
+    assert_eq!(start.status(StartCondition::SpaceAndRights), ConditionStatus::Fails);
+    assert_eq!(start.status(StartCondition::MetadataLog), ConditionStatus::Holds);
+    assert_eq!(start.status(StartCondition::Configuration), ConditionStatus::NotSeen);
+}
+
+/// Kafka 4.4.0 starts at offset 158 of 236.
+#[test]
+fn emptied_metadata_segment_is_a_missing_end() {
+    let answer = assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |node| {
+        let log = node.join("__cluster_metadata-0");
+        fs::remove_file(log.join("00000000000000000236.snapshot")).unwrap();
+        fs::write(log.join("00000000000000000000.log"), "").unwrap();
+    });
+    assert_eq!(codes(&answer)[0], "missing-end");
+    assert_ne!(answer.plan.safety, Safety::Safe);
+}
+
+#[test]
+fn bundles_of_single_disks_make_one_node() {
+    let node = case("disks/identity-mismatch/node-1001");
+    let temp = tempfile::tempdir().unwrap();
+    for disk in ["disk-a", "disk-b", "disk-c"] {
+        let bundle = temp.path().join(disk).with_extension("tgz");
+        assert_eq!(kraftlens(["bundle", arg(&node.join(disk)), "--out", arg(&bundle)]).status, 0);
+    }
+    assert_eq!(codes(&assess_path(temp.path())), ["identity-mismatch"]);
+}
+
+#[test]
+fn no_start_of_a_series_of_backups_is_called_safe() {
+    let nodes = case("disks/largest-loss-comes-first/two-records-more");
+    assert_eq!(assess_path(&nodes).plan.safety, Safety::Safe);
+    let series = assess_changed(&nodes, |root| {
+        copy_dir(&root.join("n1"), &root.join("n2-earlier"));
+        fs::copy(root.join("n2/meta.properties"), root.join("n2-earlier/meta.properties")).unwrap();
+    });
+    assert_eq!(series.plan.safety, Safety::DependsOnAbsentVoters);
+}
+
+#[test]
+fn each_depth_finds_the_damage_that_it_reads() {
+    let dir = tempfile::tempdir().unwrap();
+    let old = write_segment(dir.path(), 0..40);
+    write_segment(dir.path(), 40..50);
+    change_file(&old, |log| {
+        let batch_bytes = log.len() / 40;
+        log[3 * batch_bytes + 100] ^= 1;
+        log[20 * batch_bytes + 7] += 5;
+        log[39 * batch_bytes + 100] ^= 1;
+    });
+
+    for (partition_depth, expected) in [
+        (ReadDepth::NewestSegment, ""),
+        (ReadDepth::SegmentEnds, "39"),
+        (ReadDepth::EveryBatch, "3, 20 and 39"),
+    ] {
+        let options = LogOptions { partition_depth, ..LogOptions::default() };
+        let summary = PartitionSummary::read(dir.path(), &options).unwrap();
+        let damaged: OffsetSet = summary.damage.into_iter().map(|damage| damage.offsets).collect();
+        assert_eq!(damaged.to_string(), expected);
+    }
+}
