@@ -58,6 +58,7 @@ const BUSY_COMMANDS: &[&[&str]] = &[
     &["verify", "PATH"],
     &["history", "PATH"],
     &["history", "PATH", "topic:topic-00007"],
+    &["report", "PATH", "--out", "-"],
     &["cat", "PATH", "/image/provenance", "--at", "last-healthy"],
     &["info", "PATH", "--at", "last-healthy"],
 ];
@@ -145,7 +146,13 @@ fn main() -> ExitCode {
     for command in BUSY_COMMANDS {
         let read = median_time(KRAFTLENS, &busy, READ);
         let ours = median_time(KRAFTLENS, &busy, command);
-        println!("busy cluster: {:50} {ours:.2} s, {:.1} reads", command.join(" "), ours / read);
+        // `history` of one topic and `report` should take at most two audits.
+        let audits = ours / median_time(KRAFTLENS, &busy, &["audit", "PATH"]);
+        println!(
+            "busy cluster: {:50} {ours:.2} s, {:.1} reads, {audits:.1} audits",
+            command.join(" "),
+            ours / read
+        );
     }
     let small = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("sample-snapshots/kafka-4.4.0-dynamic/controller-3001");

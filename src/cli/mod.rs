@@ -15,7 +15,7 @@ mod signal;
 mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
-use crate::base::text::{Utc, escape_keeping_shell_quotes};
+use crate::base::text::{TimeZone, Utc, escape_keeping_shell_quotes};
 use crate::log::Moment;
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
@@ -94,6 +94,18 @@ pub fn main() -> ExitCode {
     ExitCode::from(run(&mut command(), std::env::args_os().collect(), &mut console, true))
 }
 
+/// The times among the arguments depend on `--time-zone`, so they are parsed again once it is set.
+fn parse_arguments(
+    program: &mut clap::Command,
+    args: &[OsString],
+) -> clap::error::Result<clap::ArgMatches> {
+    let matches = program.try_get_matches_from_mut(args)?;
+    match matches.get_one::<TimeZone>("time_zone") {
+        Some(zone) if zone.activate() => program.try_get_matches_from_mut(args),
+        _ => Ok(matches),
+    }
+}
+
 fn run(
     program: &mut clap::Command,
     args: Vec<OsString>,
@@ -105,7 +117,7 @@ fn run(
         .iter()
         .find(|token| program.find_subcommand(token).is_some())
         .map_or("", String::as_str);
-    let matches = program.try_get_matches_from_mut(args);
+    let matches = parse_arguments(program, &args);
     let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
     let (mut cli, matches) = match parsed {
         Ok(parsed) => parsed,

@@ -6,6 +6,7 @@ use crate::base::text::{Thousands, counted, humanize_config_value, join_and, joi
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION};
+use crate::model::availability::{OfflineCause, describe_absence};
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, quota_entity_name};
 use itertools::Itertools as _;
 
@@ -212,7 +213,7 @@ impl Describer<'_> {
                 (Some(old), Some(new)) => {
                     format!("leader {old} -> {new}{}", self.leader_loss_cause(old))
                 }
-                (Some(old), None) => format!("offline{}", self.leader_loss_cause(old)),
+                (Some(_), None) => self.describe_offline(&difference.id),
                 (None, new) => format!("online again, leader {}", new.unwrap_or(-1)),
             };
             is_offline = new.is_none();
@@ -269,16 +270,20 @@ impl Describer<'_> {
 
     /// Why a broker no longer leads, if the second image shows that.
     fn leader_loss_cause(self, leader: i64) -> String {
-        let broker =
-            i32::try_from(leader).ok().and_then(|id| self.after.cluster().brokers().get(&id));
-        let cause = match broker {
-            Some(broker) if broker.fenced && broker.in_controlled_shutdown => "has shut down",
-            Some(broker) if broker.fenced => "is down",
-            Some(broker) if broker.in_controlled_shutdown => "is shutting down",
-            Some(_) => return String::new(),
-            None => "is no longer registered",
-        };
-        format!(", because broker {leader} {cause}")
+        let absence = i32::try_from(leader).ok().and_then(|id| describe_absence(id, self.after));
+        absence.map_or_else(String::new, |absence| format!(", because broker {leader} {absence}"))
+    }
+
+    /// Says why a partition is offline in the second image.
+    fn describe_offline(self, id: &Id) -> String {
+        if let Id::Partition(topic, number) = id
+            && let Some(topic) = self.after.topics().by_id(*topic)
+            && let Some(partition) = topic.partition(*number)
+            && let Some(cause) = OfflineCause::find(partition, self.after)
+        {
+            return format!("offline, because {cause}");
+        }
+        "offline".to_owned()
     }
 
     /// Describes a change to anything but a topic or a partition.

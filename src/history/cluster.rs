@@ -1,11 +1,14 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
-use super::{ClusterEvent, Elapsed, HistoryBounds, PointInTime};
+use super::events::event::MAX_LISTED_NAMES;
+use super::{ClusterEvent, Coverage, Elapsed, HistoryBounds, PointInTime};
 use crate::base::ids::{Epoch, NodeId, Offset};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::diff::Selection;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// What happened to a cluster, as far as its log shows. Nothing in a snapshot is an event, since
 /// its time is unknown.
@@ -19,6 +22,8 @@ pub struct ClusterHistory {
     pub offline_counts: Vec<(PointInTime, u64)>,
     /// The first and the last record that was replayed. `None` for a snapshot without a log.
     pub replayed_range: Option<(PointInTime, PointInTime)>,
+    /// Which periods it has records of, whatever the bounds.
+    pub coverage: Coverage,
 }
 
 /// What to include in a [`ClusterHistory`].
@@ -68,12 +73,10 @@ pub enum IntervalKind {
     },
     /// Partitions that went offline for one cause, until the last of them has a leader. These may
     /// overlap.
-    PartitionsOffline {
-        /// How many went offline.
-        partition_count: u64,
-        /// The first few: `orders-3`.
-        first_partition_names: Vec<String>,
-    },
+    PartitionsOffline(AffectedPartitions),
+    /// Partitions that fell below min.insync.replicas together, until the last of them has enough
+    /// in-sync replicas or is offline. Producers with acks=all fail. These may overlap.
+    WritesRefused(AffectedPartitions),
     /// Partitions had replicas out of sync.
     OutOfSync {
         /// The most partitions at any one time.
@@ -82,6 +85,27 @@ pub enum IntervalKind {
     /// Records are missing, or there was no leader for long. Other intervals that span this time
     /// assume no change.
     ClusterStateUnknown,
+}
+
+/// The partitions of an outage.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AffectedPartitions {
+    /// How many there are.
+    pub count: u64,
+    /// The first few: `orders-3`.
+    pub first_names: Vec<String>,
+    /// The names of all their topics.
+    pub topics: BTreeSet<Arc<str>>,
+}
+
+impl AffectedPartitions {
+    pub(super) fn add(&mut self, topic: &Arc<str>, partition: i32) {
+        self.count += 1;
+        self.topics.insert(Arc::clone(topic));
+        if self.first_names.len() < MAX_LISTED_NAMES {
+            self.first_names.push(format!("{topic}-{partition}"));
+        }
+    }
 }
 
 named! {
@@ -111,15 +135,18 @@ impl Interval {
             IntervalKind::NoQuorumLeader => "no-leader",
             IntervalKind::Broker { state, .. } => state.name(),
             IntervalKind::PartitionsOffline { .. } => "offline",
+            IntervalKind::WritesRefused(_) => "writes-refused",
             IntervalKind::OutOfSync { .. } => "out-of-sync",
             IntervalKind::ClusterStateUnknown => "unknown",
         }
     }
 
-    /// An error for offline partitions, a warning for other failures, `None` for routine.
+    /// An error if clients fail, a warning for other failures, `None` for routine.
     pub(crate) fn severity(&self) -> Option<Severity> {
         match self.kind {
-            IntervalKind::PartitionsOffline { .. } => Some(Severity::Error),
+            IntervalKind::PartitionsOffline(_) | IntervalKind::WritesRefused(_) => {
+                Some(Severity::Error)
+            }
             IntervalKind::Broker { state: BrokerPhase::Down, .. }
             | IntervalKind::NoQuorumLeader
             | IntervalKind::OutOfSync { .. }
@@ -128,9 +155,23 @@ impl Interval {
         }
     }
 
+    pub(crate) fn is_broker_up(&self) -> bool {
+        matches!(self.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
+    }
+
     /// Whether it is about partitions that are offline or out of sync.
     pub(crate) fn is_partition_problem(&self) -> bool {
-        matches!(self.kind, IntervalKind::PartitionsOffline { .. } | IntervalKind::OutOfSync { .. })
+        self.affected_partitions().is_some() || matches!(self.kind, IntervalKind::OutOfSync { .. })
+    }
+
+    /// The partitions that were offline, or refused writes.
+    pub fn affected_partitions(&self) -> Option<&AffectedPartitions> {
+        match &self.kind {
+            IntervalKind::PartitionsOffline(affected) | IntervalKind::WritesRefused(affected) => {
+                Some(affected)
+            }
+            _ => None,
+        }
     }
 }
 

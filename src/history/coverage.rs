@@ -47,6 +47,9 @@ pub struct Gap {
 }
 
 impl Coverage {
+    /// What to say unless [`Self::covers_any`].
+    pub const NOT_COVERED: &str = "these files have no records of this period";
+
     /// What a replay of `log` passes through: its base snapshot, and the batches that are applied.
     pub fn of_log(log: &Log) -> Self {
         let last_lost_offset = missing_offset_ranges(log).map(|(_, last, _)| last).max();
@@ -59,17 +62,29 @@ impl Coverage {
             coverage.push(Stretch { start: point, end: point });
         }
 
+        coverage.push_batches(log, log.first_applied_offset());
+        coverage
+    }
+
+    /// Like [`Self::of_log`], but with the records that are older than the snapshot.
+    pub fn of_records(log: &Log) -> Self {
+        let mut coverage = Self::default();
+        coverage.push_batches(log, Offset(0));
+        coverage.merge(Self::of_log(log));
+        coverage
+    }
+
+    fn push_batches(&mut self, log: &Log, from: Offset) {
         let cutoff = log.cutoff_offset().unwrap_or(Offset(i64::MAX));
         for batch in log.applicable_batches() {
-            let first = batch.header.base_offset.max(log.first_applied_offset());
+            let first = batch.header.base_offset.max(from);
             let last = batch.header.last_offset().min(cutoff);
             let time = batch.header.max_timestamp;
             if first <= last {
                 let start = PointInTime { offset: first.plus(-1), time };
-                coverage.push(Stretch { start, end: PointInTime { offset: last, time } });
+                self.push(Stretch { start, end: PointInTime { offset: last, time } });
             }
         }
-        coverage
     }
 
     /// Adds what another copy of the same log covers.

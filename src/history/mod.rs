@@ -16,14 +16,15 @@ mod object;
 mod object_event;
 pub mod shutdown;
 
+pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind};
 pub(crate) use cluster::{BrokerPhase, Interval};
-pub use cluster::{ClusterHistory, HistoryOptions, IntervalKind};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use events::HistoryRecorder;
 pub(crate) use events::event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects,
     PointInTime, ReleaseChange, TopicChange,
 };
+pub(crate) use events::subject::EventSubject;
 pub(crate) use last_healthy::ProblemOnset;
 pub use last_healthy::find_last_healthy;
 pub use object::ObjectHistory;

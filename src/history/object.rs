@@ -1,17 +1,22 @@
 //! The history of selected objects, record by record.
 
+use super::events::node_changes::{BrokerLife, controller_change};
 use super::log_events::log_events;
-use super::{HistoryBounds, ObjectEvent, ObjectEventKind};
+use super::{
+    BrokerChange, ControllerChange, HistoryBounds, ObjectEvent, ObjectEventKind, TopicChange,
+};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::Defect;
+use crate::base::text::join_and;
+use crate::diff::{describe_as_sentence, describe_setting_change, for_each_record_diff};
 use crate::image::{
-    Change, DecodedRecord, Image, Observer, Progress, RecordResolver, ReplayPass, State,
-    Transaction,
+    Change, DecodedRecord, EventFilter, Image, Observer, Progress, RecordResolver, ReplayPass,
+    State, Transaction,
 };
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
 use crate::model::{
-    FieldChange, Id, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames,
+    FieldChange, Id, Kind, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames,
     diff_fields, for_each_changed_object,
 };
 use crate::record::schema::Schemas;
@@ -25,6 +30,13 @@ use std::sync::Arc;
 /// Observes a pass over a log and sends the events of the selected objects to a sink.
 pub struct ObjectHistory<'a, S> {
     log: &'a Log,
+    /// Records are described through it.
+    empty_image: Image,
+    reveals_secrets: bool,
+    is_in_snapshot: bool,
+    broker_lives: HashMap<i32, BrokerLife>,
+    /// The only topics whose partitions can be selected. `None` if every record has to be seen.
+    watched_topics: Option<foldhash::HashSet<Uuid>>,
     selector: Selector,
     bounds: HistoryBounds,
     topic_names: TopicNames<'a>,
@@ -36,11 +48,25 @@ pub struct ObjectHistory<'a, S> {
     seen_event_count: u64,
 }
 
+/// The fields of an [`ObjectEvent`] that depend on what its record did.
+#[derive(Default)]
+struct EventDetails {
+    field_changes: Vec<FieldChange>,
+    title: Option<String>,
+    definition: Option<RecordRef>,
+    note: Option<String>,
+}
+
 impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     /// Creates an observer for a pass over the same `log`.
-    pub fn new(log: &'a Log, selector: Selector, bounds: HistoryBounds, sink: S) -> Self {
+    pub fn new(log: &'a Arc<Log>, selector: Selector, bounds: HistoryBounds, sink: S) -> Self {
         Self {
             log,
+            empty_image: Image::empty(Arc::clone(log)),
+            reveals_secrets: false,
+            is_in_snapshot: false,
+            broker_lives: HashMap::new(),
+            watched_topics: None,
             selector,
             bounds,
             topic_names: TopicNames::default(),
@@ -52,6 +78,12 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             skips_unselected_partitions: false,
             seen_event_count: 0,
         }
+    }
+
+    /// Whether the titles of events show secrets.
+    pub fn reveal_secrets(mut self, reveals: bool) -> Self {
+        self.reveals_secrets = reveals;
+        self
     }
 
     /// Resumes after the log has grown. `before` is the previous image, `new_ignored_files` the
@@ -69,6 +101,14 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         self.topic_names = TopicNames::from_image(before);
         self.leaders =
             before.quorum().leader_history().iter().map(|l| (l.epoch, l.leader)).collect();
+        for (id, broker) in before.cluster().brokers() {
+            self.broker_lives.entry(*id).or_default().advance(
+                None,
+                Some(broker),
+                true,
+                before.records(),
+            );
+        }
         self.seen_event_count = event_count;
         self
     }
@@ -82,7 +122,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
 
     /// Reads all of `log`, which must be the log this history was created for. Returns `None` if
     /// cancelled.
-    pub fn read(self, log: &'a Arc<Log>, progress: &dyn Progress) -> Option<(State, Self)> {
+    pub fn read(mut self, log: &'a Arc<Log>, progress: &dyn Progress) -> Option<(State, Self)> {
+        self.watched_topics = self.initially_watched_topics();
         let mut pass = ReplayPass::new(log, self.emit_pre_snapshot_records());
         if !pass.read_unless_canceled(0..log.batch_count(), progress) {
             return None;
@@ -96,6 +137,33 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         );
         history.finish();
         Some(pass.finish_with_observer())
+    }
+
+    /// The partitions of other topics are applied in bulk, which is several times faster.
+    fn initially_watched_topics(&self) -> Option<foldhash::HashSet<Uuid>> {
+        // Skipping saves more. And after damage, a topic may get its name without being created.
+        if self.skips_unselected_partitions || self.log.find_record_loss_defect().is_some() {
+            return None;
+        }
+
+        match &self.selector {
+            Selector::Named(Kind::Topic, name) | Selector::Partition(name, _)
+                if self.selector.names_specific_objects() =>
+            {
+                Some(name.parse::<Uuid>().into_iter().collect())
+            }
+            selector if selector.can_match(Kind::Partition) => None,
+            _ => Some(foldhash::HashSet::default()),
+        }
+    }
+
+    fn watch_if_selected(&mut self, topic: Uuid) {
+        let number = if let Selector::Partition(_, number) = self.selector { number } else { 0 };
+        if let Some(watched) = &mut self.watched_topics
+            && self.selector.matches(&self.topic_names.subject(Id::Partition(topic, number)))
+        {
+            watched.insert(topic);
+        }
     }
 
     /// The number of object events, including those out of bounds.
@@ -158,9 +226,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         kind: ObjectEventKind,
         record_ref: RecordRef,
         subject: RecordSubject<'a>,
-        field_changes: Vec<FieldChange>,
-        note: Option<String>,
+        details: EventDetails,
     ) {
+        let EventDetails { field_changes, title, definition, note } = details;
         let origin = self.log.origin(record_ref);
         let (offset, time) =
             origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
@@ -184,6 +252,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             origin,
             quorum_leader,
             field_changes,
+            title,
+            definition: definition
+                .and_then(|record| RecordResolver::from_log(self.log).read(record)),
             note,
             offset,
             time,
@@ -200,7 +271,12 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     ) {
         let subject = self.topic_names.record_subject(record);
         if self.selector.matches(&subject) {
-            self.emit(kind, record_ref, subject, Vec::new(), Some(note.to_owned()));
+            let details = EventDetails {
+                definition: Some(record_ref),
+                note: Some(note.to_owned()),
+                ..EventDetails::default()
+            };
+            self.emit(kind, record_ref, subject, details);
         }
     }
 
@@ -240,6 +316,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         record_ref: RecordRef,
         subject: RecordSubject<'a>,
         change: &ObjectChange<'c>,
+        title: Option<String>,
     ) where
         'a: 'c,
     {
@@ -263,7 +340,97 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         };
         let note =
             if is_in_snapshot { None } else { metadata_version_name(&change.id, change.after) };
-        self.emit(kind, record_ref, subject, fields, note);
+        let definition = change.after.or(change.before).and_then(ObjectData::sole_defining_record);
+        self.emit(
+            kind,
+            record_ref,
+            subject,
+            EventDetails { field_changes: fields, title, definition, note },
+        );
+    }
+
+    /// What the history of the cluster calls the change of an object. `None` if it has no event for
+    /// it. `step` is what the record means for its broker.
+    fn title(
+        &self,
+        object: &ObjectChange<'_>,
+        change: &Change,
+        step: Option<BrokerChange>,
+    ) -> Option<String> {
+        match change {
+            _ if object.is_side_effect => None,
+            Change::Broker { id, before, after } => {
+                let Some(step) = step else {
+                    let is_amended = before.as_ref()?.registration != after.as_ref()?.registration;
+                    return is_amended
+                        .then(|| format!("broker {id} registered again without a restart"));
+                };
+                let title = format!("broker {id} {}", step.label());
+                let records = self.empty_image.records();
+                let both_report_configs = [before, after].iter().all(|side| {
+                    side.as_ref().is_some_and(|it| records.static_configs(it).is_some())
+                });
+                let configs = if both_report_configs {
+                    self.describe_static_configs(change)
+                } else {
+                    Vec::new()
+                };
+                if configs.is_empty() {
+                    return Some(title);
+                }
+                Some(format!("{title} with different static configs: {}", join_and(configs)))
+            }
+            Change::Controller { id, before, after } => {
+                let step = controller_change(
+                    before.as_deref(),
+                    after.as_deref(),
+                    self.empty_image.records(),
+                )?;
+                Some(format!("controller {id} {}", step.label()))
+            }
+            Change::Voters { .. } => {
+                let step = match (object.before, object.after) {
+                    (None, _) => ControllerChange::VoterAdded,
+                    (_, None) => ControllerChange::VoterRemoved,
+                    _ => return None,
+                };
+                Some(format!("controller {} {}", object.id.name(None), step.label()))
+            }
+            Change::QuorumLeader { after } => {
+                Some(format!("controller {} becomes leader (epoch {})", after.leader, after.epoch))
+            }
+            Change::TopicRemoved { before, .. } => {
+                Some(TopicChange::Deleted.describe(before.name(), before.partitions().len() as u64))
+            }
+            Change::Feature { .. }
+            | Change::KraftVersion { .. }
+            | Change::Config { .. }
+            | Change::Quota { .. }
+            | Change::AclScramOrToken { .. }
+            | Change::ZkMigration { .. } => {
+                let mut title = None;
+                for_each_record_diff(change, &self.empty_image, &mut |difference, _| {
+                    title = Some(describe_as_sentence(
+                        &difference,
+                        &self.empty_image,
+                        self.reveals_secrets,
+                    ));
+                });
+                title
+            }
+            _ => None,
+        }
+    }
+
+    fn describe_static_configs(&self, change: &Change) -> Vec<String> {
+        let mut phrases = Vec::new();
+        for_each_record_diff(change, &self.empty_image, &mut |difference, _| {
+            if let Id::StaticConfig(_, key) = &difference.id {
+                let [before, after] = difference.old_and_new("value");
+                phrases.push(describe_setting_change(key, before, after));
+            }
+        });
+        phrases
     }
 }
 
@@ -280,11 +447,26 @@ fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<Strin
 }
 
 impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
+    fn event_filter(&self) -> EventFilter {
+        if self.watched_topics.is_some() {
+            EventFilter::SkipRoutineChanges
+        } else {
+            EventFilter::All
+        }
+    }
+
+    fn watches_topic(&self, topic: Uuid) -> bool {
+        self.watched_topics.as_ref().is_some_and(|watched| watched.contains(&topic))
+    }
+
     fn on_batch(&mut self, batch: &Batch<'_>) {
+        self.is_in_snapshot = batch.in_snapshot();
+        if batch.may_be_applied() {
+            return;
+        }
+
         // Fetch the batch from the log again to get the longer lifetime.
-        let Some(batch) =
-            self.log.batch(batch.index).filter(|b| !b.may_be_applied() && !b.header.is_control())
-        else {
+        let Some(batch) = self.log.batch(batch.index).filter(|b| !b.header.is_control()) else {
             return;
         };
         for record in batch.records().map_while(Result::ok) {
@@ -308,9 +490,18 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
         let records = RecordResolver::from_log(self.log);
+        let mut step = None;
         match change {
-            Change::Topic { .. } => {
-                records.read(record_ref).iter().for_each(|record| self.topic_names.insert(record))
+            Change::Topic { after, .. } => {
+                if let Some(record) = records.read(record_ref) {
+                    self.topic_names.insert(&record);
+                }
+                self.watch_if_selected(after.id());
+            }
+            Change::Broker { id, before, after } => {
+                let life = self.broker_lives.entry(*id).or_default();
+                step =
+                    life.advance(before.as_deref(), after.as_deref(), self.is_in_snapshot, records);
             }
             Change::QuorumLeader { after } => {
                 self.leaders.insert(after.epoch, after.leader);
@@ -319,14 +510,16 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         }
         // Skip side effects, such as a deleted topic's partitions, if the main object was reported.
         let mut is_reported = false;
-        for_each_changed_object(change, records, &mut |change| {
-            if change.is_side_effect && is_reported {
+        for_each_changed_object(change, records, &mut |object| {
+            if object.is_side_effect && is_reported {
                 return;
             }
-            let subject = self.change_subject(&change);
+            let subject = self.change_subject(&object);
             if self.selector.matches(&subject) {
-                is_reported |= !change.is_side_effect;
-                self.emit_change(record_ref, subject, &change);
+                is_reported |= !object.is_side_effect;
+                let title =
+                    if self.is_in_snapshot { None } else { self.title(&object, change, step) };
+                self.emit_change(record_ref, subject, &object, title);
             }
         });
     }

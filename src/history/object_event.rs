@@ -1,10 +1,11 @@
 //! The events in the history of an object.
 
+use super::EventSubject;
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::named;
 use crate::log::Origin;
 use crate::model::{FieldChange, ObjectKey, RecordSubject};
-use crate::record::Text;
+use crate::record::{MetadataRecord, Text};
 
 named! {
     /// What a record did to an object, or what happened to the log. The label is empty if the note
@@ -62,6 +63,10 @@ pub struct ObjectEvent<'a> {
     pub quorum_leader: Option<NodeId>,
     /// The fields that changed.
     pub field_changes: Vec<FieldChange>,
+    /// What happened, as the history of the cluster calls it: `broker 2 down`.
+    pub title: Option<String>,
+    /// The record that defines the object, or that did until this event.
+    pub(crate) definition: Option<MetadataRecord<'a>>,
     /// Additional human-readable detail.
     pub note: Option<String>,
     /// The offset of the record, or of what the note is about.
@@ -79,6 +84,11 @@ impl ObjectEvent<'_> {
         ))
     }
 
+    /// That object with its principal.
+    pub(crate) fn subject_fields(&self) -> Option<EventSubject> {
+        Some(EventSubject::new(self.object_key()?, self.definition.as_ref()))
+    }
+
     pub(crate) fn about_log(kind: ObjectEventKind, offset: Offset, note: String) -> Self {
         Self {
             kind,
@@ -88,6 +98,8 @@ impl ObjectEvent<'_> {
             quorum_leader: None,
             field_changes: Vec::new(),
             note: Some(note),
+            title: None,
+            definition: None,
             offset,
             time: None,
         }

@@ -50,7 +50,7 @@ pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{Batch, Log};
+use crate::log::{BaseSnapshot, Batch, Log};
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -116,6 +116,18 @@ impl Image {
     /// The log that the image's handles point into.
     pub fn log(&self) -> &Arc<Log> {
         &self.log
+    }
+
+    /// The log that leads to this image from the oldest files. If they cannot be opened again, or
+    /// would add nothing, that is [`Self::log`].
+    pub(crate) fn longest_log(&self) -> Arc<Log> {
+        if self.log.may_have_unread_history()
+            && let Ok(log) =
+                self.log.reopen(Some(self.provenance.offset), BaseSnapshot::EarliestWithDeleted)
+        {
+            return Arc::new(log);
+        }
+        Arc::clone(&self.log)
     }
 
     /// Resolves the image's handles to records.

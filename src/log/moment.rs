@@ -3,7 +3,7 @@
 use super::batch::header::BatchHeader;
 use super::batch::scan::ScannedFile;
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::Rfc3339;
+use crate::base::text::ZonedRfc3339;
 use std::fmt;
 
 /// How far to read a log.
@@ -20,7 +20,7 @@ impl fmt::Display for Moment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Offset(offset) => write!(f, "offset {offset}"),
-            Self::Time(time) => Rfc3339(*time).fmt(f),
+            Self::Time(time) => ZonedRfc3339(*time).fmt(f),
         }
     }
 }

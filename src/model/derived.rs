@@ -1,10 +1,10 @@
 //! Values derived from a whole state, computed once on first use.
 
-use super::{Id, Object, ObjectData};
+use super::{Id, Lifetimes, Object, ObjectData};
 use crate::base::ids::Uuid;
 use crate::image::State;
 use crate::kafka::codes::AclResourceType;
-use crate::log::{BaseSnapshot, ServerProperties};
+use crate::log::ServerProperties;
 use crate::model::access::{Authorizer, Resources, User, find_users};
 use crate::model::availability::MinIsrResolver;
 use crate::model::effective_configs::BrokerConfigs;
@@ -25,7 +25,9 @@ pub struct DerivedState<'a> {
     controller_lifecycles: OnceLock<HashMap<i32, ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add
     /// nothing.
-    fully_replayed_state: Option<OnceLock<Option<State>>>,
+    fully_replayed_state: Option<OnceLock<State>>,
+    /// `None` if the log is not to be read again.
+    lifetimes: Option<OnceLock<Lifetimes>>,
     authorizer: OnceLock<Authorizer>,
     users: OnceLock<BTreeMap<Arc<str>, User>>,
 }
@@ -58,6 +60,7 @@ impl<'a> DerivedState<'a> {
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),
             fully_replayed_state: None,
+            lifetimes: None,
             authorizer: OnceLock::new(),
             users: OnceLock::new(),
         }
@@ -74,6 +77,7 @@ impl<'a> DerivedState<'a> {
                 .log()
                 .may_have_unread_history()
                 .then(OnceLock::new),
+            lifetimes: Some(OnceLock::new()),
             ..self
         }
     }
@@ -85,17 +89,13 @@ impl<'a> DerivedState<'a> {
 
     /// The same state, replayed from the oldest files. The first call reads the log again.
     pub(super) fn fully_replayed_state(&self) -> Option<&State> {
-        let image = self.state.image();
-        let reopen = || {
-            image
-                .log()
-                .reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
-                .ok()
-        };
-        self.fully_replayed_state
-            .as_ref()?
-            .get_or_init(|| Some(State::read(reopen()?.into())))
-            .as_ref()
+        let state = self.fully_replayed_state.as_ref()?;
+        Some(state.get_or_init(|| State::read(self.state.image().longest_log())))
+    }
+
+    /// The first call reads the log again, without its partitions.
+    pub(super) fn lifetimes(&self) -> Option<&Lifetimes> {
+        Some(self.lifetimes.as_ref()?.get_or_init(|| Lifetimes::read(self.state.image())))
     }
 
     pub(crate) fn authorizer(&self) -> &Authorizer {

@@ -1,7 +1,7 @@
 //! Flags that every command takes.
 
 use crate::base::error::Result;
-use crate::base::text::{Escaped, Rfc3339, join_and, shell_quote};
+use crate::base::text::{Escaped, Rfc3339, TimeZone, join_and, shell_quote};
 use crate::cli::accepts_flag;
 use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::output::console::ColorWhen;
@@ -85,6 +85,10 @@ pub(crate) struct GlobalArgs {
     #[arg(long, global = true, value_name = "SIZE", default_value = "32G")]
     #[arg(value_parser = parse_size)]
     pub(crate) max_unpacked: u64,
+
+    /// Show and read times in this zone: Europe/Berlin, +05:30 or local. JSON and CSV keep UTC
+    #[arg(long, global = true, value_name = "ZONE", allow_hyphen_values = true)]
+    pub(crate) time_zone: Option<TimeZone>,
 
     /// When to use colors; auto: on a terminal, unless NO_COLOR is set
     #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]

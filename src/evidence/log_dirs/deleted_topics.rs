@@ -3,19 +3,10 @@
 use super::{LogDir, PartitionDir};
 use crate::base::ids::{Offset, Uuid};
 use crate::base::problem::{Code, Defect, Severity};
-use crate::image::{Change, State};
+use crate::image::State;
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{BaseSnapshot, Origin};
+use crate::model::{DeletedTopic, Lifetimes};
 use std::collections::HashMap;
-use std::sync::Arc;
-
-/// A deleted topic.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct DeletedTopic {
-    pub name: Arc<str>,
-    /// The record that removed it.
-    pub deletion_origin: Option<Origin>,
-}
 
 /// The state that a node starts with, plus the deleted topics.
 #[derive(Clone, Debug)]
@@ -38,20 +29,15 @@ impl StateWithDeletedTopics {
         let has_unknown = topic_ids.any(|id| image.topics().by_id(id).is_none());
 
         let mut replayed = None;
-        if has_unknown
-            && let Ok(log) = image.log().reopen(image.log().cutoff_offset(), BaseSnapshot::Earliest)
-        {
-            let log = Arc::new(log);
-            replayed = Some(State::read_with_changes(Arc::clone(&log), &mut |record, change| {
-                if let Change::TopicRemoved { before, .. } = change {
-                    let name = before.name().clone();
-                    let deletion_origin = log.origin(record);
-                    deleted_topics.insert(before.id(), DeletedTopic { name, deletion_origin });
-                }
-            }));
+        if has_unknown {
+            let lifetimes = Lifetimes::read(image);
+            deleted_topics = lifetimes.changes.deleted_topics;
+            replayed = Some(lifetimes.state);
         }
 
-        let has_full_history = has_full_history(replayed.as_ref().unwrap_or(state));
+        // That replay stops before a transaction that is still open.
+        let has_full_history = has_full_history(replayed.as_ref().unwrap_or(state))
+            && state.open_transaction().is_none();
         Self { state: state.clone(), deleted_topics, has_full_history }
     }
 

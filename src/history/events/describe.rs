@@ -5,8 +5,8 @@ use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::events::fold::node_id;
 use crate::history::{
-    BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed, Interval, IntervalKind,
-    PartitionEffects, ReleaseChange, TopicChange,
+    AffectedPartitions, BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed, Interval,
+    IntervalKind, PartitionEffects, ReleaseChange, TopicChange,
 };
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
@@ -52,6 +52,17 @@ fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEv
     format_ids(role, &Vec::from_iter(ids))
 }
 
+impl TopicChange {
+    pub(crate) fn describe(self, name: &str, partition_count: u64) -> String {
+        let count = format_partition_count(partition_count);
+        match self {
+            Self::Created => format!("topic {name} created ({count})"),
+            Self::Deleted => format!("topic {name} deleted ({count})"),
+            Self::PartitionsAdded => format!("{count} added to topic {name}"),
+        }
+    }
+}
+
 impl ClusterEvent {
     /// What happened, in a few words: `broker 2 down for 17m`.
     pub(crate) fn title(&self) -> String {
@@ -80,13 +91,7 @@ impl ClusterEvent {
                 self.node_title(std::slice::from_ref(self)) + &elapsed
             }
             Kind::Topic { change, name, partition_count, .. } => {
-                match (change, format_partition_count(*partition_count)) {
-                    (TopicChange::Created, count) => format!("topic {name} created ({count})"),
-                    (TopicChange::Deleted, count) => format!("topic {name} deleted ({count})"),
-                    (TopicChange::PartitionsAdded, count) => {
-                        format!("{count} added to topic {name}")
-                    }
-                }
+                change.describe(name, *partition_count)
             }
             Kind::OtherPartitionChanges => self.effects.describe(None).join("; "),
             Kind::OtherObject(update) => update.description.clone(),
@@ -291,6 +296,11 @@ impl PartitionEffects {
             ),
             count(self.reassignments_begun, "begins a reassignment", "begin a reassignment"),
             count(self.reassignments_ended, "ends a reassignment", "end a reassignment"),
+            count(
+                self.directory_moves,
+                "moves to another log directory",
+                "move to another log directory",
+            ),
         ];
         phrases.into_iter().flatten().collect()
     }
@@ -302,6 +312,20 @@ impl PartitionEffects {
                 format_partition_count(self.unclean_elections)
             )
         })
+    }
+}
+
+impl AffectedPartitions {
+    /// `orders-3 offline`, or `40 partitions offline (orders and payments)`.
+    fn describe(&self, state: &str) -> String {
+        if self.count <= MAX_LISTED_NAMES as u64 {
+            return format!("{} {state}", join_and(&self.first_names));
+        }
+
+        let first: Vec<String> =
+            self.topics.iter().take(MAX_LISTED_NAMES).map(ToString::to_string).collect();
+        let topics = list_with_more(&first, self.topics.len());
+        format!("{} {state} ({topics})", format_partition_count(self.count))
     }
 }
 
@@ -317,11 +341,9 @@ impl Interval {
             }
             IntervalKind::NoQuorumLeader => "no leader".to_owned(),
             IntervalKind::Broker { id, state } => format!("broker {id} {}", state.label()),
-            IntervalKind::PartitionsOffline { partition_count, first_partition_names } => {
-                format!(
-                    "{} offline",
-                    format_partition_names_or_count(first_partition_names, *partition_count)
-                )
+            IntervalKind::PartitionsOffline(affected) => affected.describe("offline"),
+            IntervalKind::WritesRefused(affected) => {
+                affected.describe("refusing writes with acks=all")
             }
             IntervalKind::OutOfSync { peak_partition_count } => {
                 format!(

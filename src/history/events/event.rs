@@ -1,5 +1,6 @@
 //! The events in the history of a cluster.
 
+use super::subject::EventSubject;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
@@ -171,6 +172,7 @@ pub(crate) struct ReleaseChange {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ObjectUpdate {
     pub id: Id,
+    pub subject: EventSubject,
     pub action: Action,
     /// What happened, unescaped.
     pub description: String,
@@ -197,6 +199,8 @@ pub struct PartitionEffects {
     pub reassignments_begun: u64,
     /// Completed or canceled a reassignment.
     pub reassignments_ended: u64,
+    /// Had a replica moved to another log directory of its broker (KIP-858).
+    pub directory_moves: u64,
     /// The first few of those that went offline: `orders-3`.
     pub first_offline_names: Vec<String>,
     /// How long it took until none of those that went offline was offline any more.
@@ -219,6 +223,7 @@ impl PartitionEffects {
         self.unexplained_isr_shrinks += other.unexplained_isr_shrinks;
         self.reassignments_begun += other.reassignments_begun;
         self.reassignments_ended += other.reassignments_ended;
+        self.directory_moves += other.directory_moves;
         self.offline_duration = self.offline_duration.max(other.offline_duration);
         for name in &other.first_offline_names {
             if self.first_offline_names.len() < MAX_LISTED_NAMES
@@ -297,6 +302,14 @@ impl ClusterEvent {
             }
         };
         Some(ObjectKey::new(&id, None))
+    }
+
+    /// That object with its principal, and what else identifies it to an auditor.
+    pub(crate) fn subject(&self) -> Option<EventSubject> {
+        match self.object_update() {
+            Some(update) => Some(update.subject.clone()),
+            None => Some(EventSubject::new(self.object_key()?, None)),
+        }
     }
 
     /// That object in the notation of [`crate::model::Selector`], unescaped: `broker:2`.

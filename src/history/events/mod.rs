@@ -3,9 +3,13 @@
 pub(crate) mod describe;
 pub(crate) mod event;
 pub(crate) mod fold;
+pub(super) mod node_changes;
 mod nodes;
 mod partitions;
+mod refused_writes;
+pub(super) mod subject;
 
+use super::Coverage;
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
 use crate::base::ids::{Offset, Timestamp, Uuid};
@@ -20,12 +24,14 @@ use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, Re
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, Log};
-use crate::model::{Id, Kind, RecordSubject, TopicNames, Value};
+use crate::model::{Id, Kind, ObjectKey, RecordSubject, TopicNames, Value};
 use crate::source::RecordRef;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
+use refused_writes::RefusalTracker;
 use std::collections::VecDeque;
 use std::sync::Arc;
+use subject::EventSubject;
 
 impl ClusterHistory {
     /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history.
@@ -56,7 +62,7 @@ impl ClusterHistory {
         };
         let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
         if log.segments().is_empty() {
-            Some(Self::default())
+            Some(Self { coverage: Coverage::of_log(&log), ..Self::default() })
         } else {
             Self::replay(&log, options, progress)
         }
@@ -89,6 +95,8 @@ pub(crate) struct HistoryRecorder {
     upcoming_offset_gaps: VecDeque<(Offset, Offset)>,
     nodes: NodeTracker,
     partitions: PartitionTracker,
+    refusals: RefusalTracker,
+    unread_snapshot_batches: usize,
 }
 
 impl HistoryRecorder {
@@ -113,6 +121,8 @@ impl HistoryRecorder {
                 .collect(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
+            refusals: RefusalTracker::default(),
+            unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
         }
     }
 
@@ -156,6 +166,7 @@ impl HistoryRecorder {
             intervals,
             offline_counts,
             replayed_range,
+            coverage: Coverage::of_log(self.log()),
         }
     }
 
@@ -180,9 +191,9 @@ impl HistoryRecorder {
             }
             IntervalKind::NoQuorumLeader => selection.can_select(Kind::EpochLeader),
             IntervalKind::Broker { id, .. } => self.selects_object(Id::Broker(id)),
-            IntervalKind::PartitionsOffline { .. } | IntervalKind::OutOfSync { .. } => {
-                selection.can_select(Kind::Partition)
-            }
+            IntervalKind::PartitionsOffline(_)
+            | IntervalKind::WritesRefused(_)
+            | IntervalKind::OutOfSync { .. } => selection.can_select(Kind::Partition),
             IntervalKind::ClusterStateUnknown => true,
         };
         is_selected && self.options.bounds.overlaps(interval.start, interval.end)
@@ -352,7 +363,17 @@ impl HistoryRecorder {
             }
             _ => describe_as_sentence(&difference, &self.empty_image, reveal),
         };
-        ObjectUpdate { id: difference.id, action: difference.action, description, before, after }
+        let record = difference.after_record.or(difference.before_record);
+        let record = record.and_then(|record| self.empty_image.records().read(record));
+        let subject = EventSubject::new(ObjectKey::new(&difference.id, None), record.as_ref());
+        ObjectUpdate {
+            id: difference.id,
+            subject,
+            action: difference.action,
+            description,
+            before,
+            after,
+        }
     }
 }
 
@@ -367,6 +388,7 @@ impl Observer for HistoryRecorder {
     }
 
     fn on_batch(&mut self, batch: &Batch<'_>) {
+        self.unread_snapshot_batches = self.unread_snapshot_batches.saturating_sub(1);
         if batch.in_snapshot() || !batch.is_applied() {
             return;
         }
@@ -387,10 +409,19 @@ impl Observer for HistoryRecorder {
 
     fn on_new_partitions(&mut self, topic: Uuid, partitions: &[Partition]) {
         self.partitions_created(topic, partitions);
+        for partition in partitions {
+            self.refusals.note_partition(topic, partition, partition.creation_record());
+        }
+    }
+
+    fn between_batches(&mut self, image: &Image) {
+        self.track_refused_writes(image);
     }
 
     #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
+        self.refusals.note_change(record_ref, change, &self.empty_image);
+
         match change {
             Change::Partition { topic, before: Some(before), after } => {
                 self.partition_changed(*topic, before, after)

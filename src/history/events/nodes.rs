@@ -1,6 +1,7 @@
 //! The events and intervals of brokers, controllers and the quorum.
 
 use super::HistoryRecorder;
+use super::node_changes::{BrokerLife, controller_change};
 use crate::base::ids::NodeId;
 use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::{
@@ -9,7 +10,6 @@ use crate::history::{
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::log::Batch;
-use crate::model::nodes::FeatureRangeRewrite;
 use crate::model::{Id, Object, ObjectData, RecordSubject};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,6 +22,7 @@ const BROKER_STATE_EXPIRY_MS: i64 = 60_000;
 #[derive(Debug, Default)]
 pub(super) struct NodeTracker {
     brokers: BTreeMap<i32, TrackedBroker>,
+    broker_lives: BTreeMap<i32, BrokerLife>,
     leader: Option<Leadership>,
     /// `None` until a record names them.
     voters: Option<BTreeSet<NodeId>>,
@@ -32,7 +33,6 @@ pub(super) struct NodeTracker {
 struct TrackedBroker {
     state: BrokerPhase,
     interval_index: usize,
-    has_been_up: bool,
     /// The event that took the broker out of service, whose duration is not known yet.
     downtime_event_index: Option<usize>,
 }
@@ -52,64 +52,15 @@ impl HistoryRecorder {
         before: Option<&Broker>,
         after: Option<&Broker>,
     ) {
-        let tracked = self.nodes.brokers.get(&id);
-        let old_state = tracked.map(|tracked| tracked.state);
-        let has_been_up = tracked.is_some_and(|tracked| tracked.has_been_up);
-        let has_registered =
-            before.map(|broker| broker.registration) != after.map(|broker| broker.registration);
-        // Kafka: ClusterControlManager.registerBroker. After an upgrade a running broker amends its
-        // registration.
-        let process =
-            |broker: Option<&Broker>| broker.map(|broker| (broker.incarnation, broker.epoch));
-        // A broker of 3.7 registers several times at one start, each time with a new epoch.
-        let incarnation = |broker: Option<&Broker>| broker.map(|broker| broker.incarnation);
-        let is_same_start =
-            old_state == Some(BrokerPhase::Starting) && incarnation(before) == incarnation(after);
-        let has_started = process(before) != process(after) && !is_same_start;
+        let life = self.nodes.broker_lives.entry(id).or_default();
+        let old_state = life.phase;
+        let change =
+            life.advance(before, after, self.is_loading_initial_state, self.empty_image.records());
+        let state = life.phase;
 
-        // A broker registers fenced, so being fenced does not mean that a new process is down.
-        let is_starting = !self.is_loading_initial_state
-            && (has_started || old_state == Some(BrokerPhase::Starting));
-        let state = after.map(|broker| {
-            if broker.fenced && broker.in_controlled_shutdown {
-                BrokerPhase::StoppedCleanly
-            } else if broker.in_controlled_shutdown {
-                BrokerPhase::ShuttingDown
-            } else if !broker.fenced {
-                BrokerPhase::Up
-            } else if is_starting {
-                BrokerPhase::Starting
-            } else {
-                BrokerPhase::Down
-            }
-        });
-
-        let change = match (before, after, state) {
-            _ if self.is_loading_initial_state => None,
-            (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
-            (None, ..) => Some(BrokerChange::FirstRegistered),
-            (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
-            _ if has_started && old_state == Some(BrokerPhase::Up) => {
-                Some(BrokerChange::StartedUncleanly)
-            }
-            _ if has_started => Some(BrokerChange::Started),
-            (Some(before), Some(after), _) if state == old_state => {
-                let directories = |broker| {
-                    self.empty_image.records().broker_view(broker).map(|view| view.log_dirs.len())
-                };
-                (!has_registered && directories(after) < directories(before))
-                    .then_some(BrokerChange::DirectoryFailed)
-            }
-            (.., Some(BrokerPhase::Up)) => {
-                Some(if has_been_up { BrokerChange::UpAgain } else { BrokerChange::FirstUp })
-            }
-            (.., Some(BrokerPhase::ShuttingDown)) => Some(BrokerChange::ShuttingDown),
-            (.., Some(BrokerPhase::StoppedCleanly)) => Some(BrokerChange::StoppedCleanly),
-            (.., Some(BrokerPhase::Down | BrokerPhase::Starting)) => Some(BrokerChange::Down),
-        };
         let event = change.map(|change| {
             let release = match (before, after) {
-                (Some(old), Some(new)) if has_registered => {
+                (Some(old), Some(new)) if old.registration != new.registration => {
                     self.release_change(Id::Broker(id), [old, new].map(ObjectData::Broker))
                 }
                 _ => None,
@@ -132,10 +83,8 @@ impl HistoryRecorder {
     fn enter_broker_phase(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
         let start = self.event_start(event);
         let mut downtime_event_index = None;
-        let mut has_been_up = self.is_loading_initial_state || state == Some(BrokerPhase::Up);
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             self.close_interval(tracked.interval_index, start);
-            has_been_up |= tracked.has_been_up;
             // A broker that is starting is still absent.
             if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
                 downtime_event_index = tracked.downtime_event_index;
@@ -150,7 +99,7 @@ impl HistoryRecorder {
         let interval_index = self.open_interval(IntervalKind::Broker { id, state }, start);
         self.nodes
             .brokers
-            .insert(id, TrackedBroker { state, interval_index, has_been_up, downtime_event_index });
+            .insert(id, TrackedBroker { state, interval_index, downtime_event_index });
     }
 
     pub(super) fn static_configs_changed(
@@ -189,27 +138,6 @@ impl HistoryRecorder {
             .filter(|change| change.before != change.after)
     }
 
-    /// How a registration shows that the controller is decommissioned, if it does.
-    fn decommission_change(&self, controller: &Controller) -> Option<ControllerChange> {
-        let registration = self.empty_image.records().controller_record(controller.registration)?;
-        match (
-            controller.decommission_record.is_some(),
-            FeatureRangeRewrite::from_registration(&registration),
-        ) {
-            (true, FeatureRangeRewrite::Original) => Some(ControllerChange::Decommissioned),
-            (true, FeatureRangeRewrite::Missing) => {
-                Some(ControllerChange::DecommissionedWithoutRanges)
-            }
-            (true, FeatureRangeRewrite::Permissive) => {
-                Some(ControllerChange::DecommissionedPermissive)
-            }
-            (false, FeatureRangeRewrite::Permissive) => {
-                Some(ControllerChange::DecommissionedByRangesOnly)
-            }
-            (false, _) => None,
-        }
-    }
-
     pub(super) fn controller_changed(
         &mut self,
         record: RecordRef,
@@ -220,27 +148,18 @@ impl HistoryRecorder {
         if self.is_loading_initial_state {
             return;
         }
-        let [old_form, form] = [before, after].map(|side| self.decommission_change(side?));
+        let Some(change) = controller_change(before, after, self.empty_image.records()) else {
+            return;
+        };
+        let has_started =
+            matches!(change, ControllerChange::Restarted | ControllerChange::Recommissioned);
         let release = match (before, after) {
-            (Some(old), Some(new)) if form.is_none() => {
+            (Some(old), Some(new)) if has_started => {
                 self.release_change(Id::Controller(id), [old, new].map(ObjectData::Controller))
             }
             _ => None,
         };
-        let change = match (before, after, form) {
-            (None, None, _) => ControllerChange::UnknownIdUnregistered,
-            (_, None, _) => ControllerChange::Unregistered,
-            (.., Some(_)) if form == old_form => return,
-            (.., Some(form)) => form,
-            (None, ..) => ControllerChange::FirstRegistered,
-            _ if old_form.is_some() => ControllerChange::Recommissioned,
-            (Some(old), Some(new), _)
-                if old.incarnation == new.incarnation && release.is_none() =>
-            {
-                return;
-            }
-            _ => ControllerChange::Restarted,
-        };
+
         self.flush_transitions();
         let index = self.push_event(
             ClusterEventKind::Controller(id, change),

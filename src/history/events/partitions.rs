@@ -10,7 +10,8 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::{
-    BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime, TopicChange,
+    AffectedPartitions, BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime,
+    TopicChange,
 };
 use crate::image::{Change, Partition, Topic};
 use crate::model::{Id, Kind, RecordSubject};
@@ -54,13 +55,14 @@ struct PartitionTransition {
     new_leader: NodeId,
     is_unclean: bool,
     has_isr_shrunk: bool,
+    has_changed_directory: bool,
     reassigning_changed_to: Option<bool>,
 }
 
 /// Which of the fields of a partition are selected.
-struct SelectedFields {
+pub(super) struct SelectedFields {
     leader: bool,
-    isr: bool,
+    pub(super) isr: bool,
     replicas: bool,
 }
 
@@ -117,7 +119,7 @@ impl HistoryRecorder {
 
     /// Which changes of a partition are counted. A selection without partitions still shows what
     /// its brokers did to all of them.
-    fn selected_fields(&self, topic: Uuid, partition: i32) -> SelectedFields {
+    pub(super) fn selected_fields(&self, topic: Uuid, partition: i32) -> SelectedFields {
         let selection = &self.options.selection;
         if selection.selects_everything() || !selection.can_select(Kind::Partition) {
             return SelectedFields { leader: true, isr: true, replicas: true };
@@ -235,6 +237,7 @@ impl HistoryRecorder {
             has_isr_shrunk: selected.isr
                 && keeps_replicas
                 && after.isr_count() < before.isr_count(),
+            has_changed_directory: selected.replicas && self.has_changed_directory(before, after),
             reassigning_changed_to: (selected.replicas && !keeps_replicas)
                 .then_some(after.is_reassigning()),
         };
@@ -247,12 +250,27 @@ impl HistoryRecorder {
         }
         if change.old_leader != change.new_leader
             || change.has_isr_shrunk
+            || change.has_changed_directory
             || change.reassigning_changed_to.is_some()
         {
             self.partitions.pending_transitions.push(change);
             self.partitions.pending_since =
                 self.partitions.pending_since.or(self.current_batch_end);
         }
+    }
+
+    /// Whether a replica moved between two disks of its broker. Its first assignment is no move,
+    /// and neither is the failure of its disk.
+    fn has_changed_directory(&self, before: &Partition, after: &Partition) -> bool {
+        if before.directories_record() == after.directories_record() {
+            return false;
+        }
+
+        let before = self.empty_image.partition_view(before);
+        let after = self.empty_image.partition_view(after);
+        let mut pairs = before.directories.iter().zip(after.directories.iter());
+        before.replicas == after.replicas
+            && pairs.any(|(old, new)| old != new && !old.is_reserved() && !new.is_reserved())
     }
 
     /// Adds each waiting transition to the recent broker event that explains it, or else to an
@@ -319,6 +337,7 @@ impl HistoryRecorder {
                 effects.leader_changes += 1;
             }
 
+            effects.directory_moves += u64::from(change.has_changed_directory);
             effects.unclean_elections += u64::from(change.is_unclean);
             effects.unexplained_isr_shrinks += u64::from(change.has_isr_shrunk && !has_cause);
             effects.reassignments_begun += u64::from(change.reassigning_changed_to == Some(true));
@@ -342,10 +361,7 @@ impl HistoryRecorder {
             .last()
             .is_some_and(|last| last.event_index == event_index && last.still_offline > 0)
         {
-            let kind = IntervalKind::PartitionsOffline {
-                partition_count: 0,
-                first_partition_names: Vec::new(),
-            };
+            let kind = IntervalKind::PartitionsOffline(AffectedPartitions::default());
             let interval_index = self.open_interval(kind, self.event_start(event_index));
             self.partitions.outages.push(Outage { event_index, interval_index, still_offline: 0 });
         }
@@ -353,19 +369,17 @@ impl HistoryRecorder {
         let outage = state.outages.len() - 1;
         state.outage_by_partition.insert((topic, partition), outage);
         state.outages[outage].still_offline += 1;
-        let add = |count: &mut u64, names: &mut Vec<String>| {
-            *count += 1;
-            if names.len() < MAX_LISTED_NAMES {
-                names.push(format!("{}-{partition}", state.topic_name(topic)));
-            }
-        };
-        if let IntervalKind::PartitionsOffline { partition_count, first_partition_names } =
-            &mut self.intervals[state.outages[outage].interval_index].kind
-        {
-            add(partition_count, first_partition_names);
+
+        let name = state.topic_name(topic);
+        let interval = &mut self.intervals[state.outages[outage].interval_index];
+        if let IntervalKind::PartitionsOffline(affected) = &mut interval.kind {
+            affected.add(&name, partition);
         }
         if let Some(effects) = event_index.map(|index| &mut self.events[index].effects) {
-            add(&mut effects.went_offline, &mut effects.first_offline_names);
+            effects.went_offline += 1;
+            if effects.first_offline_names.len() < MAX_LISTED_NAMES {
+                effects.first_offline_names.push(format!("{name}-{partition}"));
+            }
         }
     }
 

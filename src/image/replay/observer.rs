@@ -2,6 +2,7 @@
 
 use crate::base::ids::Uuid;
 use crate::base::problem::Defect;
+use crate::image::Image;
 use crate::image::change::Change;
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::transaction::Transaction;
@@ -28,6 +29,16 @@ pub trait Observer {
     fn accepts_partition(&self, _topic: Uuid, _number: i32) -> bool {
         true
     }
+
+    /// Whether every record of this topic's partitions is reported as a change, in log order,
+    /// although the filter would leave it out.
+    fn watches_topic(&self, _topic: Uuid) -> bool {
+        false
+    }
+
+    /// The records read so far have led to this image. With `EventFilter::SkipRoutineChanges` its
+    /// partitions may lag behind.
+    fn between_batches(&mut self, _image: &Image) {}
 
     /// A record took effect.
     fn on_change(&mut self, _handle: RecordRef, _change: &Change) {}
@@ -58,6 +69,9 @@ pub enum EventFilter {
     /// and epochs that do not rise are always reported, in order among the changes of topics but
     /// possibly after later changes of other objects.
     SkipRoutineChanges,
+    /// Partition and NoOp records are not even decoded, which is nearly all the work. The resulting
+    /// topics are empty, and the state's counts, provenance and defects are meaningless.
+    NoPartitions,
 }
 
 /// Ignores all events.

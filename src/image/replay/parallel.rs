@@ -7,7 +7,7 @@ use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::log::{Batch, Log, Record, RecordError, Records};
-use crate::record::{self, Frame, PartitionChangeRecord, PartitionRecord};
+use crate::record::{self, Frame, NoOpRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
 use std::num::NonZeroUsize;
 use std::ops::Range;
@@ -139,6 +139,37 @@ pub(crate) fn read_sequential<'a>(
     for batch in batches.filter_map(|index| log.batch(index)) {
         if batch.in_snapshot() || log.is_within_cutoff(batch.header.base_offset) {
             read_batch(batch, groups_partition_changes, consume);
+        }
+    }
+}
+
+/// Like [`read_sequential`], but leaves out partition records, NoOp records and malformed bytes.
+pub(crate) fn read_without_partitions<'a>(
+    log: &'a Log,
+    batches: Range<usize>,
+    consume: &mut impl FnMut(ReplayItem<'a>),
+) {
+    for batch in batches.filter_map(|index| log.batch(index)).filter(Batch::may_be_applied) {
+        let mut has_started = false;
+        for record in batch.records().map_while(Result::ok) {
+            let is_routine = matches!(
+                record.api_key(),
+                Some(
+                    PartitionRecord::API_KEY | PartitionChangeRecord::API_KEY | NoOpRecord::API_KEY
+                )
+            );
+            if is_routine && !batch.header.is_control() {
+                continue;
+            }
+            if !batch.in_snapshot() && !log.is_within_cutoff(record.offset) {
+                break;
+            }
+
+            if !has_started {
+                consume(ReplayItem::BatchStart(batch));
+                has_started = true;
+            }
+            consume(ReplayItem::Record(record));
         }
     }
 }

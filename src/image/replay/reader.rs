@@ -8,9 +8,9 @@ use super::transactions::ImageBuilder;
 use crate::base::error::Location;
 use crate::base::ids::Uuid;
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
-use crate::image::Provenance;
 use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
+use crate::image::{Provenance, RecordResolver};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::log::{Batch, Record, RecordErrorKind};
 use crate::record::{
@@ -29,8 +29,12 @@ impl<'a> ReplayContext<'a> {
             EventFilter::All => parallel::read_sequential(log, batches, false, &mut consume),
             EventFilter::BulkNewPartitions => parallel::read(log, batches, false, &mut consume),
             EventFilter::SkipRoutineChanges => parallel::read(log, batches, true, &mut consume),
+            EventFilter::NoPartitions => {
+                parallel::read_without_partitions(log, batches, &mut consume)
+            }
         }
         replay.flush_deferred(self);
+        self.observer.between_batches(replay.image());
     }
 
     fn tally(&mut self, batch: &Batch<'_>) -> &mut Tally {
@@ -53,6 +57,7 @@ impl<'a> ReplayContext<'a> {
     fn read_item(&mut self, item: ReplayItem<'a>, replay: &mut ImageBuilder) {
         if let ReplayItem::BatchStart(batch) = item {
             self.tally(&batch).batch_count += 1;
+            self.observer.between_batches(replay.image());
             self.observer.on_batch(&batch);
             replay.begin_batch();
             if let Some(defect) = batch.check_not_empty() {
@@ -94,12 +99,14 @@ impl<'a> ReplayContext<'a> {
                     replay,
                 );
                 self.tally(batch).add(false, PartitionChangeRecord::API_KEY, tally);
-                replay.defer_partition_changes(changes, self);
+                self.read_partition_changes(changes, replay);
             }
             RunRecords::Partitions(topic, mut partitions, counts) => {
                 self.check_record_version(first_record, PartitionRecord::API_KEY, version, replay);
                 self.tally(batch).add(false, PartitionRecord::API_KEY, tally);
-                if self.observer.event_filter() != EventFilter::All {
+                if self.observer.event_filter() != EventFilter::All
+                    && !self.observer.watches_topic(topic)
+                {
                     partitions = replay.try_add_partitions_bulk(topic, partitions, counts, self);
                 }
                 for partition in partitions {
@@ -112,6 +119,23 @@ impl<'a> ReplayContext<'a> {
         }
         if !batch.in_snapshot() {
             replay.set_provenance_if_committed(Provenance::in_batch(batch, last_offset));
+        }
+    }
+
+    /// Applies the changes of watched topics at once, and defers the others.
+    fn read_partition_changes(
+        &mut self,
+        mut changes: Vec<(Uuid, i32, RecordRef)>,
+        replay: &mut ImageBuilder,
+    ) {
+        let watched: Vec<_> =
+            changes.extract_if(.., |(topic, ..)| self.observer.watches_topic(*topic)).collect();
+        replay.defer_partition_changes(changes, self);
+
+        for (.., handle) in watched {
+            if let Some(record) = RecordResolver::from_log(self.log).read(handle) {
+                replay.apply_log_record(handle, &record, self);
+            }
         }
     }
 

@@ -8,7 +8,7 @@ pub use steps::StepSize;
 use super::{Change, Progress, State};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::Rfc3339;
+use crate::base::text::ZonedRfc3339;
 use crate::log::{
     self, BaseSnapshot, Divergence, Log, LogFollower, LogOptions, Moment, OffsetRange,
 };
@@ -185,7 +185,7 @@ impl Timeline {
     fn out_of_range_error(&self, moment: Option<Moment>) -> Error {
         let describe =
             |offset: Offset, time: Option<Timestamp>| match time.filter(|time| time.0 >= 0) {
-                Some(time) => format!("offset {offset}, {}", Rfc3339(time)),
+                Some(time) => format!("offset {offset}, {}", ZonedRfc3339(time)),
                 None => format!("offset {offset}"),
             };
         let message = match (moment, self.available_ranges()) {

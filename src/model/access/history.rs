@@ -4,7 +4,7 @@ use super::settings::AUTHORIZER_KEY;
 use super::{Acl, AclSet, Authorizer, Period};
 use crate::base::ids::{Offset, Uuid};
 use crate::image::{Broker, Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
-use crate::log::{BaseSnapshot, Log, ServerProperties};
+use crate::log::{Log, ServerProperties};
 use crate::model::nodes::EventTime;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -25,14 +25,7 @@ pub struct AccessHistory {
 impl AccessHistory {
     /// Reads the log of `image` once more, from its oldest files.
     pub fn read(image: &Image, files: &[ServerProperties]) -> Self {
-        let log = image.log();
-        if log.may_have_unread_history()
-            && let Ok(longest) =
-                log.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
-        {
-            return Self::replay(&Arc::new(longest), image, files);
-        }
-        Self::replay(&Arc::new(Log::clone(log)), image, files)
+        Self::replay(&image.longest_log(), image, files)
     }
 
     /// Replays `log` as far as `image` goes. A running node may have written more since.
@@ -163,7 +156,7 @@ impl<'a> AccessRecorder<'a> {
 
 impl Observer for AccessRecorder<'_> {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::SkipRoutineChanges
+        EventFilter::NoPartitions
     }
 
     fn on_change(&mut self, handle: RecordRef, change: &Change) {
@@ -191,5 +184,5 @@ fn record_time(log: &Log, record: RecordRef) -> Option<EventTime> {
 /// At some point up to the end of the state.
 fn by_end(image: &Image) -> EventTime {
     let end = image.provenance();
-    EventTime { offset: end.offset, time: end.time, is_exact: false }
+    EventTime { offset: end.offset, time: end.time, is_exact: false, after: None }
 }

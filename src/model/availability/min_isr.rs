@@ -30,11 +30,7 @@ impl<'a> MinIsrResolver<'a> {
     /// Like [`Self::new`], but `configs` may include a configuration file.
     pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image;
-        let for_leader = |id| {
-            let settings = configs.inherited_topic_settings(id, MIN_ISR_KEY).into_iter();
-            let mut numbers = settings.filter_map(|s| Some((parse_int(&s.value?)?, s.source)));
-            numbers.next().unwrap_or((1, ConfigSource::Default))
-        };
+        let for_leader = |id| inherited_min_isr(&configs, id);
         let mut has_topic_overrides = false;
         let mut broker_overrides: HashMap<_, _, _> =
             image.cluster().brokers().keys().map(|&id| (id, for_leader(id))).collect();
@@ -59,8 +55,7 @@ impl<'a> MinIsrResolver<'a> {
 
     /// The topic's own override, if any.
     pub(crate) fn topic_override(&self, topic: &Topic) -> Option<i32> {
-        self.has_topic_overrides
-            .then(|| parse_int(&topic_config_override(self.image, topic, MIN_ISR_KEY)?))?
+        self.has_topic_overrides.then(|| topic_min_isr(self.image, topic))?
     }
 
     /// Returns the effective value and its source, given the topic's override and the partition's
@@ -77,6 +72,21 @@ impl<'a> MinIsrResolver<'a> {
     pub fn for_partition(&self, topic: &Topic, partition: &Partition) -> (i32, ConfigSource) {
         self.resolve(self.topic_override(topic), partition.leader().0)
     }
+}
+
+/// The value on a leader for the topics that set none, and its source.
+pub(crate) fn inherited_min_isr(
+    configs: &EffectiveConfigs<'_>,
+    leader: i32,
+) -> (i32, ConfigSource) {
+    let settings = configs.inherited_topic_settings(leader, MIN_ISR_KEY).into_iter();
+    let mut numbers = settings.filter_map(|s| Some((parse_int(&s.value?)?, s.source)));
+    numbers.next().unwrap_or((1, ConfigSource::Default))
+}
+
+/// The value that a topic itself sets.
+pub(crate) fn topic_min_isr(image: &Image, topic: &Topic) -> Option<i32> {
+    parse_int(&topic_config_override(image, topic, MIN_ISR_KEY)?)
 }
 
 /// Parses the value as Kafka parses an INT config.

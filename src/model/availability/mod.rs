@@ -2,11 +2,13 @@
 
 mod leader_candidates;
 mod min_isr;
+mod offline_cause;
 mod replica_set;
 mod unclean_election;
 
 pub(crate) use leader_candidates::LeaderCandidates;
-pub(crate) use min_isr::MIN_ISR_KEY;
 pub use min_isr::{AvailabilityCounts, MinIsrResolver};
+pub(crate) use min_isr::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
+pub(crate) use offline_cause::{OfflineCause, describe_absence};
 pub(crate) use replica_set::{ReplicaSet, has_duplicates};
 pub(crate) use unclean_election::UncleanElectionPolicy;

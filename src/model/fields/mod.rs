@@ -392,7 +392,13 @@ impl Kind {
             self,
             Self::File | Self::Problem | Self::Provenance | Self::ConfigDifference | Self::User
         );
-        of_kind.iter().chain(if has_origin { origin::ORIGIN } else { &[] })
+        let lifetime = match self {
+            Self::Acl => origin::ACL_LIFETIME,
+            Self::Scram => origin::SCRAM_LIFETIME,
+            _ if self.appears_in_diffs() && !self.is_volatile() => origin::LIFETIME,
+            _ => &[],
+        };
+        of_kind.iter().chain(lifetime).chain(if has_origin { origin::ORIGIN } else { &[] })
     }
 
     /// The fields that diffs compare: those that are neither derived nor part of the object's name.

@@ -1,11 +1,32 @@
 //! The record that last set an object, and when it was written.
 
 use super::Field;
-use super::diff::diff_fields;
 use crate::image::Image;
-use crate::model::nodes::EventTime;
-use crate::model::{DerivedState, Fields, Object};
+use crate::model::Fields;
 use crate::source::RecordRef;
+
+const CREATED: Field =
+    Field::time("created", "since when it exists; null in JSON if the files do not show it")
+        .same_for_snapshot_objects()
+        .derive_from_state(|o, d, to| to.put(d.lifetime(o).map(|lifetime| lifetime.created)));
+
+const CHANGED: Field =
+    Field::time("changed", "when it last changed; null in JSON if the files do not show it")
+        .same_for_snapshot_objects()
+        .derive_from_state(|o, d, to| to.put(d.lifetime(o).map(|lifetime| lifetime.changed)));
+
+const CREATED_BEFORE: Field =
+    Field::time("createdBefore", "if created is null, the first time it is known to exist")
+        .same_for_snapshot_objects()
+        .derive_from_state(|o, d, to| {
+            let created = d.lifetime(o).map(|lifetime| lifetime.created);
+            to.put(created.filter(|created| !created.is_exact).map(|created| created.time));
+        });
+
+pub(super) static LIFETIME: &[Field] = &[CREATED, CHANGED, CREATED_BEFORE];
+pub(super) static ACL_LIFETIME: &[Field] = &[CREATED.default_column(), CHANGED, CREATED_BEFORE];
+pub(super) static SCRAM_LIFETIME: &[Field] =
+    &[CREATED.default_column(), CHANGED.default_column(), CREATED_BEFORE];
 
 /// The record that last set an object.
 pub(super) static ORIGIN: &[Field] = &[
@@ -24,7 +45,7 @@ pub(super) static ORIGIN: &[Field] = &[
     Field::number("originEpoch", "epoch", "its leader epoch")
         .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.epoch))),
-    Field::time("originTime", "when the leader appended it (an upper bound if from a snapshot)")
+    Field::time("originTime", "when that record, or its snapshot, was written; see changed")
         .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.time))),
     Field::number("originLeader", "controller id", "the leader of that epoch; null for a snapshot")
@@ -62,37 +83,4 @@ pub(crate) fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> 
             .with("time", origin.time)
             .with("leader", leader.map(|leader| leader.leader)),
     )
-}
-
-impl<'a> DerivedState<'a> {
-    /// When the record was written that `pick` chooses among those of an object. A snapshot gives
-    /// only an upper bound.
-    pub(crate) fn time_of_record(
-        &self,
-        object: &Object<'a>,
-        pick: fn(&Object<'_>) -> Option<RecordRef>,
-    ) -> Option<EventTime> {
-        let time_of = |object: &Object<'_>| match pick(object)? {
-            // This origin is cached.
-            record if Some(record) == object.origin_record() => {
-                object.origin().map(EventTime::from)
-            }
-            record => object.log().origin(record).as_ref().map(EventTime::from),
-        };
-        let time = time_of(object)?;
-        if time.is_exact || !self.is_full_replay_enabled() {
-            return Some(time);
-        }
-        // If the log does not lead to what the snapshot has, its times say nothing about this
-        // object.
-        let is_same = |other: &Object<'_>| match object.partition().zip(other.partition()) {
-            Some((a, b)) => (a.leader(), a.partition_epoch()) == (b.leader(), b.partition_epoch()),
-            None => diff_fields(object.id().kind(), Some(object), Some(other)).is_empty(),
-        };
-        let same = self
-            .fully_replayed_state()
-            .and_then(|state| Object::find(state, object.id().clone()))
-            .filter(is_same);
-        Some(same.as_ref().and_then(time_of).unwrap_or(time))
-    }
 }

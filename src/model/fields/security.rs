@@ -59,18 +59,15 @@ pub(super) static SCRAM: &[Field] = &[
     Field::number("iterations", "iterations", "hash iterations")
         .default_column()
         .read(|o, to| to.put(scram(o).map(|r| r.iterations))),
-    Field::time("setAt", "when the password was set; null if only a snapshot has it")
-        .default_column()
-        .derive(|o, to| {
-            to.put(o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.time))
-        }),
     Field::text(
         "setWith",
         "how it was set: format (by the first run of kafka-storage.sh) or alter",
     )
     .default_column()
-    .derive(|o, to| {
-        to.put(is_bootstrap_record(o).map(|is_format| if is_format { "format" } else { "alter" }))
+    .derive_from_state(|o, d, to| {
+        let is_format =
+            is_bootstrap_record(o).or_else(|| is_bootstrap_record(&d.replayed_object(o)?));
+        to.put(is_format.map(|is_format| if is_format { "format" } else { "alter" }))
     }),
     Field::text("salt", "secret").read(|o, to| write_secret(scram(o).map(|r| r.salt), to)),
     Field::text("storedKey", "secret")

@@ -3,6 +3,7 @@
 use super::{Field, FieldType as T};
 use crate::image::{BrokerList, Partition, Topic};
 use crate::kafka::codes::MirrorState;
+use crate::model::availability::OfflineCause;
 use crate::model::effective_configs::ConfigSource;
 use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
@@ -151,6 +152,12 @@ pub(super) static PARTITION: &[Field] = &[
     .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
     Field::flag("offline", "it has no leader")
         .derive(|o, to| to.put(o.partition().map(Partition::is_offline))),
+    Field::text("offlineReason", "why it has no leader; the wording may change").derive_from_state(
+        |o, d, to| {
+            let cause = o.partition().and_then(|p| OfflineCause::find(p, d.state().image()));
+            to.put(cause.map(|cause| cause.to_string()));
+        },
+    ),
     Field::flag("leaderNotLive", "its leader is fenced or not registered").derive_from_state(
         |o, d, to| {
             to.put(o.partition().map(|p| !p.is_offline() && !d.is_broker_unfenced(p.leader().0)))

@@ -5,7 +5,7 @@ use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{Utc, named};
 use crate::image::{Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
 use crate::kafka::levels::METADATA_VERSION;
-use crate::log::{BaseSnapshot, Log, Origin};
+use crate::log::{Log, Origin};
 use crate::model::effective_configs::Setting;
 use crate::record::RegisterControllerRecord;
 use crate::source::RecordRef;
@@ -26,21 +26,33 @@ pub struct EventTime {
     pub time: Timestamp,
     /// If false, it happened at this point or earlier.
     pub is_exact: bool,
+    /// If it is not exact: a time at which it had not happened yet, if one is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<Timestamp>,
 }
 
 impl From<&Origin> for EventTime {
     fn from(origin: &Origin) -> Self {
-        Self { offset: origin.offset, time: origin.time, is_exact: !origin.in_snapshot }
+        Self {
+            offset: origin.offset,
+            time: origin.time,
+            is_exact: !origin.in_snapshot,
+            after: None,
+        }
     }
 }
 
-/// `at 2026-01-01 00:10:00 UTC`, or `before ...`.
+/// `at 2026-01-01 00:10:00 UTC`, `before ...` or `between ... and ...`.
 impl fmt::Display for EventTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.time.0 < 0, self.is_exact) {
-            (true, _) => f.write_str("at an unknown time"),
-            (false, true) => write!(f, "at {}", Utc(self.time)),
-            (false, false) => write!(f, "before {}", Utc(self.time)),
+        if self.time.0 < 0 {
+            f.write_str("at an unknown time")
+        } else if self.is_exact {
+            write!(f, "at {}", Utc(self.time))
+        } else if let Some(after) = self.after {
+            write!(f, "between {} and {}", Utc(after), Utc(self.time))
+        } else {
+            write!(f, "before {}", Utc(self.time))
         }
     }
 }
@@ -84,11 +96,7 @@ impl NodeHistory {
     /// Replays the log of `image` from its earliest snapshot, which costs one more read. If the
     /// files cannot be opened again, the history begins where the image does.
     pub fn read(image: &Image) -> Self {
-        let opened = image.log();
-        let earlier = opened.may_have_unread_history().then(|| {
-            opened.reopen(Some(image.provenance().offset), BaseSnapshot::EarliestWithDeleted)
-        });
-        let log = earlier.and_then(Result::ok).map_or_else(|| Arc::clone(opened), Arc::new);
+        let log = image.longest_log();
         let mut history = Self {
             log: Arc::clone(&log),
             controller_events: BTreeMap::new(),
@@ -196,7 +204,7 @@ fn push_bounded<T>(events: &mut VecDeque<T>, event: T) {
 
 impl Observer for &mut NodeHistory {
     fn event_filter(&self) -> EventFilter {
-        EventFilter::SkipRoutineChanges
+        EventFilter::NoPartitions
     }
 
     fn on_change(&mut self, record: RecordRef, change: &Change) {

@@ -1,6 +1,7 @@
 //! Single-line formatting of values.
 
 use super::{Value, ValueSink, WriteValue as _, format_version_range, reserved_directory_name};
+use crate::base::text::ZonedRfc3339;
 use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
@@ -127,6 +128,9 @@ impl ValueSink for ValueWriter<'_> {
             Value::Count(number) | Value::Size(number) if is_machine_readable => {
                 out.add_number(*number)
             }
+            Value::Time(time) if time.0 >= 0 && !is_machine_readable => {
+                out.add(&ZonedRfc3339(*time).to_string())
+            }
             Value::Time(time) if time.0 >= 0 => {
                 quote_if_json(format, out, |out| out.add_rfc3339(*time))
             }
@@ -136,7 +140,7 @@ impl ValueSink for ValueWriter<'_> {
                 _ => quote_if_json(format, out, |out| out.add_uuid(*id)),
             },
             Value::TimeAtOrBefore(time) if time.0 >= 0 && !is_machine_readable => {
-                out.add("before ").add_rfc3339(*time)
+                out.add("before ").add(&ZonedRfc3339(*time).to_string())
             }
             Value::Null | Value::Time(_) | Value::TimeAtOrBefore(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {

@@ -81,6 +81,10 @@ pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
     if !event.kind.is_object_event() {
         return event.note.clone().unwrap_or_default();
     }
+    if let Some(title) = &event.title {
+        return summary_with_title(title, event, reveal);
+    }
+
     // Epochs and ids are shown only if nothing else changed, and flags only if they changed or are
     // set.
     let has_stable = event.field_changes.iter().any(|field| !field.is_volatile);
@@ -104,6 +108,23 @@ pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
     parts.extend(event.note.clone());
     let separator = if parts.is_empty() { "" } else { ": " };
     format!("{} {}{separator}{}", event.subject.describe(), event.kind.label(), parts.join("; "))
+}
+
+/// The title of a node's event does not say if the node has also moved or been upgraded.
+fn summary_with_title(title: &str, event: &ObjectEvent<'_>, reveal: bool) -> String {
+    let mut summary = title.to_owned();
+    let is_node = matches!(event.subject.kind, Some(Kind::Broker | Kind::Controller));
+    if is_node && event.kind != ObjectEventKind::Removed {
+        let fields = event.field_changes.iter().filter(|field| {
+            ["rack", "endpoints.", "features.metadata.version"]
+                .iter()
+                .any(|name| field.name.starts_with(name))
+        });
+        for row in field_rows(event.subject.id.as_ref(), fields, reveal) {
+            summary += &format!("; {} {}", row.label, row.text);
+        }
+    }
+    summary
 }
 
 impl Page {

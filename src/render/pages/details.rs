@@ -7,7 +7,7 @@ use crate::image::{ConfigResource, Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::nodes::EventTime;
 use crate::model::{
-    DerivedState, Field, FieldType, Fields, Id, NamedValue, Object, ObjectData, Value,
+    DerivedState, Field, FieldType, Fields, Id, Lifetime, NamedValue, Object, ObjectData, Value,
 };
 use crate::query::tree::{Node, Tree};
 use crate::render::{Page, Row, Tone};
@@ -49,15 +49,19 @@ pub fn details_page<'a>(
     let has_definitions = !matches!(object.id(), Id::SideFile(_));
     let is_shown = |NamedValue { name, value }: &NamedValue| {
         let field = object.id().kind().fields().find(|field| has_definitions && field.name == name);
-        verbose || field.is_none_or(|field| is_shown_by_default(field, value))
+        // These follow below, with their offsets.
+        let is_lifetime = ["created", "changed", "createdBefore"].contains(&&**name);
+        field.is_none_or(|field| !is_lifetime && (verbose || is_shown_by_default(field, value)))
     };
     let shown: Fields =
         fields.into_iter().filter(is_shown).map(|field| humanize(field, object.id())).collect();
     let mut rows: Vec<Row> =
         shown.labeled_lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
-    if !matches!(node, Node::Topic(..) | Node::Object(Id::Broker(_))) {
-        let since = derived.time_of_record(&object, |object| object.origin_record());
-        rows.extend(since.map(|since| Row::new("last set", describe_time(since))));
+    if let Some(Lifetime { created, changed }) = derived.lifetime(&object) {
+        rows.push(Row::new("created", describe_time(created)));
+        if changed != created {
+            rows.push(Row::new("changed", describe_time(changed)));
+        }
     }
     details.page.rows(rows);
     match (node, object.data()) {
@@ -147,11 +151,10 @@ impl<'a> DetailsBuilder<'_, 'a> {
     }
 
     fn track_last_change(&mut self, object: &Object<'a>, what: String) {
-        self.last_changes.extend(
-            self.derived
-                .time_of_record(object, |object| object.origin_record())
-                .map(|since| (since, what)),
-        );
+        let Some(lifetime) = self.derived.lifetime(object) else { return };
+        // The later changes of a topic are those of its configs and partitions.
+        let time = if object.topic().is_some() { lifetime.created } else { lifetime.changed };
+        self.last_changes.push((time, what));
     }
 
     /// Adds a section, unless it is empty. `omitted` is the number of rows that did not fit.

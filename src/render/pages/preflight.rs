@@ -3,7 +3,7 @@
 use super::plan::numbered_steps;
 use super::whatif::capped_rows;
 use crate::base::problem::Fix;
-use crate::base::text::{Rfc3339, Thousands, join_and};
+use crate::base::text::{Thousands, ZonedRfc3339, join_and};
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::model::nodes::EventTime;
@@ -543,7 +543,7 @@ fn describe_block_reason(group: &[&Blocker]) -> String {
                 .filter_map(|blocker| blocker.registered)
                 .filter(|since| since.time.0 >= 0);
             let day = |since: EventTime| {
-                Rfc3339(since.time).to_string().chars().take(10).collect::<String>()
+                ZonedRfc3339(since.time).to_string().chars().take(10).collect::<String>()
             };
             let when = match (times.clone().map(day).min(), times.clone().map(day).max()) {
                 (_, Some(last)) if times.clone().any(|since| !since.is_exact) => {

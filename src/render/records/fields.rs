@@ -2,7 +2,7 @@
 
 use super::redaction::{REDACTED, field_value, should_redact_field};
 use crate::base::ids::Timestamp;
-use crate::base::text::{Base64, Escaped, JavaDouble, Rfc3339};
+use crate::base::text::{Base64, Escaped, JavaDouble, ZonedRfc3339};
 use crate::model::reserved_directory_name;
 use crate::record::Field;
 use crate::record::dynamic::{Struct, Value};
@@ -37,7 +37,9 @@ impl Display for RecordFields<'_, '_> {
                 {
                     f.write_str(REDACTED)?
                 }
-                Value::Int(ms) if name.ends_with("Timestamp") => Rfc3339(Timestamp(ms)).fmt(f)?,
+                Value::Int(ms) if name.ends_with("Timestamp") => {
+                    ZonedRfc3339(Timestamp(ms)).fmt(f)?
+                }
                 value => write_value(f, value, name == "Directories", self.reveal)?,
             }
         }

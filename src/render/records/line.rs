@@ -5,7 +5,7 @@ use super::fields::{QuotedIfNeeded, RecordFields};
 use super::redaction::{self, REDACTED};
 use super::transactions::TransactionSpan;
 use crate::base::ids::Timestamp;
-use crate::base::text::{Escaped, Hex, JavaDouble, Rfc3339, Thousands};
+use crate::base::text::{Escaped, Hex, JavaDouble, Thousands, ZonedRfc3339};
 use crate::image::{DecodedRecord, TransactionEnd};
 use crate::kafka::codes::{
     AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType,
@@ -315,7 +315,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
                 write!(
                     f,
                     "{gap}last contained time {}",
-                    Rfc3339(Timestamp(header.last_contained_log_timestamp))
+                    ZonedRfc3339(Timestamp(header.last_contained_log_timestamp))
                 )?;
             }
             ControlRecord::SnapshotFooter(_) => {}
@@ -361,7 +361,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
             write!(f, "  attributes {}", record.attributes)?;
         }
         if record.timestamp != self.context.batch.header.max_timestamp {
-            write!(f, "  at {}", Rfc3339(record.timestamp))?;
+            write!(f, "  at {}", ZonedRfc3339(record.timestamp))?;
         }
         Ok(())
     }

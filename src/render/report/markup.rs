@@ -2,8 +2,7 @@
 
 use crate::base::problem::Severity;
 use crate::base::text::{Thousands, UtcNoSuffix, capitalize, escape_keeping_shell_quotes};
-use crate::model::{DerivedState, Field, Kind, Value, ValueFormat};
-use crate::query::table::Table;
+use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
 use crate::record::schema::snake_case;
 use crate::render::{Block, Page, Row, Tone};
 use maud::{Markup, html};
@@ -83,20 +82,14 @@ pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
 
 /// The objects of a kind with the usual columns of `list`, except those that are empty in every
 /// row.
-pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
-    let objects = Table::from_derived(derived, kind, false);
-    let mut cursor = objects.cursor();
+pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
+    let ids = derived.ids(kind);
     let mut fields: Vec<&Field> = kind.fields().filter(|field| field.is_default_column).collect();
-    let values = |row| {
-        let object = cursor.seek(row)?;
-        Some(
-            fields
-                .iter()
-                .map(|field| (field.name, field.value(object, Some(objects.derived()))))
-                .collect(),
-        )
+    let values = |id: &Id| {
+        let object = derived.object(id.clone())?;
+        Some(fields.iter().map(|field| (field.name, field.value(&object, Some(derived)))).collect())
     };
-    let rows: Vec<Vec<(&str, Value)>> = objects.rows().take(MAX_ROWS).filter_map(values).collect();
+    let rows: Vec<Vec<(&str, Value)>> = ids.iter().take(MAX_ROWS).filter_map(values).collect();
     fields.retain(|field| {
         rows.iter().flatten().any(|(name, value)| *name == field.name && !value.is_empty())
     });
@@ -118,7 +111,7 @@ pub(super) fn object_table(derived: DerivedState<'_>, kind: Kind) -> Markup {
         } @else {
             (table(&head, rows.iter().map(row)))
         }
-        (truncation_note(objects.rows().len(), &format!("kraftlens list PATH {}", kind.plural())))
+        (truncation_note(ids.len(), &format!("kraftlens list PATH {}", kind.plural())))
     }
 }
 

@@ -12,9 +12,11 @@ use super::pages::info::cluster_summary_rows;
 use super::{Page, Row, loss_on_start_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
-use crate::base::text::{Thousands, Utc, UtcNoSuffix, capitalize, counted, escape, to_sentence};
+use crate::base::text::{
+    Thousands, UtcNoSuffix, capitalize, counted, escape, to_sentence, zone_name,
+};
 use crate::evidence::{IncompleteState, NodeIndex};
-use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds};
+use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds};
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
@@ -105,23 +107,30 @@ impl Report<'_> {
         let rows = self.clusters.iter().enumerate().map(|(index, cluster)| {
             html! { tr.(cluster.verdict_class(self)) {
                 td { a href={ "#c" (index + 1) } { (text_to_html(&cluster.title())) } }
+                td { (text_to_html(cluster.assessment.cluster.id().unwrap_or_default())) }
                 td.what { (text_to_html(&cluster.assessment.headline())) }
             } }
         });
         html! {
             header { p.kicker { "Metadata report" } h1 { (title) } }
-            (table(&["Cluster", "Verdict"], rows))
+            (table(&["Cluster", "Id", "Verdict"], rows))
             @for note in &self.id_collision_notes { p.notice { (text_to_html(note)) } }
         }
     }
 }
 
 impl ClusterReport<'_> {
+    /// People know a cluster by its hosts, not by its id.
     fn title(&self) -> String {
-        let cluster = &self.assessment.cluster;
-        match cluster.id().filter(|id| !id.is_empty()) {
-            Some(id) => format!("Kafka cluster {id}"),
-            None => format!("Kafka cluster in {}", cluster.best_node().path().display()),
+        let node = self.assessment.cluster.best_node();
+        let image = node.state().image();
+        let brokers = image.cluster().brokers().values().filter_map(|it| image.broker_view(it));
+        let endpoints = brokers.filter_map(|broker| broker.registration.end_points.iter().next());
+        let mut hosts = endpoints.map(|endpoint| endpoint.host.to_str());
+
+        match hosts.find(|host| !["", "localhost", "127.0.0.1"].contains(&&**host)) {
+            Some(host) => format!("Kafka cluster at {host}"),
+            None => format!("Kafka cluster in {}", node.path().display()),
         }
     }
 
@@ -157,8 +166,9 @@ impl ClusterReport<'_> {
         let state = cluster.best_node().state();
         let caveats = self.verdict_caveats(report);
         let end = state.image().provenance();
-        let derived = || DerivedState::with_server_properties(state, &self.server_properties);
-        let objects = |kind| object_table(derived().with_full_replay(), kind);
+        let derived =
+            DerivedState::with_server_properties(state, &self.server_properties).with_full_replay();
+        let objects = |kind| object_table(&derived, kind);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
         };
@@ -166,7 +176,7 @@ impl ClusterReport<'_> {
         let count = |severity| {
             diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count()
         };
-        let unknown_configs = describe_unknown_configs(&derived());
+        let unknown_configs = describe_unknown_configs(&derived);
         let mut copies = Page::default();
         copies.add_log_ends(self.assessment);
         let lineages = self.histories_by_lineage.iter().zip(&timelines);
@@ -200,7 +210,7 @@ impl ClusterReport<'_> {
                 (self.access_changes(timelines.iter().any(Option::is_some)))
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 @for (kind, name) in ACCESS_CONTROL_KINDS {
-                    @if !derived().ids(kind).is_empty() {
+                    @if !derived.ids(kind).is_empty() {
                         h3 { (name) " at the end of the log" } (objects(kind))
                     }
                 }
@@ -221,7 +231,7 @@ impl ClusterReport<'_> {
                     @if end.time.0 > 0 {
                         "State on " (UtcNoSuffix(end.time)) ", up to offset " (end.offset) ". "
                     }
-                    "All times are UTC."
+                    "All times are in " (zone_name(end.time)) "."
                 }
             }
             div.verdict.(self.verdict_class(report)) {
@@ -344,31 +354,14 @@ impl ClusterReport<'_> {
         let mut gaps: Vec<String> =
             diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
         for (nodes, history) in &self.histories_by_lineage {
-            let on = if self.histories_by_lineage.len() > 1 {
-                format!("on {}, ", cluster.node_names(nodes))
+            let source = if self.histories_by_lineage.len() > 1 {
+                format!("On {}: ", cluster.node_names(nodes))
             } else {
                 String::new()
             };
-            if let Some((first, _)) = history.replayed_range.filter(|(first, _)| first.offset.0 > 0)
-            {
-                let time = Utc(first.time);
-                let offset = first.offset;
-                gaps.push(to_sentence(&format!(
-                    "{on}what happened before {time} (offset {offset}) is unknown"
-                )));
+            for gap in history.coverage.gaps(self.history_bounds).iter().take(MAX_ROWS) {
+                gaps.push(format!("{source}{gap}"));
             }
-            if history.replayed_range.is_none() {
-                gaps.push(to_sentence(&format!("{on}the history is unknown: there is no log")));
-            }
-            let missing = history
-                .expanded_events()
-                .into_iter()
-                .filter(|event| matches!(event.kind, ClusterEventKind::MissingOffsets { .. }));
-            gaps.extend(
-                missing
-                    .take(MAX_ROWS)
-                    .map(|event| to_sentence(&format!("{on}{}", event.summary()))),
-            );
         }
         gaps.push("Kafka records what changed and when, but not who asked for it.".to_owned());
         gaps.push(

@@ -4,30 +4,37 @@ use super::is_access_change;
 use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::{sort_by_key, sorted_by_key};
-use crate::base::text::{DAY_MS, UtcNoSuffix, capitalize, counted, escape, named};
-use crate::history::{BrokerPhase, ClusterHistory, HistoryBounds, Interval, IntervalKind};
+use crate::base::text::{
+    DAY_MS, UtcNoSuffix, capitalize, escape, named, wall_clock, zone_offset_ms,
+};
+use crate::history::{BrokerPhase, ClusterHistory, Elapsed, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 // In the units of the picture, which are about a pixel.
-const WIDTH: i64 = 900;
+const WIDE: i64 = 900;
+/// For a phone, on which the wide picture would have to be scrolled or could not be read.
+const NARROW: i64 = 360;
 const LANE_LABEL_WIDTH: i64 = 112;
 const AXIS_HEIGHT: i64 = 38;
 const MIN_BAR_WIDTH: i64 = 3;
 const CHAR_WIDTH: i64 = 7;
-/// Fits on a printed page.
-const MAX_LANES: usize = 60;
+/// With more brokers, only those that failed have a lane of their own.
+const MAX_BROKER_LANES: usize = 12;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Lane {
     NotRecorded,
     QuorumLeader,
     OfflinePartitions,
+    WritesRefused,
     OutOfSync,
     AccessChanges,
     Broker(i32),
+    /// This many brokers share a lane.
+    OtherBrokers(usize),
 }
 
 named! {
@@ -40,7 +47,7 @@ named! {
         PlannedDowntime = "planned" => "shut down or starting",
         Degraded = "warning" => "replicas out of sync",
         Unknown = "unknown" => "unknown",
-        Failed = "error" => "down, offline or no leader",
+        Failed = "error" => "down, offline, refused or no leader",
     }
 }
 
@@ -113,6 +120,7 @@ impl Timeline {
                 IntervalKind::PartitionsOffline { .. } => {
                     (Lane::OfflinePartitions, BarSeverity::Failed)
                 }
+                IntervalKind::WritesRefused(_) => (Lane::WritesRefused, BarSeverity::Failed),
                 IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, BarSeverity::Degraded),
                 IntervalKind::ClusterStateUnknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
@@ -166,148 +174,46 @@ impl Timeline {
         Some(Self { from_ms, to_ms, lanes })
     }
 
+    /// The lanes to draw, each with its intervals by their start.
+    fn folded_lanes(&self) -> BTreeMap<Lane, Vec<&LaneInterval>> {
+        let mut lanes: BTreeMap<Lane, Vec<&LaneInterval>> =
+            self.lanes.iter().map(|(lane, spans)| (*lane, spans.iter().collect())).collect();
+        let brokers = self.lanes.iter().filter(|(lane, _)| matches!(lane, Lane::Broker(_)));
+        let brokers = sorted_by_key(brokers, |(_, spans)| Reverse(longest_failure(spans)));
+        if brokers.len() <= MAX_BROKER_LANES {
+            return lanes;
+        }
+
+        let failed = brokers.iter().filter(|(_, spans)| longest_failure(spans).is_some()).count();
+        let others = &brokers[failed.min(MAX_BROKER_LANES - 1)..];
+        let mut shared = Vec::new();
+        for (lane, _) in others {
+            shared.extend(lanes.remove(lane).unwrap_or_default());
+        }
+        sort_by_key(&mut shared, |span| span.interval.start);
+        lanes.insert(Lane::OtherBrokers(others.len()), shared);
+        lanes
+    }
+
     pub(super) fn to_svg_figure(&self) -> Markup {
-        let worst = |spans: &[LaneInterval]| spans.iter().map(|span| span.severity).max();
-        let mut lanes = sorted_by_key(self.lanes.iter(), |(lane, spans)| {
-            (matches!(lane, Lane::Broker(_)), Reverse(worst(spans)))
-        });
-        let omitted = lanes.split_off(lanes.len().min(MAX_LANES)).len();
-        sort_by_key(&mut lanes, |(lane, _)| **lane);
-        let lane_height = if lanes.len() > 20 { 17 } else { 28 };
-        let height = AXIS_HEIGHT + lane_height * lanes.len() as i64;
+        let lanes = self.folded_lanes();
         let is_used = |severity: &BarSeverity| {
-            lanes.iter().any(|(_, spans)| spans.iter().any(|span| span.severity == *severity))
+            lanes.values().flatten().any(|span| span.severity == *severity)
         };
-        let from = UtcNoSuffix(Timestamp(self.from_ms));
-        let to = UtcNoSuffix(Timestamp(self.to_ms));
+        let Self { from_ms, to_ms, .. } = *self;
+        let from = UtcNoSuffix(Timestamp(from_ms));
+        let to = UtcNoSuffix(Timestamp(to_ms));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
-            div.scroll { svg viewBox={ "0 0 " (WIDTH) " " (height) }
-                role="img" aria-label="The outages of section 2" {
-                (self.draw_axis(height))
-                @for (index, (lane, spans)) in (0..).zip(&lanes) {
-                    (self.draw_lane(**lane, spans, AXIS_HEIGHT + index * lane_height, lane_height))
-                }
-            } }
+            div.wide { (Picture { from_ms, to_ms, width: WIDE }.draw(&lanes)) }
+            div.narrow { (Picture { from_ms, to_ms, width: NARROW }.draw(&lanes)) }
             figcaption {
                 @for severity in BarSeverity::ALL.into_iter().filter(is_used) {
                     span.(severity.name()) { (severity.label()) }
                 }
                 "≥ began before the log, or has not ended"
-                @if omitted > 0 {
-                    ". Not drawn: " (counted(omitted, "more broker", "more brokers"))
-                }
             }
         }
-    }
-
-    fn x_of_time(&self, time: i64) -> i64 {
-        let share = (time.clamp(self.from_ms, self.to_ms) - self.from_ms) as f64
-            / (self.to_ms - self.from_ms).max(1) as f64;
-        LANE_LABEL_WIDTH + (share * (WIDTH - LANE_LABEL_WIDTH - MIN_BAR_WIDTH) as f64) as i64
-    }
-
-    /// Up to ten round times, each with its day if that is new.
-    fn draw_axis(&self, height: i64) -> Markup {
-        const TICK_SECONDS: [i64; 15] =
-            [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
-        let shortest = (self.to_ms - self.from_ms) / 9;
-        let step = TICK_SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
-        let step = step.unwrap_or((shortest / DAY_MS + 1) * DAY_MS);
-        let ticks = (self.from_ms / step..=self.to_ms / step).map(|index| index * step);
-        let ticks: Vec<i64> = ticks
-            .filter(|time| *time >= self.from_ms && self.x_of_time(*time) < WIDTH - 24)
-            .collect();
-        html! { @for (index, &time) in ticks.iter().enumerate() {
-            @let x = self.x_of_time(time);
-            @let text = UtcNoSuffix(Timestamp(time)).to_string();
-            @let (day, clock) = text.split_once(' ').unwrap_or_default();
-            line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
-            @if index == 0 || time / DAY_MS != ticks[index - 1] / DAY_MS {
-                text.tick x=(x.min(WIDTH - 36)) y="12" { (day) }
-            }
-            @let without_seconds = clock.get(..5).unwrap_or(clock);
-            text.tick x=(x) y="27" { @if step >= 60_000 { (without_seconds) } @else { (clock) } }
-        } }
-    }
-
-    fn draw_lane(&self, lane: Lane, spans: &[LaneInterval], top: i64, height: i64) -> Markup {
-        let mut bars: BTreeMap<BarSeverity, Vec<Bar<'_>>> = BTreeMap::new();
-        for span in spans {
-            let left = self.x_of_time(span.interval.start.time.0);
-            let right = self.x_of_time(span.interval.end.time.0).max(left + MIN_BAR_WIDTH);
-            let bars = bars.entry(span.severity).or_default();
-            // Two terms of leaders stay apart, unless one is too short to be seen.
-            let overlap = if span.severity == BarSeverity::Up { MIN_BAR_WIDTH } else { 0 };
-            match bars.last_mut().filter(|bar| {
-                left <= bar.right
-                    && (overlap == 0 || right <= bar.right + overlap)
-                    && right >= bar.left
-            }) {
-                Some(bar) => {
-                    bar.left = bar.left.min(left);
-                    bar.right = bar.right.max(right);
-                    bar.interval_count += 1;
-                    bar.longest =
-                        std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
-                }
-                None => bars.push(Bar { left, right, interval_count: 1, longest: span }),
-            }
-        }
-        // A label goes into its bar, or else beside it, wherever it covers no outage and no other
-        // label.
-        let outages = bars.range(BarSeverity::PlannedDowntime..).flat_map(|(_, bars)| bars);
-        let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.left, bar.right)).collect();
-        let mut labels = Vec::new();
-        for bar in bars.values().rev().flatten().filter(|bar| !bar.label().is_empty()) {
-            let label = bar.label();
-            let is_up = bar.longest.severity == BarSeverity::Up;
-            let width = label.chars().count() as i64 * CHAR_WIDTH + 6;
-            let is_free = |x: &i64| {
-                (LANE_LABEL_WIDTH..=WIDTH - width).contains(x)
-                    && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
-            };
-            let inside = Some((bar.left + bar.right - width) / 2)
-                .filter(|x| *x >= bar.left && (!is_up || is_free(x)));
-            let mut position = inside;
-            if position.is_none() && !is_up {
-                position = [bar.right, bar.left - width].into_iter().find(is_free);
-            }
-
-            if let Some(x) = position {
-                taken.push((x, x + width));
-                labels.push((x + width / 2, label, inside.is_some() && !is_up));
-            }
-        }
-        let name = match lane {
-            Lane::NotRecorded => "Not recorded".to_owned(),
-            Lane::QuorumLeader => "Quorum leader".to_owned(),
-            Lane::OfflinePartitions => "Partitions offline".to_owned(),
-            Lane::OutOfSync => "Out of sync".to_owned(),
-            Lane::AccessChanges => "Access changes".to_owned(),
-            Lane::Broker(id) => format!("Broker {id}"),
-        };
-        let margin = height / 9;
-        let baseline = top + height / 2 + 4;
-        html! { g {
-            text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
-            @for bar in bars.values().flatten() {
-                @let span = bar.longest;
-                @let width = bar.right - bar.left;
-                rect.(span.severity.name()) x=(bar.left) y=(top + margin)
-                    width=(width) height=(height - 2 * margin) {
-                    title {
-                        (UtcNoSuffix(span.interval.start.time)) " " (escape(&span.title))
-                        @if span.severity != BarSeverity::AccessChange {
-                            " (" (span.duration_text()) ")"
-                        }
-                    }
-                }
-            }
-            @for (x, label, is_inside) in labels {
-                text.label.inside[is_inside] x=(x) y=(baseline) { (label) }
-            }
-        } }
     }
 
     /// In log order. If there are too many, the most severe and then the longest are kept.
@@ -344,5 +250,146 @@ impl Timeline {
             @else { (table(&["Start", "Offset", "Outage", "Length", "Began with"], rows)) }
             (truncation_note(count, "kraftlens history --intervals"))
         }
+    }
+}
+
+fn longest_failure(spans: &[LaneInterval]) -> Option<Elapsed> {
+    let failures = spans.iter().filter(|span| span.severity == BarSeverity::Failed);
+    failures.map(|span| span.interval.duration()).max()
+}
+
+/// A period, drawn at one width.
+struct Picture {
+    from_ms: i64,
+    to_ms: i64,
+    width: i64,
+}
+
+impl Picture {
+    fn draw(&self, lanes: &BTreeMap<Lane, Vec<&LaneInterval>>) -> Markup {
+        const LANE_HEIGHT: i64 = 28;
+        let height = AXIS_HEIGHT + LANE_HEIGHT * lanes.len() as i64;
+        html! { svg viewBox={ "0 0 " (self.width) " " (height) }
+            role="img" aria-label="The outages of section 2" {
+            (self.draw_axis(height))
+            @for (index, (lane, spans)) in (0..).zip(lanes) {
+                (self.draw_lane(*lane, spans, AXIS_HEIGHT + index * LANE_HEIGHT, LANE_HEIGHT))
+            }
+        } }
+    }
+
+    fn x_of_time(&self, time: i64) -> i64 {
+        let share = (time.clamp(self.from_ms, self.to_ms) - self.from_ms) as f64
+            / (self.to_ms - self.from_ms).max(1) as f64;
+        LANE_LABEL_WIDTH + (share * (self.width - LANE_LABEL_WIDTH - MIN_BAR_WIDTH) as f64) as i64
+    }
+
+    /// Up to ten round times, each with its day if that is new.
+    fn draw_axis(&self, height: i64) -> Markup {
+        const TICK_SECONDS: [i64; 15] =
+            [1, 2, 5, 10, 30, 60, 120, 300, 600, 1800, 3600, 7200, 10_800, 21_600, 43_200];
+        let shortest = (self.to_ms - self.from_ms) / (self.width / 100);
+        let step = TICK_SECONDS.iter().map(|seconds| seconds * 1000).find(|step| *step > shortest);
+        let step = step.unwrap_or((shortest / DAY_MS + 1) * DAY_MS);
+        let shift = zone_offset_ms(Timestamp(self.from_ms)).rem_euclid(step);
+        let ticks = (self.from_ms / step..=self.to_ms / step + 1)
+            .map(|index| index.saturating_mul(step) - shift);
+        let ticks: Vec<i64> = ticks
+            .filter(|time| *time >= self.from_ms && self.x_of_time(*time) < self.width - 24)
+            .collect();
+        let day_of = |time| wall_clock(Timestamp(time)).0 / DAY_MS;
+        html! { @for (index, &time) in ticks.iter().enumerate() {
+            @let x = self.x_of_time(time);
+            @let text = UtcNoSuffix(Timestamp(time)).to_string();
+            @let (day, clock) = text.split_once(' ').unwrap_or_default();
+            line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
+            @if index == 0 || day_of(time) != day_of(ticks[index - 1]) {
+                text.tick x=(x.min(self.width - 36)) y="12" { (day) }
+            }
+            @let without_seconds = clock.get(..5).unwrap_or(clock);
+            text.tick x=(x) y="27" { @if step >= 60_000 { (without_seconds) } @else { (clock) } }
+        } }
+    }
+
+    fn draw_lane(&self, lane: Lane, spans: &[&LaneInterval], top: i64, height: i64) -> Markup {
+        let mut bars: BTreeMap<BarSeverity, Vec<Bar<'_>>> = BTreeMap::new();
+        for &span in spans {
+            let left = self.x_of_time(span.interval.start.time.0);
+            let right = self.x_of_time(span.interval.end.time.0).max(left + MIN_BAR_WIDTH);
+            let bars = bars.entry(span.severity).or_default();
+            // Two terms of leaders stay apart, unless one is too short to be seen.
+            let is_term = lane == Lane::QuorumLeader && span.severity == BarSeverity::Up;
+            let overlap = if is_term { MIN_BAR_WIDTH } else { 0 };
+            match bars.last_mut().filter(|bar| {
+                left <= bar.right
+                    && (overlap == 0 || right <= bar.right + overlap)
+                    && right >= bar.left
+            }) {
+                Some(bar) => {
+                    bar.left = bar.left.min(left);
+                    bar.right = bar.right.max(right);
+                    bar.interval_count += 1;
+                    bar.longest =
+                        std::cmp::max_by_key(bar.longest, span, |span| span.interval.duration().ms);
+                }
+                None => bars.push(Bar { left, right, interval_count: 1, longest: span }),
+            }
+        }
+        // A label goes into its bar, or else beside it, wherever it covers no outage and no other
+        // label.
+        let outages = bars.range(BarSeverity::PlannedDowntime..).flat_map(|(_, bars)| bars);
+        let mut taken: Vec<(i64, i64)> = outages.map(|bar| (bar.left, bar.right)).collect();
+        let mut labels = Vec::new();
+        for bar in bars.values().rev().flatten().filter(|bar| !bar.label().is_empty()) {
+            let label = bar.label();
+            let is_up = bar.longest.severity == BarSeverity::Up;
+            let width = label.chars().count() as i64 * CHAR_WIDTH + 6;
+            let is_free = |x: &i64| {
+                (LANE_LABEL_WIDTH..=self.width - width).contains(x)
+                    && taken.iter().all(|(from, to)| x + width <= *from || x >= to)
+            };
+            let inside = Some((bar.left + bar.right - width) / 2)
+                .filter(|x| *x >= bar.left && (!is_up || is_free(x)));
+            let mut position = inside;
+            if position.is_none() && !is_up {
+                position = [bar.right, bar.left - width].into_iter().find(is_free);
+            }
+
+            if let Some(x) = position {
+                taken.push((x, x + width));
+                labels.push((x + width / 2, label, inside.is_some() && !is_up));
+            }
+        }
+        let name = match lane {
+            Lane::NotRecorded => "Not recorded".to_owned(),
+            Lane::QuorumLeader => "Quorum leader".to_owned(),
+            Lane::OfflinePartitions => "Partitions offline".to_owned(),
+            Lane::WritesRefused => "Writes refused".to_owned(),
+            Lane::OutOfSync => "Out of sync".to_owned(),
+            Lane::AccessChanges => "Access changes".to_owned(),
+            Lane::Broker(id) => format!("Broker {id}"),
+            Lane::OtherBrokers(count) => format!("{count} brokers"),
+        };
+        let margin = height / 9;
+        let baseline = top + height / 2 + 4;
+        html! { g {
+            text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
+            @for bar in bars.values().flatten() {
+                @let span = bar.longest;
+                @let width = bar.right - bar.left;
+                rect.(span.severity.name()) x=(bar.left) y=(top + margin)
+                    width=(width) height=(height - 2 * margin) {
+                    title {
+                        (UtcNoSuffix(span.interval.start.time)) " " (escape(&span.title))
+                        @if span.severity != BarSeverity::AccessChange {
+                            " (" (span.duration_text()) ")"
+                        }
+                    }
+                }
+            }
+            @for (x, label, is_inside) in labels {
+                text.label.inside[is_inside] x=(x) y=(baseline) { (label) }
+            }
+        } }
     }
 }

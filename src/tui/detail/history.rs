@@ -45,7 +45,10 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
                 ..row.with_tone(event_tone(event))
             });
         });
-    history.skip_unselected_partitions().read(&log, progress)?;
+    history
+        .skip_unselected_partitions()
+        .reveal_secrets(ctx.secrets == Secrets::Revealed)
+        .read(&log, progress)?;
 
     let mut page = Page::default();
     if events.is_empty() {

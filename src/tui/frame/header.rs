@@ -7,7 +7,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
-use crate::base::text::{UtcNoSuffix, counted, display_width, escape};
+use crate::base::text::{Utc, counted, display_width, escape};
 use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::context::Context;
@@ -98,7 +98,7 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     ));
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
         parts.push((
-            format!("{} UTC", UtcNoSuffix(time)),
+            Utc(time).to_string(),
             if ctx.log_position.is_end { theme::TEXT } else { theme::ACCENT },
         ));
     }

@@ -2,7 +2,7 @@
 
 use super::list_view::{ListRow, ListView, Listing};
 use super::{Target, View, render_bar};
-use crate::base::text::{HumanDuration, Thousands, UtcNoSuffix, counted};
+use crate::base::text::{HumanDuration, Thousands, Utc, UtcNoSuffix, counted};
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::LogCopy;
@@ -68,7 +68,7 @@ fn load(ctx: &Context) -> Listing {
         let last_record = copy
             .last_record
             .clone()
-            .map_or_else(|reason| reason, |_| format!("{time} UTC (offset {offset})"));
+            .map_or_else(|reason| reason, |(_, time)| format!("{} (offset {offset})", Utc(time)));
         let path = copy.path.to_string_lossy().into_owned();
         let facts = [
             ("directory", Some(path)),

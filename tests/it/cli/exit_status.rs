@@ -408,8 +408,8 @@ fn near_misses_get_suggestions() {
         (&["info", path, "--nope"], 2, "`kraftlens info --help`"),
         (&["cat", path, "/image/features/metadata.version"], 0, "4.4-IV2"),
         (&["cat", path, "/image/features/group.version"], 0, "group.version"),
-        (&["history", path, "metadata.version"], 0, "feature metadata.version"),
-        (&["history", path, "/image/features/metadataVersion"], 0, "feature metadata.version"),
+        (&["history", path, "metadata.version"], 0, "metadata.version: 4.4-IV2"),
+        (&["history", path, "/image/features/metadataVersion"], 0, "metadata.version: 4.4-IV2"),
     ] {
         let ran = kraftlens(args);
         let output = ran.out + &ran.err;

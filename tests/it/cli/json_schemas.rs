@@ -181,6 +181,9 @@ fn histories_fit_their_schema() {
             let lines = history("jsonl");
             let lines: Vec<Value> =
                 lines.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
+            let (gaps, lines): (Vec<_>, Vec<_>) =
+                lines.into_iter().partition(|line| line["event"] == "gap");
+            assert_eq!(document["gaps"].as_array().unwrap().len(), gaps.len(), "{path}");
             assert_eq!(document["events"], Value::Array(lines), "{path} {object}");
         }
     }

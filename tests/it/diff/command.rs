@@ -292,7 +292,7 @@ fn gate_does_not_pass_by_mistake() {
         );
     }
     let answer = run_json(&["diff", &path, "--from", "2027-01-01"]);
-    assert!(answer["differs"].is_null() && answer["gaps"][0].is_string(), "{answer}");
+    assert!(answer["differs"].is_null() && answer["gaps"][0]["from"].is_string(), "{answer}");
 }
 
 #[test]

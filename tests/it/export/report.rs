@@ -5,6 +5,7 @@ use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{self, LogBuilder};
 use crate::support::{case, copy_dir, project, samples};
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
+use kraftlens::internal::record::record;
 use regex::Regex;
 use std::fs;
 use std::path::Path;
@@ -84,7 +85,8 @@ fn period_limits_the_history_but_not_the_verdict() {
     assert_eq!(access_offsets(&page), [482_227, 482_228, 483_720]);
     assert!(section(&page, 2).contains("6m 12s") && !section(&page, 2).contains("48m"));
     assert_eq!(verdict(&page), "error");
-    assert!(!report(&[DEMO, "--to", "2020-01-01"]).contains("<svg"));
+    let uncovered = kraftlens(["report", "--out", "-", DEMO, "--to", "2020-01-01"]);
+    assert!(uncovered.status == 2 && !uncovered.out.contains("<svg"));
 }
 
 #[test]
@@ -151,7 +153,7 @@ fn each_side_of_a_split_brain_has_its_changes() {
         .unwrap();
     }
     let page = report(&[arg(dir.path())]);
-    assert_eq!(page.matches("<svg").count(), 2);
+    assert_eq!(page.matches("<figure").count(), 2);
     let changes = captures(r"ACL added: User:(\w+ .*?<td>[^<]*)", &section(&page, 5));
     let changes: Vec<_> =
         changes.iter().map(|row| (&row[..4], crate::support::numbers(row))).collect();
@@ -205,7 +207,9 @@ fn hostile_names_stay_text() {
             .is_match(&tags),
         "{tags}"
     );
-    assert_eq!((page.matches("</style>").count(), page.matches("</svg>").count()), (1, 1));
+    assert_eq!(page.matches("</style>").count(), 1);
+    // The timeline is drawn for wide screens and for narrow ones.
+    assert_eq!(page.matches("</svg>").count(), 2);
     assert!(!page.contains("url(") && !page.contains("@import"));
 }
 
@@ -230,4 +234,16 @@ fn file_is_complete_or_absent_and_replaces_nothing() {
             .status,
         2
     );
+}
+
+#[test]
+fn many_healthy_brokers_share_a_lane() {
+    let dir = tempdir().unwrap();
+    let mut records = vec![builder::feature("metadata.version", 29)];
+    records.extend((1..=20).map(|id| builder::broker(id, 3, 29, "a", &[]).set("Fenced", false)));
+    records.push(record("FenceBrokerRecord", 0).set("Id", 17).set("Epoch", 10i64));
+    builder::write(dir.path(), &records);
+
+    let lanes = captures(r#"class="lane"[^>]*>([^<]*roker[^<]*)"#, &report(&[arg(dir.path())]));
+    assert_eq!(lanes, ["Broker 17", "19 brokers"].repeat(2));
 }

@@ -280,7 +280,9 @@ fn events_and_intervals_are_those_of_history() {
         }
         assert_eq!(exported, event);
     }
-    assert_eq!(rows(&parquet, "intervals"), items(&history["intervals"]));
+    let mut intervals = rows(&parquet, "intervals");
+    assert_eq!(intervals.remove(0)["endOffset"], history["gaps"][0]["lastOffset"]);
+    assert_eq!(intervals, items(&history["intervals"]));
 }
 
 #[test]

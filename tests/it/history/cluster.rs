@@ -1,6 +1,6 @@
 //! The events and intervals of a cluster. Offsets of samples are those that kafka-dump-log prints.
 
-use crate::cli::{arg, kraftlens};
+use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{
     LogBuilder, T, U, broker, config, controller, feature, partition, partition_change, topic,
 };
@@ -294,7 +294,7 @@ fn restart_shows_changed_static_configs() {
     // In the demo the brokers start reporting static configs at 11:05, which is neither a restart
     // nor a change.
     let demo = samples().join("demo/controller-3001");
-    assert_eq!(rows(&demo, &["--to", "12:00", "--only", "brokers"], &["event"]), json!([]));
+    assert_eq!(rows(&demo, &["--to", "12:00", "--only", "brokers"], &["event"]), json!([["gap"]]));
 }
 
 #[test]
@@ -327,9 +327,7 @@ fn selection_keeps_causes_of_selected_objects() {
 #[test]
 fn csv_matches_json_rows() {
     let demo = samples().join("demo/controller-3001");
-    for (args, first) in
-        [(&[][..], "time"), (&["--intervals"], "start"), (&["topic:invoices"], "time")]
-    {
+    for (args, first) in [(&[][..], "time"), (&["--intervals"], "start"), (&["/image"], "time")] {
         let csv = kraftlens([&["history", arg(&demo), "-o", "csv"], args].concat()).out;
         let header: Vec<&str> = csv.lines().next().unwrap().split(',').collect();
         let json = rows(&demo, args, &header);
@@ -341,7 +339,11 @@ fn csv_matches_json_rows() {
         );
         let is_filled =
             |column: usize| json.as_array().unwrap().iter().any(|row| !row[column].is_null());
-        assert!((0..header.len()).all(is_filled), "{header:?}");
+        // The demo has no quota for a client id.
+        assert!(
+            (0..header.len()).filter(|it| header[*it] != "clientId").all(is_filled),
+            "{header:?}"
+        );
     }
 }
 
@@ -362,6 +364,7 @@ fn silence_and_missing_records_are_unknown_intervals() {
             &["interval", "durationMs"]
         ),
         json!([
+            ["gap", 94_000],
             ["leader", 1000],
             ["no-leader", 3000],
             ["leader", 1000],
@@ -498,5 +501,111 @@ fn repeated_registrations_of_one_process_are_one_start() {
         let dir = crate::support::case("brokers/several-registrations-per-start").join(name);
         let ran = kraftlens(["history", arg(&dir), "-v", "-o", "csv"]);
         assert_eq!(ran.out.matches(",broker-started,").count(), starts, "{}", ran.out);
+    }
+}
+
+#[test]
+fn writes_are_refused_while_the_isr_is_below_its_minimum() {
+    let isr = |brokers: &[i32]| partition_change(0).set("Isr", brokers.to_vec());
+    let directory = LogScript::new()
+        .batch_at(10, &[config(4, "", "min.insync.replicas", Some("2"))])
+        .batch_at(20, &[isr(&[1, 2])])
+        .batch_at(30, &[isr(&[1])])
+        .batch_at(45, &[isr(&[1, 2])])
+        .batch_at(50, &[config(2, "t", "min.insync.replicas", Some("3"))])
+        .batch_at(70, &[config(2, "t", "min.insync.replicas", None)])
+        .batch_at(80, &[isr(&[1])])
+        .batch_at(85, &[record("RemoveTopicRecord", 0).set("TopicId", T)])
+        .batch_at(99, &[no_op()])
+        .write();
+
+    // t-1 has one replica, and Kafka never asks for more than there are.
+    let answer = run_json(&["history", arg(directory.path())]);
+    let refused =
+        items(&answer["intervals"]).iter().filter(|it| it["interval"] == "writes-refused");
+    let found: Value =
+        refused.map(|it| json!([it["durationMs"], it["partitions"], it["topics"]])).collect();
+    assert_eq!(found, json!([[15_000, 1, ["t"]], [20_000, 1, ["t"]], [5000, 1, ["t"]]]));
+}
+
+#[test]
+fn random_histories_agree_with_their_tables() {
+    let mut refusing_count = 0;
+    for seed in 0..8 {
+        let directory = tempfile::tempdir().unwrap();
+        History::new(seed).write(directory.path());
+        let path = arg(directory.path());
+        let table = run_json(&["list", "partitions", path]);
+        let refuses = items(&table["rows"]).iter().any(|row| {
+            row["offline"] == false
+                && row["underMinIsr"] == true
+                && row["isrCount"].as_u64() < row["replicaCount"].as_u64()
+        });
+        let intervals = read(directory.path()).intervals;
+        assert_eq!(
+            intervals.iter().any(|it| it.is_ongoing && it.kind_name() == "writes-refused"),
+            refuses,
+            "{seed}"
+        );
+        refusing_count += usize::from(refuses);
+
+        // Other topics are applied in bulk for a plain name, but not for a pattern.
+        if let Some(name) = table["rows"][0]["topic"].as_str() {
+            let [plain, pattern] = [format!("topic:{name}"), format!("topic:{{{name},{name}}}")]
+                .map(|object| run_json(&["history", path, &object]));
+            assert_eq!(plain, pattern, "{seed}");
+        }
+    }
+    assert!(refusing_count > 0);
+}
+
+#[test]
+fn a_partition_waits_for_its_last_replica_in_sync_not_its_first_leader() {
+    let directory = LogScript::new()
+        .batch_at(10, &[leader(0, 2).set("Isr", vec![2]), flag(1, "Fenced", 1)])
+        .batch_at(20, &[leader(0, -1), flag(2, "Fenced", 1)])
+        .write();
+
+    let diff =
+        kraftlens(["diff", arg(directory.path()), "--from", "6", "--only", "partitions"]).out;
+    assert!(diff.contains("broker 2") && !diff.contains("broker 1"), "{diff}");
+}
+
+#[test]
+fn only_a_move_between_two_disks_is_an_event() {
+    let assign = |directory: Uuid| {
+        record("PartitionChangeRecord", 1)
+            .set("TopicId", T)
+            .set("PartitionId", 1)
+            .set("Directories", vec![directory])
+    };
+    let directory = LogScript::new()
+        .batch_at(10, &[assign(Uuid::UNASSIGNED)])
+        .batch_at(20, &[assign(Uuid([0x53; 16]))])
+        .batch_at(30, &[assign(Uuid([0x63; 16]))])
+        .batch_at(40, &[assign(Uuid::LOST)])
+        .write();
+
+    let events = read(directory.path()).events;
+    let moves = events.iter().filter(|event| event.effects.directory_moves > 0);
+    assert_eq!(Vec::from_iter(moves.map(|event| event.start.offset)), [Offset(9)]);
+}
+
+#[test]
+fn the_same_value_is_no_change_and_a_deletion_ends_a_lifetime() {
+    let set = |value| [config(2, "t", "retention.ms", value)];
+    let directory = LogScript::new()
+        .batch_at(10, &set(Some("1")))
+        .batch_at(20, &set(None))
+        .batch_at(30, &set(Some("1")))
+        .batch_at(40, &set(Some("2")))
+        .batch_at(50, &set(Some("2")))
+        .write();
+
+    for (kind, created) in [("configs", "2026-01-01T00:00:30Z"), ("topics", "2026-01-01T00:00:00Z")]
+    {
+        let table = run_json(&["list", kind, arg(directory.path())]);
+        assert_eq!(table["rows"][0]["created"], created);
+        assert_eq!(table["rows"][0]["changed"], "2026-01-01T00:00:40Z");
     }
 }

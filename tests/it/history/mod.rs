@@ -4,3 +4,10 @@ pub(crate) mod cluster;
 pub(crate) mod log_activity;
 #[cfg(feature = "cli")]
 pub(crate) mod object;
+
+#[cfg(feature = "cli")]
+mod coverage;
+#[cfg(feature = "cli")]
+mod same_facts;
+#[cfg(feature = "cli")]
+mod time_zone;

@@ -157,7 +157,8 @@ fn records_before_snapshot_are_reported() {
         .find(|r| r["kind"] == "record" && r["inSnapshot"] == false);
     let old = old.expect("a partition was created in the log");
     assert!(old["offset"].as_i64().unwrap() < 6489);
-    let events = events_of(&dir, &[old["object"].as_str().unwrap()]);
+    let mut events = events_of(&dir, &[old["object"].as_str().unwrap()]);
+    assert_eq!(events.remove(0)["event"], "gap");
     assert_eq!(events[0]["event"], "earlier");
     assert_eq!(events[0]["offset"], old["offset"]);
     let earlier = events.iter().take_while(|e| e["event"] == "earlier");
@@ -233,7 +234,7 @@ fn changed_secrets_are_masked_but_reported() {
     }
     let path = arg(dir.path());
     let ran = kraftlens(["history", path, "broker:1"]);
-    assert!(ran.out.contains("[redacted] (changed)"), "{}", ran.out);
+    assert!(ran.out.contains("ssl.keystore.password changed"), "{}", ran.out);
 }
 
 /// If the state is missing records, the first line of the output is a warning.

@@ -1,12 +1,14 @@
-//! Times as text, all in UTC. A timestamp from the log may be any 64-bit number.
+//! Times as text. A timestamp from the log may be any 64-bit number.
 
 pub(crate) mod spec;
+pub(crate) mod zone;
 
 use crate::base::ids::Timestamp;
 use chrono::NaiveTime;
 use chrono::format::{Parsed, StrftimeItems};
 use serde::{Serialize, Serializer};
 use std::fmt;
+use zone::{from_wall_clock, wall_clock, zone_label, zone_offset_ms};
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
 
@@ -60,14 +62,33 @@ impl Serialize for Timestamp {
     }
 }
 
-/// A human-readable time: `2026-01-01 14:00:00 UTC`.
+/// A human-readable time, in UTC unless another [`zone`] is active: `2026-01-01 14:00:00 UTC`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Utc(pub Timestamp);
 
 impl fmt::Display for Utc {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let is_date = Rfc3339(self.0).write_into(&mut [0; 24]).is_some();
-        write!(f, "{}{}", UtcNoSuffix(self.0), if is_date { " UTC" } else { "" })
+        write!(f, "{}", UtcNoSuffix(self.0))?;
+        if is_date { write!(f, " {}", zone_label(self.0)) } else { Ok(()) }
+    }
+}
+
+/// Like [`Rfc3339`], but in the active [`zone`]: `2026-01-01T01:00:03.250+01:00`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ZonedRfc3339(pub Timestamp);
+
+impl fmt::Display for ZonedRfc3339 {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let minutes = zone_offset_ms(self.0) / 60_000;
+        if minutes != 0
+            && let Some(text) = Rfc3339(wall_clock(self.0)).write_into(&mut [0; 24])
+        {
+            let sign = if minutes < 0 { '-' } else { '+' };
+            let text = text.trim_end_matches('Z');
+            return write!(f, "{text}{sign}{:02}:{:02}", minutes.abs() / 60, minutes.abs() % 60);
+        }
+        Rfc3339(self.0).fmt(f)
     }
 }
 
@@ -112,14 +133,14 @@ impl fmt::Display for Rfc3339 {
     }
 }
 
-/// A time as people read it, in UTC and to the second: `2026-01-01 00:00:03`; with `{:#}` the time
+/// A time as people read it, in its zone and to the second: `2026-01-01 00:00:03`; with `{:#}` the time
 /// of day alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct UtcNoSuffix(pub Timestamp);
 
 impl fmt::Display for UtcNoSuffix {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = Rfc3339(self.0).to_string();
+        let text = ZonedRfc3339(self.0).to_string();
         match text.split_once('T') {
             None => f.write_str(&text),
             Some((_, clock)) if f.alternate() => f.write_str(clock.get(..8).unwrap_or(clock)),
@@ -155,13 +176,13 @@ impl fmt::Display for JavaTime {
     }
 }
 
-/// Parses RFC 3339, rounding down to the millisecond. The zone defaults to UTC and the time of day
+/// Parses RFC 3339, rounding down to the millisecond. The zone defaults to the active one and the time of day
 /// to midnight.
 pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
     // Java adds the name of the zone after its offset, and log4j has a comma before the
     // milliseconds.
     let (bare, zone_name) =
-        text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, "UTC"));
+        text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, ""));
     let bare = bare.to_ascii_uppercase().replacen(' ', "T", 1).replacen(',', ".", 1);
     let parse = |clock: &str, offset: &str| {
         let mut parsed = Parsed::new();
@@ -172,11 +193,13 @@ pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
         )
         .ok()?;
         let time = if clock.is_empty() { NaiveTime::MIN } else { parsed.to_naive_time().ok()? };
-        let offset = parsed.offset().or((zone_name == "UTC").then_some(0))?;
-        Some(
-            parsed.to_naive_date().ok()?.and_time(time).and_utc().timestamp_millis()
-                - i64::from(offset) * 1000,
-        )
+        let wall = parsed.to_naive_date().ok()?.and_time(time).and_utc().timestamp_millis();
+        match (parsed.offset(), zone_name) {
+            (Some(offset), _) => Some(wall - i64::from(offset) * 1000),
+            (None, "") => Some(from_wall_clock(Timestamp(wall)).0),
+            (None, "UTC") => Some(wall),
+            (None, _) => None,
+        }
     };
     let with_clock = |clock| parse(clock, "%#z").or_else(|| parse(clock, ""));
     let millis =

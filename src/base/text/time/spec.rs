@@ -1,5 +1,6 @@
-//! Parses user-entered times, in UTC and relative to the log's clock.
+//! Parses user-entered times, in the active zone and relative to the log's clock.
 
+use super::zone::{from_wall_clock, wall_clock};
 use crate::base::ids::Timestamp;
 use crate::base::text::{DAY_MS, parse_time};
 
@@ -48,7 +49,9 @@ impl std::str::FromStr for TimeSpec {
         match (day, parse_time(&format!("{day}T00:00:00Z"))) {
             ("today", _) => Ok(Self::MsFromLastMidnight(time)),
             ("yesterday", _) => Ok(Self::MsFromLastMidnight(time.saturating_sub(DAY_MS))),
-            (_, Some(start)) => Ok(Self::Exact(Timestamp(start.0.saturating_add(time)))),
+            (_, Some(start)) => {
+                Ok(Self::Exact(from_wall_clock(Timestamp(start.0.saturating_add(time)))))
+            }
             _ => parse_time_of_day_ms(text).map(Self::TimeOfDayMs),
         }
     }
@@ -58,17 +61,23 @@ impl TimeSpec {
     /// Resolves relative to `reference_time`, in a log that ends at `log_end`. A time of day past
     /// the end means the day before.
     pub(crate) fn resolve(self, reference_time: Timestamp, log_end: Timestamp) -> Timestamp {
-        let midnight = |time: Timestamp| time.0.saturating_sub(time.0.rem_euclid(DAY_MS));
-        Timestamp(match self {
-            Self::Exact(time) => time.0,
-            Self::RelativeMs(span) => reference_time.0.saturating_add(span),
-            Self::MsFromLastMidnight(span) => midnight(log_end).saturating_add(span),
+        match self {
+            Self::Exact(time) => time,
+            Self::RelativeMs(span) => Timestamp(reference_time.0.saturating_add(span)),
+            Self::MsFromLastMidnight(span) => after_midnight(log_end, span),
             Self::TimeOfDayMs(time) => {
-                let today = midnight(reference_time).saturating_add(time);
-                today.saturating_sub(if today > log_end.0 { DAY_MS } else { 0 })
+                let today = after_midnight(reference_time, time);
+                if today > log_end { after_midnight(reference_time, time - DAY_MS) } else { today }
             }
-        })
+        }
     }
+}
+
+/// When the clocks show `ms` after the midnight with which the day of `time` began.
+fn after_midnight(time: Timestamp, ms: i64) -> Timestamp {
+    let wall = wall_clock(time).0;
+    let midnight = wall.saturating_sub(wall.rem_euclid(DAY_MS));
+    from_wall_clock(Timestamp(midnight.saturating_add(ms)))
 }
 
 /// `14:00`, `14:00:05.250`: milliseconds since midnight.

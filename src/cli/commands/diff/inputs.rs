@@ -7,13 +7,11 @@ use crate::cli::args::at_flag::MomentSpec;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{are_different_clusters, damage_defects};
+use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::log::Moment;
 use std::fmt;
 use std::path::Path;
-
-/// How far the log of a running node may be behind a `--to` that means now.
-const MAX_TIME_PAST_END_MS: i64 = 60_000;
 
 pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
@@ -25,35 +23,19 @@ impl DiffInput<'_> {
         damage_defects(&self.state).next().is_some()
     }
 
-    /// Says so if the files end before the moment that `flag` asked for, so that the state there is
-    /// unknown.
-    fn describe_past_end(
-        &self,
-        flag: &str,
-        moment: Option<Moment>,
-        max_lag_ms: i64,
-    ) -> Option<String> {
+    /// The gap after the last record, if the requested moment is in it.
+    fn gap_at_end(&self, moment: Option<Moment>, is_start: bool) -> Option<Gap> {
         let log = self.state.image().log();
         if log.has_records_past_cutoff() {
             return None;
         }
 
-        let end = match moment? {
-            Moment::Time(time) => {
-                let end =
-                    log.batches().rev().find(|batch| batch.may_be_applied())?.header.max_timestamp;
-                (time.0.saturating_sub(end.0) > max_lag_ms).then(|| Utc(end).to_string())
-            }
-            Moment::Offset(offset) => log
-                .end_offset()
-                .filter(|end| offset >= *end)
-                .map(|end| format!("offset {}", end.plus(-1))),
+        let period = match moment? {
+            Moment::Time(_) if is_start => HistoryBounds { from: moment, to: None },
+            _ => HistoryBounds { from: None, to: moment },
         };
-        Some(format!(
-            "{flag} is past the end of {} ({}): later changes are unknown",
-            self.path.display(),
-            end?
-        ))
+        let last = Coverage::of_log(log).gaps(period).pop();
+        last.filter(|gap| gap.first_offset.is_some() && gap.last_offset.is_none())
     }
 }
 
@@ -83,7 +65,7 @@ pub(super) struct DiffInputs<'a> {
     /// Whether they are of different clusters, and compared by name.
     pub(super) compares_by_name: bool,
     /// The parts of the time from `--from` to `--to` that the logs do not cover.
-    pub(super) coverage_gaps: Vec<String>,
+    pub(super) coverage_gaps: Vec<Gap>,
 }
 
 impl<'a> DiffInputs<'a> {
@@ -121,15 +103,17 @@ impl<'a> DiffInputs<'a> {
         global.take_messages_from(&to);
         let mut gaps = Vec::new();
         let before = match (before, from.at) {
-            (Err(error), Some(Moment::Time(time)))
+            (Err(error), Some(Moment::Time(_)))
                 if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) =>
             {
-                let start = global.open_log(first)?.available_offsets().first().ok_or(error)?.first;
+                let earliest = *global.open_log(first)?.available_offsets().first().ok_or(error)?;
+                let start = earliest.first;
                 if start.0 > 0 {
-                    gaps.push(format!(
-                        "the log begins after {}: changes up to offset {start} are unknown",
-                        Utc(time)
-                    ));
+                    gaps.push(Gap {
+                        to: earliest.first_time,
+                        last_offset: Some(start),
+                        ..Gap::default()
+                    });
                 }
                 global.with_moment(Some(Moment::Offset(start))).read_state(first)?
             }
@@ -137,9 +121,13 @@ impl<'a> DiffInputs<'a> {
         };
         let before = DiffInput { path: first, state: before };
         let after = DiffInput { path: second, state: after? };
-        gaps.extend(before.describe_past_end("--from", from.at, 0));
-        gaps.extend(after.describe_past_end("--to", to.at, MAX_TIME_PAST_END_MS));
-        gaps.iter().for_each(|gap| global.queue_note(gap.clone()));
+        gaps.extend(before.gap_at_end(from.at, true));
+        gaps.extend(after.gap_at_end(to.at, false));
+        gaps.dedup();
+        for gap in &gaps {
+            global.queue_note(gap.to_string());
+        }
+
         let compares_by_name = args.by_name
             || (args.paths.len() == 2
                 && !always_compares_by_id

@@ -4,6 +4,7 @@ use super::DiffInputs;
 use crate::base::ids::{Offset, Position};
 use crate::diff::{self, Risk, damage_defects};
 use crate::evidence::CopyIdentity;
+use crate::history::Gap;
 use crate::model::{FieldChange, Kind, ObjectKey, Value};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
@@ -25,7 +26,7 @@ pub(super) struct DocumentHeader<'a> {
     /// Why the comparison is incomplete. If there is anything here, the exit status is 2.
     damage: Vec<Damage<'a>>,
     /// What the logs do not cover of `--from` and `--to`. With any, the exit status is not 0.
-    gaps: &'a [String],
+    gaps: &'a [Gap],
 }
 
 /// Damaged data, or records that are missing or not understood.

@@ -3,7 +3,7 @@
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{
     DAY_MS, PadRight, Thousands, Utc, UtcNoSuffix, counted, display_width, escape,
-    escape_keeping_shell_quotes,
+    escape_keeping_shell_quotes, wall_clock,
 };
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
@@ -232,7 +232,7 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
         span
     } else if from.0 / 1000 == to.0 / 1000 {
         format!("{span}, at {}", UtcNoSuffix(to))
-    } else if from.0 / DAY_MS == to.0 / DAY_MS {
+    } else if wall_clock(from).0 / DAY_MS == wall_clock(to).0 / DAY_MS {
         format!("{span}, {} to {:#}", UtcNoSuffix(from), UtcNoSuffix(to))
     } else {
         format!("{span}, {} to {}", UtcNoSuffix(from), UtcNoSuffix(to))

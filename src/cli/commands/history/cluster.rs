@@ -1,22 +1,23 @@
 //! The history of the whole cluster.
 
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
-use super::{DayHeadings, HistoryArgs};
-use crate::base::text::{UtcNoSuffix, shell_quote};
+use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_before_following, gaps_page, markdown};
+use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{
-    BrokerPhase, ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, HistoryRecorder,
-    Interval, IntervalKind, ObjectHistory,
+    ClusterEvent, ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, HistoryRecorder,
+    ObjectHistory,
 };
 use crate::image::{LiveUpdate, ReplayPass};
-use crate::log::{BaseSnapshot, Batch, Log, Moment};
+use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::Selector;
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone};
+use std::io;
 use std::sync::Arc;
 
 pub(super) fn run(
@@ -26,6 +27,7 @@ pub(super) fn run(
     console: &mut Console<'_>,
 ) -> CommandResult {
     let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let bounds = options.bounds;
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
@@ -41,30 +43,63 @@ pub(super) fn run(
     }
 
     let history = recorder.finish();
-    let intervals = || {
-        history.intervals.iter().map(|interval| IntervalRow::new(interval, history.cause(interval)))
-    };
-    match args.format {
-        RowFormat::Text => console.show(&build_page(args, &log, &history))?,
-        RowFormat::Csv | RowFormat::Jsonl if args.intervals => {
-            let mut writer = begin_rows(args.format, &log, IntervalRow::CSV_HEADER, console.out)?;
-            intervals().try_for_each(|row| writer.write(&row, console.out))?;
-        }
-        RowFormat::Csv | RowFormat::Json | RowFormat::Jsonl => {
-            let mut writer = begin_rows(args.format, &log, EventRow::CSV_HEADER, console.out)?;
-            event_rows(&history.events, &mut 0)
-                .iter()
-                .try_for_each(|row| writer.write(row, console.out))?;
-            writer.end(&DocumentFooter { intervals: intervals().collect() }, console.out)?;
-        }
-    }
-    if history.replayed_range.is_none() {
+    print(args, &log, &history, bounds, console)?;
+
+    let is_covered = history.coverage.covers_any(bounds);
+    if !is_covered {
+        writeln!(console.err, "kraftlens: {}", Coverage::NOT_COVERED)?;
+    } else if history.replayed_range.is_none() {
         let hint = "a snapshot has no history; open the whole metadata directory to read the log";
         writeln!(console.err, "kraftlens: {hint}")?;
     } else if history.events.is_empty() && !args.intervals {
         writeln!(console.err, "kraftlens: no events; name an object to see all of its changes")?;
     }
-    Ok(Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?))
+
+    let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
+    outcome.has_failed = !is_covered;
+    Ok(outcome)
+}
+
+fn print(
+    args: &HistoryArgs,
+    log: &Log,
+    history: &ClusterHistory,
+    bounds: HistoryBounds,
+    console: &mut Console<'_>,
+) -> io::Result<()> {
+    let gaps = history.coverage.gaps(bounds);
+    let mut intervals = history
+        .intervals
+        .iter()
+        .map(|interval| IntervalRow::new(interval, history.cause(interval)));
+
+    match args.format.row_format() {
+        None if args.format == HistoryFormat::Text => {
+            console.show(&build_page(args, log, history, &gaps))
+        }
+        None => {
+            markdown::begin(args, bounds, &gaps, console.out)?;
+            if args.intervals {
+                markdown::write_intervals(history, args.verbose, console.out)
+            } else {
+                markdown::write_events(&history.events, args.verbose, console.out)
+            }
+        }
+        Some(format @ (RowFormat::Csv | RowFormat::Jsonl)) if args.intervals => {
+            let mut writer = begin_rows(format, log, &[], IntervalRow::CSV_HEADER, console.out)?;
+            for gap in &gaps {
+                writer.write(&IntervalRow::from_gap(gap), console.out)?;
+            }
+            intervals.try_for_each(|row| writer.write(&row, console.out))
+        }
+        Some(format) => {
+            let mut writer = begin_rows(format, log, &gaps, EventRow::CSV_HEADER, console.out)?;
+            for row in event_rows(&history.events, &mut 0) {
+                writer.write(&row, console.out)?;
+            }
+            writer.end(&DocumentFooter { intervals: intervals.collect() }, console.out)
+        }
+    }
 }
 
 /// Whether any record is about the object, which may have been deleted since.
@@ -82,22 +117,32 @@ pub(super) fn follow(
     console: &mut Console<'_>,
 ) -> CommandResult {
     let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
-    let mut writer =
-        begin_rows(args.format, following.live_state.log(), EventRow::CSV_HEADER, console.out)?;
+    let log = following.live_state.log();
+    let gaps = gaps_before_following(log, options.bounds);
+    let mut writer = None;
+    match args.format.row_format() {
+        Some(format) => {
+            writer = Some(begin_rows(format, log, &gaps, EventRow::CSV_HEADER, console.out)?)
+        }
+        None => console.show(&gaps_page(&gaps))?,
+    }
+
     let mut recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
     let mut days = DayHeadings::default();
     let mut next_id = 0;
     loop {
         recorder = following.live_state.apply_new_records(recorder);
         let events = recorder.take_new_events();
-        if args.format == RowFormat::Text {
-            let mut page = Page::default();
-            events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
-            console.show(&page)?;
+        if let Some(writer) = &mut writer {
+            for row in event_rows(&events, &mut next_id) {
+                writer.write(&row, console.out)?;
+            }
         } else {
-            event_rows(&events, &mut next_id)
-                .iter()
-                .try_for_each(|row| writer.write(row, console.out))?;
+            let mut page = Page::default();
+            for event in &events {
+                add_event(event, 0, args.verbose, &mut days, &mut page);
+            }
+            console.show(&page)?;
         }
         console.out.flush()?;
         if following.has_passed_offset(options.bounds.to) {
@@ -116,35 +161,24 @@ pub(super) fn follow(
     Ok(Outcome::new(following.live_state.to_state().defects()))
 }
 
-fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory) -> Page {
-    let mut page = Page::default();
-    let mut days = DayHeadings::default();
-    if log.snapshot().is_some()
-        && args.bounds.from.is_none()
-        && let Some((first, _)) = history.replayed_range
+fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory, gaps: &[Gap]) -> Page {
+    let mut page = gaps_page(gaps);
+    let first_record = log.applicable_batches().next().map(|batch| batch.header.base_offset);
+    if gaps.first().is_some_and(|gap| gap.first_offset.is_none())
+        && first_record.is_some_and(|offset| offset < log.first_applied_offset())
     {
-        let when = UtcNoSuffix(first.time);
-        let is_older = |batch: Batch<'_>| {
-            !batch.in_snapshot() && batch.header.base_offset < log.first_applied_offset()
-        };
-        let note = if log.batches().any(is_older) {
-            format!(
-                "What happened before {when} is unknown: no snapshot has the earlier state. The \
-                 records are still here: `kraftlens records {} --to {}`",
-                shell_quote(&log.path().to_string_lossy()),
-                log.first_applied_offset().plus(-1)
-            )
-        } else {
-            format!("The log has no history before {when}.")
-        };
+        let note = format!(
+            "Earlier records have no snapshot to start from, but `kraftlens records {} --to {}` \
+             shows them.",
+            shell_quote(&log.path().to_string_lossy()),
+            log.first_applied_offset().plus(-1)
+        );
         page.line(note, Tone::Dim);
     }
+
+    let mut days = DayHeadings::default();
     if args.intervals {
-        let is_up = |interval: &&Interval| {
-            matches!(interval.kind, IntervalKind::Broker { state: BrokerPhase::Up, .. })
-        };
-        for interval in history.intervals.iter().filter(|interval| args.verbose || !is_up(interval))
-        {
+        for interval in history.intervals.iter().filter(|it| args.verbose || !it.is_broker_up()) {
             let cause = match history.cause(interval) {
                 Some(cause) if interval.is_partition_problem() => {
                     format!("; began with: {}", cause.title_without_duration())

@@ -1,18 +1,20 @@
 //! `history`: what happened to the cluster, or every change of one object.
 
 mod cluster;
+mod markdown;
 mod object;
 pub(super) mod rows;
 
 use crate::base::ids::Timestamp;
-use crate::base::text::UtcNoSuffix;
+use crate::base::text::{UtcNoSuffix, zone_label};
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::SelectionTerm;
-use crate::history::HistoryOptions;
+use crate::history::{Coverage, Gap, HistoryBounds, HistoryOptions};
+use crate::log::Log;
 use crate::model::Selector;
 use crate::render::formats::rows::RowFormat;
 use crate::render::{Page, Row, Tone};
@@ -57,8 +59,34 @@ pub(crate) struct HistoryArgs {
     follow: bool,
 
     /// Output format
-    #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
-    format: RowFormat,
+    #[arg(short = 'o', long, value_enum, default_value_t = HistoryFormat::Text)]
+    format: HistoryFormat,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+enum HistoryFormat {
+    /// Readable text; the layout may change
+    Text,
+    /// One JSON document
+    Json,
+    /// One JSON object per row
+    Jsonl,
+    /// Comma-separated, for spreadsheets; null and empty look the same
+    Csv,
+    /// A table for a ticket or a review
+    Markdown,
+}
+
+impl HistoryFormat {
+    /// `None` for the formats that people read.
+    fn row_format(self) -> Option<RowFormat> {
+        match self {
+            Self::Text | Self::Markdown => None,
+            Self::Json => Some(RowFormat::Json),
+            Self::Jsonl => Some(RowFormat::Jsonl),
+            Self::Csv => Some(RowFormat::Csv),
+        }
+    }
 }
 
 pub(crate) fn run(
@@ -66,7 +94,7 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    if args.follow && args.format == RowFormat::Json {
+    if args.follow && matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown) {
         return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }
 
@@ -93,6 +121,21 @@ pub(crate) fn run(
     }
 }
 
+/// A followed log will still grow, so what is after its end is no gap.
+fn gaps_before_following(log: &Log, bounds: HistoryBounds) -> Vec<Gap> {
+    let mut gaps = Coverage::of_log(log).gaps(bounds);
+    gaps.retain(|gap| gap.last_offset.is_some());
+    gaps
+}
+
+fn gaps_page(gaps: &[Gap]) -> Page {
+    let mut page = Page::default();
+    for gap in gaps {
+        page.line(gap.to_string(), Tone::Warning);
+    }
+    page
+}
+
 /// Lays out lines under a heading for each day.
 #[derive(Default)]
 struct DayHeadings {
@@ -103,7 +146,7 @@ impl DayHeadings {
     fn add_line(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
         let clock = UtcNoSuffix(time).to_string();
         let (day, clock) = match clock.split_once(' ') {
-            Some((day, clock)) if time.0 >= 0 => (format!("{day} (UTC)"), clock),
+            Some((day, clock)) if time.0 >= 0 => (format!("{day} ({})", zone_label(time)), clock),
             _ => ("At an unknown time".to_owned(), ""),
         };
         if self.current_day.as_ref() != Some(&day) {

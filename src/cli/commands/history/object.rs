@@ -1,18 +1,18 @@
 //! The history of an object, record by record.
 
 use super::rows::{ChangeRow, DocumentFooter, begin_rows};
-use super::{DayHeadings, HistoryArgs};
+use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_before_following, gaps_page, markdown};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Escaped, Thousands, UtcNoSuffix, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::{Colorizer, Console};
-use crate::history::{HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
+use crate::history::{Coverage, Gap, HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::image::LiveUpdate;
 use crate::log::{BaseSnapshot, FileKind, Log};
 use crate::model::{Id, Kind, Selector, Value, suggest_selectors};
-use crate::render::formats::rows::{RowFormat, RowWriter};
+use crate::render::formats::rows::RowWriter;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone, UNKNOWN_DELETER_NOTE, event_summary, event_tone};
 use std::collections::HashSet;
@@ -30,10 +30,11 @@ pub(super) fn run(
     let mut printer = EventPrinter::new(args, object, options, console);
     // Text is held back until the log has been read, so that warnings about it come first. Very
     // long text is not.
-    let is_text = args.format == RowFormat::Text;
+    let is_text = args.format == HistoryFormat::Text;
     let mut out =
         io::BufWriter::with_capacity(if is_text { 16 << 20 } else { 0 }, &mut *console.out);
-    printer.begin(&log, &mut out)?;
+    let coverage = Coverage::of_log(&log);
+    printer.begin(&log, &coverage.gaps(options.bounds), &mut out)?;
     let write_error = std::cell::OnceCell::new();
     let history =
         ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
@@ -43,6 +44,7 @@ pub(super) fn run(
                 drop(write_error.set(error));
             }
         });
+    let history = history.reveal_secrets(options.reveals_secrets);
     let Some((state, history)) = history.read(&log, &write_error) else {
         return write_error.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
@@ -93,6 +95,9 @@ pub(super) fn run(
             writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
         }
         outcome.has_failed = true;
+    } else if !coverage.covers_any(options.bounds) {
+        writeln!(console.err, "kraftlens: {}", Coverage::NOT_COVERED)?;
+        outcome.has_failed = true;
     } else if is_empty {
         writeln!(
             console.err,
@@ -112,7 +117,8 @@ pub(super) fn follow(
 ) -> CommandResult {
     let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
-    printer.begin(following.live_state.log(), console.out)?;
+    let gaps = gaps_before_following(following.live_state.log(), options.bounds);
+    printer.begin(following.live_state.log(), &gaps, console.out)?;
     let mut update = None;
     let mut event_count = 0;
     loop {
@@ -138,6 +144,7 @@ pub(super) fn follow(
                     written = printer.print_if_selected(event, console.out);
                 }
             });
+        let history = history.reveal_secrets(options.reveals_secrets);
         let mut history = following.live_state.apply_new_records(match &update {
             Some(LiveUpdate::Appended { snapshots, .. }) => {
                 history.resume_from(&before, snapshots.clone(), event_count)
@@ -239,20 +246,15 @@ impl<'a> EventPrinter<'a> {
         }
     }
 
-    fn begin(&mut self, log: &Log, out: &mut dyn Write) -> io::Result<()> {
-        if self.args.format != RowFormat::Text {
-            self.row_writer = Some(begin_rows(self.args.format, log, ChangeRow::CSV_HEADER, out)?);
-            return Ok(());
+    fn begin(&mut self, log: &Log, gaps: &[Gap], out: &mut dyn Write) -> io::Result<()> {
+        if let Some(format) = self.args.format.row_format() {
+            self.row_writer = Some(begin_rows(format, log, gaps, ChangeRow::CSV_HEADER, out)?);
+            Ok(())
+        } else if self.args.format == HistoryFormat::Markdown {
+            markdown::begin(self.args, self.options.bounds, gaps, out)
+        } else {
+            self.paint.write_page(&gaps_page(gaps), self.width, out)
         }
-        let start = match log.snapshot().map(|file| file.kind) {
-            Some(FileKind::Snapshot { snapshot_end, epoch }) => {
-                format!("with snapshot {snapshot_end}-{epoch}")
-            }
-            Some(_) => "with a snapshot".to_owned(),
-            None if log.first_applied_offset().0 == 0 => return Ok(()),
-            None => format!("at offset {}", log.first_applied_offset()),
-        };
-        writeln!(out, "{}", self.paint.colorize(Tone::Dim, format!("The history begins {start}.")))
     }
 
     fn print_if_selected(
@@ -283,6 +285,9 @@ impl<'a> EventPrinter<'a> {
         let mut page = Page::default();
         if let Some(row_writer) = &mut self.row_writer {
             return row_writer.write(&ChangeRow::new(event, reveal), out);
+        }
+        if self.args.format == HistoryFormat::Markdown {
+            return markdown::write_object_event(event, reveal, out);
         }
         if self.args.verbose {
             page.add_object_event(event, reveal);
@@ -352,6 +357,7 @@ impl<'a> EventPrinter<'a> {
         self.flush_partition_events(out)?;
         match self.row_writer {
             Some(row_writer) => row_writer.end(&DocumentFooter::default(), out),
+            None if self.args.format == HistoryFormat::Markdown => Ok(()),
             None if self.has_deleted_topic && !self.args.verbose => {
                 writeln!(
                     out,

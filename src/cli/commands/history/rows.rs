@@ -5,10 +5,11 @@ use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::export::tables::ColumnSpec;
 use crate::history::{
-    ClusterEvent, ClusterEventKind, Interval, IntervalKind, ObjectEvent, ObjectEventKind,
+    ClusterEvent, ClusterEventKind, EventSubject, Gap, Interval, IntervalKind, ObjectEvent,
+    ObjectEventKind,
 };
 use crate::log::Log;
-use crate::model::{FieldType as T, ObjectKey, Value};
+use crate::model::{FieldType as T, Value};
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
@@ -22,6 +23,20 @@ struct DocumentHeader {
     snapshot: Option<Snapshot>,
     /// The first offset that is replayed.
     from: Offset,
+    /// What the files do not cover of the period that was asked for.
+    gaps: Vec<Gap>,
+}
+
+/// A gap in the formats that have only rows.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct GapRow {
+    /// Always `gap`.
+    event: &'static str,
+    #[serde(flatten)]
+    gap: Gap,
+    /// For people; the wording may change.
+    summary: String,
 }
 
 #[derive(Serialize)]
@@ -54,7 +69,7 @@ pub(crate) struct EventRow<'a> {
     /// Of its last record.
     end_offset: Offset,
     #[serde(flatten)]
-    object: Option<ObjectKey>,
+    object: Option<EventSubject>,
     /// For people; the wording may change.
     summary: String,
     /// Null for routine events.
@@ -75,6 +90,8 @@ pub(crate) struct EventRow<'a> {
     online: u64,
     /// Got a leader that was not in sync.
     unclean: u64,
+    /// Had a replica moved to another log directory.
+    directory_moves: u64,
     /// The old value of a config, quota or feature, if it existed.
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<&'a Value>,
@@ -94,20 +111,39 @@ impl<'a> EventRow<'a> {
         ("offset", T::Number, |row, to| to.put(row.offset)),
         ("endOffset", T::Number, |row, to| to.put(row.end_offset)),
         ("event", T::Text, |row, to| to.put(&*row.event)),
-        ("kind", T::Text, |row, to| to.put(row.object.as_ref().map(|key| key.kind))),
-        ("object", T::Text, |row, to| to.put(row.object.as_ref().map(|key| &*key.object))),
+        ("kind", T::Text, |row, to| to.put(row.object.as_ref().map(|it| it.key.kind))),
+        ("object", T::Text, |row, to| to.put(row.object.as_ref().map(|it| &*it.key.object))),
         ("topic", T::Text, |row, to| {
-            to.put(row.object.as_ref().and_then(|key| key.topic.as_deref()))
+            to.put(row.object.as_ref().and_then(|it| it.key.topic.as_deref()))
         }),
-        ("node", T::Number, |row, to| to.put(row.object.as_ref().and_then(|key| key.node))),
+        ("node", T::Number, |row, to| to.put(row.object.as_ref().and_then(|it| it.key.node))),
         ("resourceType", T::Text, |row, to| {
-            to.put(row.object.as_ref().and_then(|key| key.resource_type.as_deref()))
+            to.put(row.object.as_ref().and_then(|it| it.key.resource_type.as_deref()))
         }),
         ("resource", T::Text, |row, to| {
-            to.put(row.object.as_ref().and_then(|key| key.resource.as_deref()))
+            to.put(row.object.as_ref().and_then(|it| it.key.resource.as_deref()))
         }),
         ("name", T::Text, |row, to| {
-            to.put(row.object.as_ref().and_then(|key| key.name.as_deref()))
+            to.put(row.object.as_ref().and_then(|it| it.key.name.as_deref()))
+        }),
+        ("principal", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.principal.as_deref()))
+        }),
+        ("permissionType", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.permission_type.as_deref()))
+        }),
+        ("operation", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.operation.as_deref()))
+        }),
+        ("patternType", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.pattern_type.as_deref()))
+        }),
+        ("host", T::Text, |row, to| to.put(row.object.as_ref().and_then(|it| it.host.as_deref()))),
+        ("clientId", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.client_id.as_deref()))
+        }),
+        ("iterations", T::Number, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.iterations))
         }),
         ("summary", T::Text, |row, to| to.put(&*row.summary)),
         ("severity", T::Text, |row, to| to.put(row.severity.map(|severity| severity.to_string()))),
@@ -119,6 +155,7 @@ impl<'a> EventRow<'a> {
         ("stillOffline", T::Bool, |row, to| to.put(row.still_offline)),
         ("online", T::Number, |row, to| to.put(row.online)),
         ("unclean", T::Number, |row, to| to.put(row.unclean)),
+        ("directoryMoves", T::Number, |row, to| to.put(row.directory_moves)),
         ("before", T::Text, |row, to| to.put(row.before)),
         ("after", T::Text, |row, to| to.put(row.after)),
         ("id", T::Number, |row, to| to.put(row.id)),
@@ -127,7 +164,8 @@ impl<'a> EventRow<'a> {
 
     pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,\
         durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,\
-        parent";
+        parent,principal,permissionType,operation,resourceType,resource,patternType,host,\
+        clientId,name";
 }
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and
@@ -144,7 +182,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 offset: event.start.offset,
                 time: event.start.time,
                 end_offset: event.end.offset,
-                object: event.object_key(),
+                object: event.subject(),
                 summary: event.summary(),
                 severity: event.severity(),
                 duration_ms: event.duration.map(|lasted| lasted.ms),
@@ -155,6 +193,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 still_offline: effects.offline_duration.is_some_and(|lasted| lasted.is_ongoing),
                 online: effects.back_online,
                 unclean: effects.unclean_elections,
+                directory_moves: effects.directory_moves,
                 before: update.and_then(|update| update.before.as_ref()),
                 after: update.and_then(|update| update.after.as_ref()),
                 id: *next_id,
@@ -169,7 +208,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
 }
 
 /// A stretch of time during which something was the case.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct IntervalRow {
@@ -177,13 +216,16 @@ pub(crate) struct IntervalRow {
     interval: &'static str,
     /// The id of the broker or of the leader.
     node: Option<i32>,
-    /// How many partitions went offline, or were out of sync at most.
+    /// How many partitions went offline or refused writes, or were out of sync at most.
     partitions: Option<u64>,
-    start: Timestamp,
-    start_offset: Offset,
-    end: Timestamp,
-    end_offset: Offset,
-    duration_ms: i64,
+    /// All topics with partitions that were offline or refused writes.
+    topics: Vec<String>,
+    /// Times, offsets and the duration are null only for the open side of a gap.
+    start: Option<Timestamp>,
+    start_offset: Option<Offset>,
+    end: Option<Timestamp>,
+    end_offset: Option<Offset>,
+    duration_ms: Option<i64>,
     /// Whether it began before the log does.
     began_earlier: bool,
     /// Whether it had not ended when the log ends.
@@ -202,6 +244,7 @@ impl IntervalRow {
         ("interval", T::Text, |row, to| to.put(row.interval)),
         ("node", T::Number, |row, to| to.put(row.node)),
         ("partitions", T::Number, |row, to| to.put(row.partitions)),
+        ("topics", T::Texts, |row, to| to.put_all(row.topics.iter().map(String::as_str))),
         ("start", T::Time, |row, to| to.put(row.start)),
         ("startOffset", T::Number, |row, to| to.put(row.start_offset)),
         ("end", T::Time, |row, to| to.put(row.end)),
@@ -215,27 +258,41 @@ impl IntervalRow {
     ];
 
     pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,\
-        beganEarlier,ongoing,cause,causeObject,summary,startOffset,endOffset";
+        beganEarlier,ongoing,cause,causeObject,summary,startOffset,endOffset,topics";
+
+    pub(crate) fn from_gap(gap: &Gap) -> Self {
+        Self {
+            interval: "gap",
+            start: gap.from,
+            start_offset: gap.first_offset,
+            end: gap.to,
+            end_offset: gap.last_offset,
+            duration_ms: gap.from.zip(gap.to).map(|(from, to)| to.millis_since(from).max(0)),
+            summary: gap.to_string(),
+            ..Self::default()
+        }
+    }
 
     pub(crate) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
         let (node, partitions) = match interval.kind {
             IntervalKind::QuorumLeader { id, .. } => (id.map(|id| id.0), None),
             IntervalKind::Broker { id, .. } => (Some(id), None),
-            IntervalKind::PartitionsOffline { partition_count, .. } => {
-                (None, Some(partition_count))
-            }
+            IntervalKind::PartitionsOffline(ref affected)
+            | IntervalKind::WritesRefused(ref affected) => (None, Some(affected.count)),
             IntervalKind::OutOfSync { peak_partition_count } => (None, Some(peak_partition_count)),
             IntervalKind::NoQuorumLeader | IntervalKind::ClusterStateUnknown => (None, None),
         };
+        let topics = interval.affected_partitions().into_iter().flat_map(|it| &it.topics);
         Self {
             interval: interval.kind_name(),
             node,
             partitions,
-            start: interval.start.time,
-            start_offset: interval.start.offset,
-            end: interval.end.time,
-            end_offset: interval.end.offset,
-            duration_ms: interval.duration().ms,
+            topics: topics.map(ToString::to_string).collect(),
+            start: Some(interval.start.time),
+            start_offset: Some(interval.start.offset),
+            end: Some(interval.end.time),
+            end_offset: Some(interval.end.offset),
+            duration_ms: Some(interval.duration().ms),
             began_earlier: interval.began_before_log,
             ongoing: interval.is_ongoing,
             cause: cause.map(ClusterEvent::kind_name),
@@ -255,10 +312,15 @@ pub(super) struct ChangeRow<'a> {
     time: Option<Timestamp>,
     /// Absent for a snapshot, missing offsets and a truncation.
     #[serde(flatten)]
-    object: Option<ObjectKey>,
+    object: Option<EventSubject>,
     /// For people; the wording may change.
     summary: String,
     fields: Vec<ChangedField<'a>>,
+    /// The old value of a config, quota or feature, if it existed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    before: Option<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    after: Option<Value>,
     record: Option<&'static str>,
     note: Option<&'a str>,
     #[serde(flatten)]
@@ -266,15 +328,22 @@ pub(super) struct ChangeRow<'a> {
 }
 
 impl<'a> ChangeRow<'a> {
-    pub(super) const CSV_HEADER: &'static str =
-        "time,offset,event,object,summary,record,originEpoch,originLeader";
+    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,record,\
+        originEpoch,originLeader,before,after,\
+        principal,permissionType,operation,resourceType,resource,patternType,host,\
+        clientId,name";
 
     pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
+        let setting =
+            event.field_changes.iter().find(|it| it.name == "value" || it.name == "level");
+        let shown = |value: Value| if reveal { value.revealed() } else { value };
         Self {
             event: event.kind.name(),
+            before: setting.and_then(|field| field.before.clone()).map(shown),
+            after: setting.and_then(|field| field.after.clone()).map(shown),
             offset: event.offset,
             time: if event.kind == ObjectEventKind::InSnapshot { None } else { event.time },
-            object: event.object_key(),
+            object: event.subject_fields(),
             summary: crate::render::event_summary(event, reveal),
             fields: changed_fields(&event.field_changes, reveal),
             record: event.record_type,
@@ -287,10 +356,11 @@ impl<'a> ChangeRow<'a> {
     }
 }
 
-/// Writes the head of a JSON document, or the header of a CSV file.
+/// Writes the head of a JSON document, or the header of a CSV file, and the gaps.
 pub(super) fn begin_rows(
     format: RowFormat,
     log: &Log,
+    gaps: &[Gap],
     csv_header: &'static str,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
@@ -304,8 +374,16 @@ pub(super) fn begin_rows(
         path: log.path().to_string_lossy().into_owned(),
         snapshot,
         from: log.first_applied_offset(),
+        gaps: gaps.to_vec(),
     };
-    RowWriter::begin(format, (&head, "events"), csv_header, out)
+    let mut writer = RowWriter::begin(format, (&head, "events"), csv_header, out)?;
+
+    if format != RowFormat::Json {
+        for &gap in gaps {
+            writer.write(&GapRow { event: "gap", gap, summary: gap.to_string() }, out)?;
+        }
+    }
+    Ok(writer)
 }
 
 #[cfg(test)]
@@ -318,6 +396,7 @@ fn the_schema_matches_the_types() {
     enum Item<'a> {
         Cluster(EventRow<'a>),
         Object(ChangeRow<'a>),
+        Gap(GapRow),
     }
     use crate::cli::json_schemas::check_streamed_schema;
 

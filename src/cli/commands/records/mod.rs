@@ -10,7 +10,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
-use crate::history::HistoryBounds;
+use crate::history::{Coverage, HistoryBounds};
 use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
 use crate::model::{Selector, TopicNames};
 use crate::render::records::formats::filter::{RecordFilter, parse_type};
@@ -171,7 +171,16 @@ pub(crate) fn run(
         writeln!(console.err, "kraftlens: no record matches{begins}")?;
     }
     defects.extend(summary.defects);
-    Ok(Outcome::new(&defects))
+
+    let mut outcome = Outcome::new(&defects);
+    if !args.follow && (bounds.from.is_some() || bounds.to.is_some()) {
+        let coverage = Coverage::of_records(&log);
+        for gap in coverage.gaps(bounds) {
+            global.queue_note(gap.to_string());
+        }
+        outcome.has_failed = summary.shown_count == 0 && !coverage.covers_any(bounds);
+    }
+    Ok(outcome)
 }
 
 /// The files to print. The snapshot is included only if the log does not cover it.

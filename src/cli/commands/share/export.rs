@@ -200,6 +200,8 @@ fn export_cluster(
         .intervals
         .iter()
         .map(|interval| IntervalRow::new(interval, history.cause(interval)));
+    let gaps = history.coverage.gaps(options.bounds);
+    let intervals = gaps.iter().map(IntervalRow::from_gap).chain(intervals);
     write(
         "intervals",
         create("intervals")?,

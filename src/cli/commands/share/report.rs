@@ -10,7 +10,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::export::{OutputFile, OutputOptions};
-use crate::history::{ClusterHistory, HistoryOptions};
+use crate::history::{ClusterHistory, Coverage, HistoryOptions};
 use crate::render::describe_id_collisions;
 use crate::render::report::{ClusterReport, Report};
 use clap::Args;
@@ -69,11 +69,16 @@ pub(crate) fn run(
         let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
         let options = HistoryOptions { bounds: history_bounds, ..HistoryOptions::default() };
         let server_properties = cluster.server_properties(&assessed.server_properties);
+        let histories_by_lineage = replay_histories(cluster, &options, global)?;
+        if !histories_by_lineage.iter().any(|(_, it)| it.coverage.covers_any(history_bounds)) {
+            global.queue_note(Coverage::NOT_COVERED.to_owned());
+            outcome.has_failed = true;
+        }
         clusters.push(ClusterReport {
             assessment,
             server_properties,
             history_bounds,
-            histories_by_lineage: replay_histories(cluster, &options, global)?,
+            histories_by_lineage,
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }

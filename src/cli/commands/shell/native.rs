@@ -126,6 +126,10 @@ impl<'a> NativeShell<'a> {
         args.insert(0, "kraftlens".into());
         let matches = self.command.clone().try_get_matches_from(args);
         let line = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
+            Ok(line) if line.global.time_zone.as_ref().is_some_and(|it| !it.is_active()) => {
+                writeln!(console.err, "kraftlens: give --time-zone when you start the shell")?;
+                return Ok(LineStatus::Failed);
+            }
             Ok(parsed) => parsed,
             Err(error) if error.kind() == ErrorKind::DisplayHelp => {
                 let is_long = tokens.iter().any(|token| token == "--help");

@@ -1,6 +1,6 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
-use super::suggest::report_missing_path;
+use super::suggest::{report_deleted_topic, report_missing_path};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::output::console::{Console, Tone};
 use crate::model::{Fields, Id, selected_paths};
@@ -149,7 +149,9 @@ impl<'a> WorkingDir<'a> {
                 }
             }
             if nodes.is_empty() {
-                report_missing_path(&self.tree, &path, console.err);
+                if !report_deleted_topic(&self.tree, argument, &path, console.err) {
+                    report_missing_path(&self.tree, &path, console.err);
+                }
                 is_missing = true;
             }
             found.extend(nodes);

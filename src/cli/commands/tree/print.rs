@@ -338,7 +338,7 @@ fn write_rows(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let mut rows = entries::begin_tree_entry_rows(format, out)?;
-    let derived = DerivedState::new(tree.state());
+    let derived = DerivedState::new(tree.state()).with_full_replay();
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {
             let fields = (!node.is_directory()).then(|| tree.fields(node, &derived));

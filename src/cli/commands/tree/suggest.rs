@@ -1,8 +1,49 @@
 //! Suggestions for a tree path that does not exist.
 
 use crate::base::text::{Escaped, shell_quote};
+use crate::model::nodes::EventTime;
+use crate::model::{DerivedState, Id, Kind, RecordSubject, Selector};
 use crate::query::tree::{Component, Node, Tree, push_component};
+use crate::record::Text;
 use std::io::Write;
+
+/// If the argument, or its absolute `path`, names a deleted topic or one of its partitions, says
+/// when that was deleted and returns true.
+pub(super) fn report_deleted_topic(
+    tree: &Tree<'_>,
+    argument: &str,
+    path: &str,
+    err: &mut dyn Write,
+) -> bool {
+    let text = if path.starts_with("/image/topics/") { path } else { argument };
+    let selector = match text.parse() {
+        Ok(Selector::Partition(topic, _)) => Selector::Named(Kind::Topic, topic),
+        Ok(selector) if selector.can_match(Kind::Topic) => selector,
+        _ => return false,
+    };
+    if selector.find(tree.state().image()).next().is_some() {
+        return false;
+    }
+
+    let derived = DerivedState::new(tree.state()).with_full_replay();
+    let deletions = derived.deleted_topics().filter_map(|(id, topic)| {
+        let subject = RecordSubject {
+            kind: Some(Kind::Topic),
+            id: Some(Id::Topic(*id)),
+            topic: Some(Text::new(topic.name.as_bytes())),
+            ..RecordSubject::default()
+        };
+        let time = EventTime::from(topic.deletion_origin.as_ref()?);
+        selector.matches(&subject).then_some((&topic.name, time))
+    });
+    let Some((name, time)) = deletions.max_by_key(|(_, time)| time.offset) else { return false };
+
+    let offset = time.offset;
+    let _ =
+        writeln!(err, "kraftlens: topic {} was deleted {time} (offset {offset})", Escaped(name));
+    let _ = writeln!(err, "hint: add --at {} to see it as it was", offset.plus(-1));
+    true
+}
 
 /// Reports a missing entry, with a suggestion.
 pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
@@ -20,13 +61,6 @@ pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
     }
     let input = tree.state().image().log().path().to_string_lossy();
     let input = shell_quote(&input);
-    if let Some(topic) = path.strip_prefix("/image/topics/byName/") {
-        let topic = shell_quote(topic.split('/').next().unwrap_or(topic));
-        let _ = writeln!(
-            err,
-            "hint: `kraftlens history {input} {topic}` shows whether it existed earlier"
-        );
-    }
     let _ = match most_similar_path(tree, path) {
         // Tree paths are safe to print, and escaping would make them unusable as input.
         Some(near) => writeln!(err, "hint: did you mean {near}"),

@@ -1,6 +1,6 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::find_stalled_reassignments;
-use super::stopping_broker::is_shutdown_an_outage;
+use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, will_stay_offline};
 use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
 
@@ -89,9 +89,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
         let is_outage = down.iter().any(|(broker, counts, _)| {
-            counts.offline_until_start > 0 && is_shutdown_an_outage(context, broker)
+            counts.first_offline_until_start.is_some_and(|partition| {
+                is_shutdown_an_outage(context, broker) || is_lasting_outage(context, partition)
+            })
         });
-        violations.set_severity(if is_outage { Severity::Warning } else { Severity::Info });
+        let is_outage = is_outage || will_stay_offline(context);
+        violations.set_severity(if is_outage { Severity::Error } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
     }
@@ -104,6 +107,20 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations
             .add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
     }
+}
+
+/// Whether a partition has been offline for a while, during all of which another broker served
+/// clients. That its broker is starting again does not end the outage.
+fn is_lasting_outage(context: &Context<'_>, PartitionName(topic, id): PartitionName<'_>) -> bool {
+    let Some(partition) = topic.partition(id) else { return false };
+    let offline_ms = context.cluster_uptime_ms_since(partition.leader_record());
+
+    offline_ms >= MIN_OUTAGE_MS
+        && context.registered_brokers().any(|other| {
+            !other.fenced
+                && !other.in_controlled_shutdown
+                && context.cluster_uptime_ms_since(other.fenced_change_record) >= offline_ms
+        })
 }
 
 fn downtime_verb_and_phrase(

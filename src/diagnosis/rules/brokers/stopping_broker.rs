@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::history::shutdown::keeps_running_unchanged;
 
 pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::State(check), {
     title: "Brokers in controlled shutdown",
@@ -13,6 +14,8 @@ pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::St
     kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
 });
 
+/// For less than a minute, offline partitions may be the beginning of an orderly stop.
+pub(super) const MIN_OUTAGE_MS: i64 = 60_000;
 /// After this many milliseconds a shutdown counts as stuck: 10 minutes.
 pub(super) const STUCK_AFTER_MS: i64 = 600_000;
 
@@ -33,10 +36,16 @@ pub(super) fn describe_leaderships(placement: &BrokerPartitionCounts<'_>) -> Str
 /// Partitions that wait for it are then an outage. For a few seconds that is how every cluster
 /// looks that is being shut down.
 pub(super) fn is_shutdown_an_outage(context: &Context<'_>, broker: &Broker) -> bool {
-    const MIN_OUTAGE_MS: i64 = 60_000;
     broker.in_controlled_shutdown
         && context.cluster_uptime_ms_since(broker.shutdown_change_record) >= MIN_OUTAGE_MS
         && context.registered_brokers().any(|other| !other.fenced && !other.in_controlled_shutdown)
+}
+
+/// Of an earlier state, the later records show at once that offline partitions are an outage.
+pub(super) fn will_stay_offline(context: &Context<'_>) -> bool {
+    context.overrides.is_past_state
+        && context.down_broker_impact.offline > 0
+        && keeps_running_unchanged(context.image(), MIN_OUTAGE_MS)
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -55,10 +64,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             None,
         );
         violations.add_isr_consequences(context.down_broker_impact);
-        if context.down_broker_impact.offline > 0
-            && context.registered_brokers().any(|broker| is_shutdown_an_outage(context, broker))
-        {
-            violations.set_severity(Severity::Warning);
+        let is_outage = context.down_broker_impact.offline > 0
+            && context.registered_brokers().any(|broker| is_shutdown_an_outage(context, broker));
+        if is_outage || will_stay_offline(context) {
+            violations.set_severity(Severity::Error);
         }
     }
 }

@@ -4,7 +4,7 @@ use super::formatter::{LineCache, RecordFormatter, describe_divergence};
 use super::hex_dump;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
-use crate::base::text::{Append as _, ByteSize, Escaped, Rfc3339, Thousands};
+use crate::base::text::{Append as _, ByteSize, Escaped, Thousands, ZonedRfc3339};
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType, file_name};
 use crate::record::{MetadataRecord, ParsedRecord};
@@ -63,9 +63,9 @@ impl TextFormatter {
             format!("offsets {first}..{last}")
         };
         let times = if begin == end {
-            Rfc3339(begin).to_string()
+            ZonedRfc3339(begin).to_string()
         } else {
-            format!("{} to {}", Rfc3339(begin), Rfc3339(end))
+            format!("{} to {}", ZonedRfc3339(begin), ZonedRfc3339(end))
         };
         let line = format!("NoOp x {}, {offsets}, {times}", Thousands(run.count));
         out.add(&self.paint.colorize(Tone::Dim, line)).add("\n");
@@ -98,7 +98,7 @@ impl TextFormatter {
         add(format_args!("epoch {}", header.epoch));
         match header.max_timestamp {
             Timestamp(..0) => add(format_args!("no time")),
-            time => add(format_args!("{}", Rfc3339(time))),
+            time => add(format_args!("{}", ZonedRfc3339(time))),
         }
         add(format_args!("{:#}", ByteSize(header.length.into())));
         add(format_args!("{}", header.codec()));
@@ -112,7 +112,7 @@ impl TextFormatter {
             add(format_args!("LogAppendTime"));
         }
         if let Some(horizon) = header.delete_horizon() {
-            add(format_args!("delete horizon {}", Rfc3339(horizon)));
+            add(format_args!("delete horizon {}", ZonedRfc3339(horizon)));
         }
         if header.producer_id != -1 || header.producer_epoch != -1 || header.base_sequence != -1 {
             add(format_args!(

@@ -12,7 +12,7 @@
 //! ```
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{DAY_MS, UtcNoSuffix};
+use crate::base::text::{DAY_MS, UtcNoSuffix, wall_clock};
 use crate::history::{BrokerPhase, Interval, IntervalKind, PointInTime};
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
@@ -372,11 +372,12 @@ fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
     canvas
         .line_writer(line)
         .write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
-    let first = window.start_ms.saturating_add((step - window.start_ms.rem_euclid(step)) % step);
+    let past_tick = wall_clock(Timestamp(window.start_ms)).0.rem_euclid(step);
+    let first = window.start_ms.saturating_add((step - past_tick) % step);
     let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
     for time in ticks.take_while(|time| window.contains(*time)) {
         // `2026-03-02 17:45:10`
-        let part = if time % DAY_MS == 0 && step >= 60_000 {
+        let part = if wall_clock(Timestamp(time)).0 % DAY_MS == 0 && step >= 60_000 {
             5..10
         } else if step >= 60_000 {
             11..16

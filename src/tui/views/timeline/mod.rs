@@ -9,7 +9,7 @@ pub(super) use panels::{open_latest_events, open_timeline_strip};
 use super::records::record_at;
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape};
+use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape, zone_label};
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
@@ -249,7 +249,10 @@ impl TimelineView {
             format!("{} to {}", start.offset, end.offset)
         };
         let mut rows: Vec<Row> = steps.collect();
-        rows.push(Row::new("when", format!("{}{until} UTC", UtcNoSuffix(start.time))));
+        rows.push(Row::new(
+            "when",
+            format!("{}{until} {}", UtcNoSuffix(start.time), zone_label(start.time)),
+        ));
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
         rows.extend(
             event

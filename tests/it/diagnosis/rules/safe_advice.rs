@@ -239,7 +239,7 @@ fn scram_list_shows_when_and_how_set() {
             "scram",
             arg(&case("security/password-from-previous-install/").join(name)),
             "--columns",
-            "setAt,setWith",
+            "changed,setWith",
         ]);
         assert!(ran.out.contains(day) && ran.out.contains(with), "{name}: {}", ran.out);
     }

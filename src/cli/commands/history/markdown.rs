@@ -1,0 +1,103 @@
+//! A history as a Markdown table. It is handed on without stderr, so it names its own limits.
+
+use super::{HistoryArgs, gaps_page};
+use crate::base::text::Utc;
+use crate::history::{
+    ClusterEvent, ClusterHistory, Gap, HistoryBounds, ObjectEvent, ObjectEventKind,
+};
+use crate::log::Moment;
+use crate::render::formats::markdown::{write_header, write_page, write_row};
+use crate::render::{Page, Row, event_summary};
+use std::io::{self, Write};
+
+/// Writes the question, the gaps in its answer, and the head of the table.
+pub(super) fn begin(
+    args: &HistoryArgs,
+    bounds: HistoryBounds,
+    gaps: &[Gap],
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    let mut rows = vec![Row::new("Source", args.path.display().to_string())];
+    for (label, bound) in [("From", bounds.from), ("To", bounds.to)] {
+        match bound {
+            Some(Moment::Time(time)) => rows.push(Row::new(label, Utc(time).to_string())),
+            Some(offset) => rows.push(Row::new(label, offset.to_string())),
+            None => {}
+        }
+    }
+    for (label, terms) in [("Only", &args.selection.only), ("Without", &args.selection.ignore)] {
+        if !terms.is_empty() {
+            rows.push(Row::new(label, terms.join(", ")));
+        }
+    }
+
+    let mut page = Page::default();
+    page.rows(rows);
+    page.append(gaps_page(gaps));
+    page.line("Kafka records what changed and when, but not who asked for it.", None);
+    write_page(&page, out)?;
+
+    if args.intervals {
+        write_header(&["start", "offset", "interval", "duration", "began with"], out)
+    } else {
+        write_header(&["time", "offset", "event"], out)
+    }
+}
+
+/// Its reader cannot add -v, so a group of settings is always unfolded.
+pub(super) fn write_events(
+    events: &[ClusterEvent],
+    is_expanded: bool,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    for event in events {
+        let groups_settings = event.is_aggregate()
+            && event.children.iter().all(|child| child.object_update().is_some());
+        if !groups_settings {
+            let start = event.start;
+            write_row(
+                &[Utc(start.time).to_string(), start.offset.to_string(), event.summary()],
+                out,
+            )?;
+        }
+        if groups_settings || is_expanded {
+            write_events(&event.children, is_expanded, out)?;
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn write_intervals(
+    history: &ClusterHistory,
+    verbose: bool,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    for interval in history.intervals.iter().filter(|interval| verbose || !interval.is_broker_up())
+    {
+        let before = if interval.began_before_log { "before " } else { "" };
+        let cause = if interval.is_partition_problem() { history.cause(interval) } else { None };
+        let cells = [
+            format!("{before}{}", Utc(interval.start.time)),
+            interval.start.offset.to_string(),
+            interval.title(),
+            interval.duration().to_string(),
+            cause.map(ClusterEvent::title_without_duration).unwrap_or_default(),
+        ];
+        write_row(&cells, out)?;
+    }
+    Ok(())
+}
+
+pub(super) fn write_object_event(
+    event: &ObjectEvent<'_>,
+    reveal: bool,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    let before = match event.kind {
+        ObjectEventKind::SnapshotTaken => return Ok(()),
+        ObjectEventKind::InSnapshot => "before ",
+        _ => "",
+    };
+    let time = event.time.map(|time| format!("{before}{}", Utc(time))).unwrap_or_default();
+    write_row(&[time, event.offset.to_string(), event_summary(event, reveal)], out)
+}

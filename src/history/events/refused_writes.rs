@@ -1,0 +1,191 @@
+//! When partitions had a leader, but too few in-sync replicas for producers with acks=all.
+//!
+//! That depends on configs, so changed partitions wait here until the image is at hand.
+
+use super::HistoryRecorder;
+use crate::base::ids::Uuid;
+use crate::history::{AffectedPartitions, IntervalKind, PointInTime};
+use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
+use crate::model::effective_configs::EffectiveConfigs;
+use crate::source::RecordRef;
+use foldhash::HashMap;
+use std::sync::Arc;
+
+/// Partitions that begin to refuse writes within this many milliseconds share an interval.
+const MAX_SPREAD_MS: i64 = 2_000;
+
+#[derive(Debug, Default)]
+pub(super) struct RefusalTracker {
+    /// The highest min.insync.replicas so far. Most partitions never fall below it.
+    highest_min_isr: usize,
+    min_isr_by_leader: HashMap<i32, i32>,
+    /// What to check after this batch, each with the record that changed it.
+    changed_partitions: Vec<(Uuid, i32, RecordRef)>,
+    changed_topics: Vec<(Arc<str>, RecordRef)>,
+    changed_default: Option<RecordRef>,
+    /// The partitions that refuse writes, each with the index of its interval.
+    interval_by_partition: HashMap<(Uuid, i32), usize>,
+    /// How many of these each open interval has.
+    count_by_interval: HashMap<usize, u64>,
+    newest_interval: Option<usize>,
+}
+
+impl RefusalTracker {
+    pub(super) fn note_change(&mut self, record: RecordRef, change: &Change, empty_image: &Image) {
+        match change {
+            Change::Partition { topic, before, after }
+                if self.may_refuse(after)
+                    || before.as_ref().is_some_and(|it| self.may_refuse(it)) =>
+            {
+                self.changed_partitions.push((*topic, after.id(), record));
+            }
+            Change::TopicRemoved { before, .. } => self.note_topic(before, record),
+            Change::Config { resource, key, after, .. } if **key == *MIN_ISR_KEY => {
+                self.note_value(
+                    after.and_then(|record| empty_image.config_value(record)).as_deref(),
+                );
+                if resource.kind == ConfigResourceType::TOPIC.0 {
+                    self.changed_topics.push((resource.name.clone(), record));
+                } else {
+                    self.changed_default = Some(record);
+                }
+            }
+            Change::Broker { before, after, .. } => {
+                let value = static_min_isr(after.as_deref(), empty_image.records());
+                if value != static_min_isr(before.as_deref(), empty_image.records()) {
+                    self.note_value(value.as_deref());
+                    self.changed_default = Some(record);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Notes a partition that `record` has created, deleted or reconfigured.
+    pub(super) fn note_partition(&mut self, topic: Uuid, partition: &Partition, record: RecordRef) {
+        if self.may_refuse(partition) {
+            self.changed_partitions.push((topic, partition.id(), record));
+        }
+    }
+
+    fn note_value(&mut self, min_isr: Option<&str>) {
+        let number = min_isr.and_then(|text| text.trim().parse().ok());
+        self.highest_min_isr = self.highest_min_isr.max(number.unwrap_or(0));
+    }
+
+    // Kafka: Partition.effectiveMinIsr caps the minimum at the number of replicas.
+    fn may_refuse(&self, partition: &Partition) -> bool {
+        !partition.is_offline()
+            && partition.isr_count() < self.highest_min_isr.min(partition.replica_count())
+    }
+
+    fn refuses(&mut self, topic: &Topic, partition: &Partition, image: &Image) -> bool {
+        if !self.may_refuse(partition) {
+            return false;
+        }
+
+        let leader = partition.leader().0;
+        let inherited = self
+            .min_isr_by_leader
+            .entry(leader)
+            .or_insert_with(|| inherited_min_isr(&EffectiveConfigs::new(image, None), leader).0);
+        let min_isr = topic_min_isr(image, topic).unwrap_or(*inherited);
+        usize::try_from(min_isr).is_ok_and(|min_isr| partition.isr_count() < min_isr)
+    }
+
+    /// Turns the changed configs into the partitions that they apply to.
+    fn note_reconfigured_partitions(&mut self, image: &Image) {
+        while let Some((name, record)) = self.changed_topics.pop() {
+            if let Some(topic) = image.topics().by_name(&name) {
+                self.note_topic(topic, record);
+            }
+        }
+        if let Some(record) = self.changed_default.take() {
+            self.min_isr_by_leader.clear();
+            for topic in image.topics().iter() {
+                self.note_topic(topic, record);
+            }
+        }
+    }
+
+    fn note_topic(&mut self, topic: &Topic, record: RecordRef) {
+        for partition in topic.partitions() {
+            self.note_partition(topic.id(), partition, record);
+        }
+    }
+}
+
+fn static_min_isr(broker: Option<&Broker>, records: RecordResolver<'_>) -> Option<String> {
+    Some(records.static_configs(broker?)?.get(MIN_ISR_KEY)??.to_str().into_owned())
+}
+
+impl HistoryRecorder {
+    /// Opens and closes the intervals of what has changed since the last call.
+    pub(super) fn track_refused_writes(&mut self, image: &Image) {
+        // A snapshot has its configs and its topics in any order, so only the whole of it counts.
+        if self.unread_snapshot_batches > 0 {
+            return;
+        }
+        self.refusals.note_reconfigured_partitions(image);
+        if self.refusals.changed_partitions.is_empty() {
+            return;
+        }
+
+        for (id, number, record) in std::mem::take(&mut self.refusals.changed_partitions) {
+            if let Some(topic) = image.topics().by_id(id)
+                && let Some(partition) = topic.partition(number)
+                && self.refusals.refuses(topic, partition, image)
+            {
+                self.begin_refusal(topic, number, record);
+            } else {
+                self.end_refusal(id, number, record);
+            }
+        }
+    }
+
+    fn begin_refusal(&mut self, topic: &Topic, number: i32, record: RecordRef) {
+        let key = (topic.id(), number);
+        if self.refusals.interval_by_partition.contains_key(&key)
+            || !self.selected_fields(topic.id(), number).isr
+        {
+            return;
+        }
+
+        let index = self.refusal_interval_at(self.log_point_of(record));
+        self.refusals.interval_by_partition.insert(key, index);
+        *self.refusals.count_by_interval.entry(index).or_default() += 1;
+        if let IntervalKind::WritesRefused(affected) = &mut self.intervals[index].kind {
+            affected.add(topic.name(), number);
+        }
+    }
+
+    fn refusal_interval_at(&mut self, point: PointInTime) -> usize {
+        if let Some(index) = self.refusals.newest_interval {
+            let newest = &self.intervals[index];
+            if newest.is_ongoing
+                && newest.began_before_log == self.is_loading_initial_state
+                && point.millis_since(newest.start) <= MAX_SPREAD_MS
+            {
+                return index;
+            }
+        }
+
+        let index =
+            self.open_interval(IntervalKind::WritesRefused(AffectedPartitions::default()), point);
+        self.refusals.newest_interval = Some(index);
+        index
+    }
+
+    fn end_refusal(&mut self, topic: Uuid, number: i32, record: RecordRef) {
+        let Some(index) = self.refusals.interval_by_partition.remove(&(topic, number)) else {
+            return;
+        };
+        let count = self.refusals.count_by_interval.entry(index).or_insert(1);
+        *count -= 1;
+        if *count == 0 {
+            self.close_interval(index, self.log_point_of(record));
+        }
+    }
+}

@@ -1,0 +1,76 @@
+//! Whom an event is about, as fields.
+
+use crate::image::QuotaEntity;
+use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType};
+use crate::model::ObjectKey;
+use crate::record::MetadataRecord;
+use serde::Serialize;
+
+/// The object of an event. The keys that its kind does not have are left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct EventSubject {
+    #[serde(flatten)]
+    pub key: ObjectKey,
+    /// Of an ACL, credential, token or quota: `User:alice`, or `User:<default>`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub principal: Option<String>,
+    /// Of an ACL: ALLOW or DENY.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub permission_type: Option<String>,
+    /// Of an ACL: READ, WRITE, ...
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub operation: Option<String>,
+    /// Of an ACL: LITERAL or PREFIXED.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pattern_type: Option<String>,
+    /// The client address of an ACL or quota.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub host: Option<String>,
+    /// Of a quota.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_id: Option<String>,
+    /// Of a credential.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub iterations: Option<i32>,
+}
+
+impl EventSubject {
+    /// `record` is the one that defines the object, or that did until it was removed.
+    pub(crate) fn new(key: ObjectKey, record: Option<&MetadataRecord<'_>>) -> Self {
+        let mut subject = Self { key, ..Self::default() };
+        match record {
+            Some(MetadataRecord::AccessControlEntry(acl)) => {
+                subject.key.resource_type =
+                    Some(AclResourceType(acl.resource_type).display_name().into());
+                subject.key.resource = Some(acl.resource_name.to_str().into());
+                subject.principal = Some(acl.principal.to_str().into());
+                subject.permission_type =
+                    Some(AclPermissionType(acl.permission_type).display_name().into());
+                subject.operation = Some(AclOperation(acl.operation).display_name().into());
+                subject.pattern_type = Some(AclPatternType(acl.pattern_type).display_name().into());
+                subject.host = Some(acl.host.to_str().into());
+            }
+            Some(MetadataRecord::UserScramCredential(credential)) => {
+                subject.principal = Some(format!("User:{}", credential.name.to_str()));
+                subject.iterations = Some(credential.iterations);
+            }
+            Some(MetadataRecord::DelegationToken(token)) => {
+                subject.principal = Some(token.owner.to_str().into());
+            }
+            Some(MetadataRecord::ClientQuota(quota)) => {
+                let entity = QuotaEntity::from_record(quota);
+                subject.principal = entity_part(&entity, "user").map(|user| format!("User:{user}"));
+                subject.client_id = entity_part(&entity, "client-id");
+                subject.host = entity_part(&entity, "ip");
+            }
+            _ => {}
+        }
+        subject
+    }
+}
+
+fn entity_part(entity: &QuotaEntity, kind: &str) -> Option<String> {
+    Some(entity.part_name(kind)?.unwrap_or("<default>").to_owned())
+}

@@ -1,0 +1,249 @@
+//! Since when each object exists, when it last changed, and which topics were deleted. A snapshot
+//! drops all this, so it is read from the oldest files.
+
+use super::{
+    DerivedState, Id, Object, ObjectChange, ObjectData, diff_fields, for_each_changed_object,
+};
+use crate::base::ids::{Offset, Uuid};
+use crate::image::{
+    Change, EventFilter, Image, Observer, RecordResolver, ReplayPass, State, Topic,
+};
+use crate::kafka::codes::ConfigResourceType;
+use crate::log::{Log, Origin};
+use crate::model::nodes::EventTime;
+use crate::source::RecordRef;
+use std::collections::HashMap;
+use std::sync::Arc;
+
+/// When an object was created, and when it last changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Lifetime {
+    /// If it was removed and created again, the last time.
+    pub created: EventTime,
+    /// A record that sets the same values again is no change.
+    pub changed: EventTime,
+}
+
+/// A topic that a RemoveTopicRecord deleted. That record has only its id.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct DeletedTopic {
+    pub name: Arc<str>,
+    /// The record that removed it.
+    pub deletion_origin: Option<Origin>,
+}
+
+/// The past of all objects but partitions, which know their own records.
+#[derive(Debug)]
+pub(crate) struct Lifetimes {
+    /// What the oldest files lead to, without partitions.
+    pub(crate) state: State,
+    pub(crate) changes: LoggedChanges,
+}
+
+/// What happened after the oldest snapshot.
+#[derive(Debug, Default)]
+pub(crate) struct LoggedChanges {
+    by_object: HashMap<Id, Lifetime>,
+    /// By topic name. A config that was deleted has no entry of its own.
+    last_config_changes: HashMap<Arc<str>, EventTime>,
+    pub(crate) deleted_topics: HashMap<Uuid, DeletedTopic>,
+}
+
+impl Lifetimes {
+    /// Replays the longest log that leads to `image`.
+    pub(crate) fn read(image: &Image) -> Self {
+        let log = image.longest_log();
+        let recorder = Recorder { log: &log, changes: LoggedChanges::default() };
+        let mut pass = ReplayPass::new(&log, recorder);
+        pass.read_all();
+
+        let (state, recorder) = pass.finish_with_observer();
+        Self { state, changes: recorder.changes }
+    }
+}
+
+struct Recorder<'a> {
+    log: &'a Log,
+    changes: LoggedChanges,
+}
+
+impl Recorder<'_> {
+    fn object_changed(&mut self, change: ObjectChange<'_>, time: EventTime) {
+        let before = change.before.map(|data| Object::new(self.log, change.id.clone(), data));
+        let after = change.after.map(|data| Object::new(self.log, change.id.clone(), data));
+        if let Some(before) = &before
+            && let Some(after) = &after
+            && are_equal(before, after)
+        {
+            // Later records no longer show that the value is from the snapshot.
+            if let Some(known) = before.origin().map(EventTime::from) {
+                self.changes.by_object.entry(change.id).or_insert(Lifetime::unchanged(known));
+            }
+            return;
+        }
+
+        if let Id::Config(resource, _) = &change.id
+            && resource.kind == ConfigResourceType::TOPIC.0
+        {
+            self.changes.last_config_changes.insert(resource.name.clone(), time);
+        }
+        if after.is_none() {
+            self.changes.by_object.remove(&change.id);
+            return;
+        }
+
+        let first = match before.as_ref().and_then(Object::origin) {
+            Some(origin) => EventTime::from(origin),
+            None => EventTime { is_exact: self.is_creation(&change.id), ..time },
+        };
+        let lifetime =
+            self.changes.by_object.entry(change.id).or_insert(Lifetime::unchanged(first));
+        if before.is_some() {
+            lifetime.changed = time;
+        }
+    }
+
+    /// Whether the first record that the replay has of an object shows that it is new.
+    fn is_creation(&self, id: &Id) -> bool {
+        match id {
+            // Kafka never writes these twice.
+            Id::Topic(_) | Id::Acl(_) | Id::EpochLeader(_) => true,
+            // It may have been in the broker's file long before it was reported.
+            Id::StaticConfig(..) => false,
+            _ => self.log.snapshot().is_some() || self.log.first_applied_offset() <= Offset(0),
+        }
+    }
+}
+
+impl Observer for Recorder<'_> {
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::NoPartitions
+    }
+
+    fn on_change(&mut self, record: RecordRef, change: &Change) {
+        let Some(origin) = self.log.origin(record).filter(|origin| !origin.in_snapshot) else {
+            return;
+        };
+        let time = EventTime::from(&origin);
+
+        if let Change::TopicRemoved { before, .. } = change {
+            let topic = DeletedTopic { name: before.name().clone(), deletion_origin: Some(origin) };
+            self.changes.deleted_topics.insert(before.id(), topic);
+        }
+        for_each_changed_object(change, RecordResolver::from_log(self.log), &mut |change| {
+            self.object_changed(change, time);
+        });
+
+        // The record repeats the voters that stay, which are not reported as changed.
+        if let Change::Voters { before: Some(before), after } = change
+            && let Some(origin) = self.log.origin(before.record)
+        {
+            for voter in &after.voters {
+                let lifetime = Lifetime::unchanged(EventTime::from(&origin));
+                self.changes.by_object.entry(Id::Voter(voter.id.0)).or_insert(lifetime);
+            }
+        }
+    }
+}
+
+impl Lifetime {
+    fn unchanged(created: EventTime) -> Self {
+        Self { created, changed: created }
+    }
+}
+
+fn are_equal(one: &Object<'_>, other: &Object<'_>) -> bool {
+    match one.partition().zip(other.partition()) {
+        Some((a, b)) => a.leader() == b.leader() && a.partition_epoch() == b.partition_epoch(),
+        None => diff_fields(one.id().kind(), Some(one), Some(other)).is_empty(),
+    }
+}
+
+impl<'a> DerivedState<'a> {
+    /// When an object was created and last changed. `None` if no record sets it. A topic changes
+    /// with its configs and with its number of partitions.
+    ///
+    /// Only partitions have one without `with_full_replay`.
+    pub fn lifetime(&self, object: &Object<'a>) -> Option<Lifetime> {
+        if object.partition().is_some() {
+            return Some(Lifetime {
+                created: self
+                    .time_of_record(object, |it| Some(it.partition()?.creation_record()))?,
+                changed: self.time_of_record(object, |it| it.origin_record())?,
+            });
+        }
+
+        let changes = &self.lifetimes()?.changes;
+        let Some(replayed) = self.replayed_object(object) else {
+            return upper_bounds(object);
+        };
+        let logged = changes.by_object.get(object.id()).copied();
+        let mut lifetime = logged.or_else(|| upper_bounds(&replayed))?;
+
+        if let ObjectData::Topic(topic) = object.data() {
+            for change in self.topic_changes(topic).into_iter().flatten() {
+                if change.offset > lifetime.changed.offset {
+                    lifetime.changed = change;
+                }
+            }
+        }
+        Some(lifetime)
+    }
+
+    /// When its configs last changed, and when its last partition was added.
+    fn topic_changes(&self, topic: &'a Topic) -> [Option<EventTime>; 2] {
+        let configs =
+            self.lifetimes().and_then(|all| all.changes.last_config_changes.get(topic.name()));
+        let last = topic
+            .partitions()
+            .last()
+            .and_then(|last| self.object(Id::Partition(topic.id(), last.id())));
+        let added = last.and_then(|last| self.lifetime(&last)).map(|lifetime| lifetime.created);
+        [configs.copied(), added]
+    }
+
+    /// The deleted topics by id, in no order. Empty without `with_full_replay`.
+    pub(crate) fn deleted_topics(&self) -> impl Iterator<Item = (&Uuid, &DeletedTopic)> {
+        self.lifetimes().into_iter().flat_map(|all| &all.changes.deleted_topics)
+    }
+
+    /// When the record was written that `pick` chooses among those of an object. A snapshot gives
+    /// only an upper bound.
+    pub(crate) fn time_of_record(
+        &self,
+        object: &Object<'a>,
+        pick: fn(&Object<'_>) -> Option<RecordRef>,
+    ) -> Option<EventTime> {
+        let time = record_time(object, pick(object)?)?;
+        if time.is_exact || !self.is_full_replay_enabled() {
+            return Some(time);
+        }
+
+        let replayed = self.replayed_object(object);
+        replayed.and_then(|same| record_time(&same, pick(&same)?)).or(Some(time))
+    }
+
+    /// The same object as the oldest files have it. `None` if they do not lead to what the snapshot
+    /// has, since their times then say nothing about it.
+    pub(super) fn replayed_object(&self, object: &Object<'a>) -> Option<Object<'_>> {
+        let state = match object.partition() {
+            Some(_) => self.fully_replayed_state()?,
+            None => &self.lifetimes()?.state,
+        };
+        Object::find(state, object.id().clone()).filter(|other| are_equal(object, other))
+    }
+}
+
+/// All that its last record proves: the object was like this by then.
+fn upper_bounds(object: &Object<'_>) -> Option<Lifetime> {
+    let last_set = EventTime::from(object.origin()?);
+    Some(Lifetime::unchanged(EventTime { is_exact: false, ..last_set }))
+}
+
+fn record_time(object: &Object<'_>, record: RecordRef) -> Option<EventTime> {
+    // This origin is cached.
+    if Some(record) == object.origin_record() {
+        return object.origin().map(EventTime::from);
+    }
+    object.log().origin(record).as_ref().map(EventTime::from)
+}

@@ -1,0 +1,183 @@
+//! Each fact is decided once: all commands and the browser give the same times, causes and names.
+
+use super::coverage::DEMO;
+use crate::cli::{items, kraftlens, only_cluster, run_json};
+use kraftlens::internal::tui::HeadlessApp;
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_else(|| panic!("not a string: {value}"))
+}
+
+/// `15:36:19`.
+fn clock(time: &Value) -> &str {
+    &text(time)[11..19]
+}
+
+/// The records that changed each object, by its name.
+fn changes_by_object() -> BTreeMap<String, Vec<Value>> {
+    let mut changes = BTreeMap::<_, Vec<_>>::new();
+    for event in items(&run_json(&["history", DEMO, "/image"])["events"]) {
+        if event["object"].is_string() && !items(&event["fields"]).is_empty() {
+            changes.entry(text(&event["object"]).to_owned()).or_default().push(event.clone());
+        }
+    }
+    changes
+}
+
+#[test]
+fn every_object_of_the_demo_has_one_story() {
+    let mut browser = HeadlessApp::open(Path::new(DEMO)).unwrap();
+    let story = run_json(&["history", DEMO]);
+
+    let mut partition_count = 0;
+    let mut kinds = Vec::new();
+
+    for (object, events) in changes_by_object() {
+        // Partitions are many and alike. Only audit-0 goes offline, and the next test has all.
+        if events[0]["kind"] == "partition" && object != "partition:audit-0" {
+            partition_count += 1;
+            if partition_count % 64 != 0 {
+                continue;
+            }
+        }
+
+        for event in events.iter().filter(|event| event["event"] != "held") {
+            check_change(&object, &events[0], event, &mut browser);
+            check_wording(event, items(&story["events"]));
+            kinds.push(text(&event["kind"]).to_owned());
+        }
+    }
+
+    for kind in
+        ["feature", "broker", "controller", "topic", "partition", "config", "quota", "acl", "scram"]
+    {
+        assert!(kinds.iter().any(|asked| asked == kind), "{kind}");
+    }
+}
+
+/// `first` is the object's first event.
+fn check_change(object: &str, first: &Value, event: &Value, browser: &mut HeadlessApp) {
+    let offset = event["offset"].as_i64().unwrap();
+    let at = offset.to_string();
+    let before = (offset - 1).to_string();
+
+    let diff = run_json(&["diff", DEMO, "--from", &before, "--to", &at, "--exact"]);
+    let change = items(&diff["changes"]).iter().find(|change| change["object"] == object);
+    assert_eq!(change.map(|change| &change["fields"]), Some(&event["fields"]), "{event}");
+
+    if event["event"] == "removed" {
+        let ran = kraftlens(["cat", DEMO, object]);
+        assert!(ran.status != 0 && ran.err.contains(clock(&event["time"])), "{}", ran.err);
+        return;
+    }
+
+    let cat = run_json(&["cat", DEMO, object, "--at", &at]);
+    let list = run_json(&["list", object, DEMO, "--at", &at]);
+    let node = &cat["nodes"][0];
+    for fields in [&node["fields"], &list["rows"][0]] {
+        assert_eq!(fields["created"], first["time"], "{event}");
+        assert_eq!(fields["changed"], event["time"], "{event}");
+    }
+
+    browser.press(&format!("t:@{at}<Enter>")).wait_for_screen();
+    let screen = browser.press(&format!(":cat {}<Enter>", text(&node["path"]))).wait_for_screen();
+    let shown = format!("{} UTC (offset", clock(&event["time"]));
+    assert!(screen.contains(&shown), "{event}: {screen}");
+}
+
+/// If the cluster's history has an event for the same record, both begin with the same words.
+fn check_wording(event: &Value, story: &[Value]) {
+    for other in story.iter().filter(|other| other["object"] == event["object"]) {
+        let is_same_record =
+            other["offset"] == event["offset"] || other["endOffset"] == event["offset"];
+        if !is_same_record || other["event"] == "restart" || other["event"] == "broker-reconfigured"
+        {
+            continue;
+        }
+
+        let [ours, theirs] = [event, other].map(|it| text(&it["summary"]).split([' ', ':', ';']));
+        assert!(ours.take(3).eq(theirs.take(3)), "{event} {other}");
+        for key in ["time", "principal", "operation", "resource", "before", "after"] {
+            assert_eq!(event[key], other[key], "{key}: {event} {other}");
+        }
+    }
+}
+
+/// By the end of the log, every record is behind a snapshot.
+#[test]
+fn later_snapshots_hide_no_time() {
+    let changes = changes_by_object();
+    for kind in ["acl", "scram", "config", "quota", "broker", "controller", "partition"] {
+        let mut expected = Vec::new();
+        for events in
+            changes.values().filter(|it| it[0]["kind"] == kind && it[0]["topic"] != "invoices")
+        {
+            expected.push(format!("{} {}", events[0]["time"], events.last().unwrap()["time"]));
+        }
+
+        let list = run_json(&["list", kind, DEMO]);
+        let mut listed: Vec<String> = items(&list["rows"])
+            .iter()
+            .map(|row| format!("{} {}", row["created"], row["changed"]))
+            .collect();
+        expected.sort();
+        listed.sort();
+        assert_eq!(listed, expected, "{kind}");
+    }
+}
+
+#[test]
+fn an_outage_has_one_cause_and_one_severity() {
+    let mut browser = HeadlessApp::open(Path::new(DEMO)).unwrap();
+    let story = run_json(&["history", DEMO]);
+    let outages: Vec<_> =
+        items(&story["intervals"]).iter().filter(|it| it["interval"] == "offline").collect();
+    assert_eq!(outages.len(), 2);
+    for outage in outages {
+        assert_eq!(outage["topics"][0], "audit");
+        assert_eq!(outage["causeObject"], "broker:2");
+    }
+
+    // Broker 2 has shut down, is starting again, and has crashed.
+    for at in ["12:50", "12:51:31", "17:30"] {
+        let list = run_json(&["list", "partition:audit-0", DEMO, "--at", at]);
+        let reason = text(&list["rows"][0]["offlineReason"]);
+        assert!(reason.starts_with("broker 2 "), "{reason}");
+        assert!(kraftlens(["cat", DEMO, "partition:audit-0", "--at", at]).out.contains(reason));
+        let diff =
+            kraftlens(["diff", DEMO, "--from", "12:00", "--to", at, "--only", "topic:audit"]);
+        assert!(diff.out.contains(reason), "{}", diff.out);
+
+        let audit = only_cluster(&["audit", DEMO, "--at", at]);
+        let problem = &audit["problems"][0]["problem"];
+        assert_eq!(problem["severity"], "error", "{at}");
+        assert_eq!(problem["evidence"]["objects"][0]["object"], "broker 2");
+        assert_eq!(problem["consequences"][0]["first"], "audit-0");
+        let broker = run_json(&["list", "broker:2", DEMO, "--at", at]);
+        assert!(
+            text(&problem["summary"]).contains(clock(&broker["rows"][0]["changed"])),
+            "{problem}"
+        );
+
+        let screen = browser.press(&format!(":{at}<Enter>")).wait_for_screen();
+        assert!(screen.contains("1 error"), "{screen}");
+    }
+
+    // The restart of broker 1 takes nothing offline.
+    assert_eq!(kraftlens(["audit", DEMO, "--at", "12:27", "--fail-on", "error"]).status, 0);
+}
+
+#[test]
+fn access_events_have_their_subject_as_fields() {
+    let csv = kraftlens(["history", DEMO, "--from", "09:10", "-o", "csv"]).out;
+    for fields in [
+        "User:billing,ALLOW,WRITE,TOPIC,invoices.v2,LITERAL,*,",
+        "User:returns,,,,returns,,,,SCRAM-SHA-512",
+        "User:analytics,,,,user=analytics,,,,consumer_byte_rate",
+    ] {
+        assert!(csv.contains(fields), "{fields}: {csv}");
+    }
+}
