@@ -232,10 +232,11 @@ fn check_plan(bytes: &[u8]) {
 
     let mut names = vec![plan.snapshot_name()];
     for disk in &plan.disks {
-        for name in disk.files.keys() {
-            names.push(name.strip_suffix("/leader-epoch-checkpoint").unwrap_or(name).to_owned());
+        // A file may be inside a partition directory.
+        for path in disk.files.keys().chain(disk.invalid_bytes.keys()).chain(&disk.set_aside) {
+            names.extend(path.splitn(2, '/').map(str::to_owned));
         }
-        names.extend(disk.set_aside.iter().chain(&disk.restore).cloned());
+        names.extend(disk.restore.iter().chain(&disk.read_in_full).cloned());
         names.extend(disk.renames().map(|(_, name)| name));
     }
     for name in names {
@@ -252,7 +253,8 @@ pub fn plans() -> Vec<Vec<u8>> {
             ("t-1/leader-epoch-checkpoint".into(), "0\n0\n".into()),
         ]
         .into(),
-        set_aside: vec!["t-0".into(), "..-1".into()],
+        set_aside: vec!["t-0".into(), "..-1".into(), "t-1/0.index".into()],
+        invalid_bytes: [("t-1/0.log".into(), vec![1..2, 5..9])].into(),
         restore: vec!["t-0.1-stray".into()],
         ..DiskPlan::default()
     };

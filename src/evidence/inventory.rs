@@ -32,6 +32,9 @@ pub struct Inventory<'a> {
     pub image: &'a Image,
     /// The nodes of which a log directory is here, by node id. All others are not given.
     pub brokers: BTreeMap<i32, BrokerInventory<'a>>,
+    /// Whether the operator has said that there are no further disks. What is not here is gone
+    /// then.
+    pub is_complete: bool,
     /// The brokers with a directory of each topic name and partition, assigned or not.
     holders: HashMap<(&'a str, i32), Vec<i32>>,
 }
@@ -68,7 +71,8 @@ impl<'a> Inventory<'a> {
         nodes: impl IntoIterator<Item = (NodeIndex, &'a Node)>,
         image: &'a Image,
     ) -> Self {
-        let mut inventory = Self { image, brokers: BTreeMap::new(), holders: HashMap::new() };
+        let mut inventory =
+            Self { image, brokers: BTreeMap::new(), is_complete: false, holders: HashMap::new() };
         for (index, node) in nodes {
             if let Some(id) = node.id()
                 && !node.log_dirs.is_empty()

@@ -112,6 +112,23 @@ impl Node {
         })
     }
 
+    /// A node with the same metadata on other disks, the first of which gives it its identity. The
+    /// log is not replayed again.
+    pub(crate) fn with_log_dirs(
+        &self,
+        log_dirs: Vec<LogDir>,
+        config: Option<ServerProperties>,
+    ) -> Self {
+        let identity = log_dirs.first().and_then(LogDir::properties).cloned();
+        Self {
+            log_dirs,
+            config,
+            state: self.state.clone(),
+            defects: self.defects.clone(),
+            ..Self::from_log(Arc::new(self.log.with_identity(identity)))
+        }
+    }
+
     /// Its log directory, or its metadata directory or file if that is all there is.
     pub fn path(&self) -> &Path {
         match (self.log_dirs.first(), self.log.dir()) {

@@ -240,6 +240,13 @@ impl Log {
         Self::open(&self.path, &LogOptions { at, base, follow: false, ..self.options.clone() })
     }
 
+    /// The same files beside another `meta.properties`.
+    pub(crate) fn with_identity(&self, identity: Option<MetaProperties>) -> Self {
+        let mut log = self.clone();
+        log.side_files.meta_properties = identity;
+        log
+    }
+
     /// Reads the same files as Kafka does at its next start.
     pub(crate) fn reopen_as_kafka(&self) -> Result<Self> {
         let at = self.cutoff.map(Moment::Offset);

@@ -86,6 +86,7 @@ impl Action {
                  with --reveal: the repair copies its metadata, and this copy is masked",
                 cluster.node_name(*node)
             ),
+            Self::Recover { command, options } => describe_recover(cluster, command, options),
             Self::Edit { edit, .. } => edit.describe(),
             Self::Start { nodes } => format!("start {}", format_node_ids(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
@@ -121,6 +122,22 @@ impl Action {
             _ => None,
         }
     }
+}
+
+fn describe_recover(cluster: &Cluster, command: &str, options: &[String]) -> String {
+    let mut line = command.to_owned();
+    for option in options {
+        line += &format!(" {}", shell_quote(option));
+    }
+
+    let undeletes = options.iter().any(|option| option.starts_with("--undelete"));
+    let condition = if undeletes { "if the deletion was a mistake: " } else { "" };
+    let is_masked = cluster.nodes.iter().any(|node| node.log.is_masked());
+    let input = if is_masked { " on bundles made with --reveal" } else { "" };
+    format!(
+        "{condition}with all nodes stopped, run `{line}`{input} and follow its plan instead. It \
+         keeps the data on the disks"
+    )
 }
 
 impl FileEdit {

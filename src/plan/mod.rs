@@ -3,11 +3,13 @@
 //!
 //! Only this module orders a file change or the start of a voter. Its steps are those that people
 //! can do by hand: stop, start and wait; move and copy files; change owners and `meta.properties`;
-//! run Kafka's own tools. Where these cannot save what is on the disks, the plan is not to start.
+//! run Kafka's own tools. Where these cannot save what is on the disks, the plan is not to start,
+//! and `repair` chooses new metadata that can.
 
 mod describe;
 mod node_repair;
 mod planner;
+pub(crate) mod repair;
 mod replica_repair;
 pub mod revert;
 mod shell_commands;
@@ -101,6 +103,14 @@ pub enum Action {
     UseOriginal {
         /// The node whose metadata is masked.
         node: NodeIndex,
+    },
+    /// Plan a repair with new metadata. It takes the place of the later steps, which lose more or
+    /// do not bring the cluster back.
+    Recover {
+        /// The command line, up to its paths.
+        command: String,
+        /// The options to add. The operator has to fill in a `VERSION`.
+        options: Vec<String>,
     },
     /// Change a stopped node's files.
     Edit {
@@ -254,6 +264,17 @@ pub fn assess(
     options: &DiagnoseOptions,
     progress: &dyn Progress,
 ) -> Option<Assessment> {
+    let mut assessment = assess_by_hand(cluster, options, progress)?;
+    repair::offer_repair(&mut assessment);
+    Some(assessment)
+}
+
+/// Like [`assess`], but without trying a repair with new metadata.
+pub(crate) fn assess_by_hand(
+    cluster: Cluster,
+    options: &DiagnoseOptions,
+    progress: &dyn Progress,
+) -> Option<Assessment> {
     let diagnosis = diagnose(&cluster, options, progress)?;
     let plan = plan(&cluster, &diagnosis);
     Some(Assessment { cluster, diagnosis, plan })
@@ -279,16 +300,6 @@ impl Assessment {
         });
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
         steps.chain(note.into_iter().flat_map(|cause| &cause.problem.fixes).map(|fix| (fix, None)))
-    }
-
-    /// Whether steps by hand cannot bring the cluster back with all its data, but new metadata may.
-    pub fn needs_metadata_rebuild(&self) -> bool {
-        if self.cluster.partly_applied_recovery().is_some() {
-            return false;
-        }
-        self.plan.safety == Safety::DoNotStart
-            || !self.plan.loss.is_empty()
-            || self.diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some())
     }
 
     /// What to do first, in a sentence. `None` if there is nothing to do.

@@ -1,56 +1,28 @@
-//! Brings a dead cluster back with its data: rebuilds the metadata, fits it to the partition
-//! directories, and gives every node one new snapshot. `docs/recovery.md` is the runbook.
+//! Brings a dead cluster back with its data. `docs/recovery.md` is the runbook.
 //!
-//! [`recover`] only reads. Whatever it cannot keep or has to guess becomes a [`Note`], and whatever
-//! it cannot do safely a [`Refusal`].
+//! `plan::repair` chooses the repair. [`recover`] writes it as a plan with one new snapshot for all
+//! nodes, and proves it on the disks as they will be. It only reads; `apply` changes the files.
 
 #[cfg(feature = "cli")]
 pub mod apply;
-mod cluster_identity;
-mod features;
-mod log_dir_scan;
-mod nodes;
-mod notes;
+mod checksums;
+mod disk_plan;
 mod plan_file;
-mod refusal;
-mod replica_placement;
+mod proof;
 mod snapshot;
-mod source_selection;
-mod topics;
-mod verify;
 
-pub use notes::{Note, NoteCode, NoteItem, NoteSection};
+pub use crate::plan::repair::{
+    Note, NoteCode, NoteItem, NoteSection, Reason, RecoverOptions, Refusal, SimplerRepair,
+    SourceCopy,
+};
 pub use plan_file::{DiskPlan, RecoveryPlan};
-pub use refusal::{Reason, Refusal};
 
-use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
-use crate::diagnosis::{DiagnoseOptions, Scope};
+use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::Evidence;
-use crate::plan::{Assessment, Safety, assess};
-use nodes::NodePlanner;
-use notes::Notes;
+use crate::plan::assess_by_hand;
+use crate::plan::repair::choose_repair;
+use rayon::prelude::*;
 use serde::Serialize;
-use source_selection::MetadataCopies;
-use std::path::PathBuf;
-
-/// What only the operator knows.
-#[derive(Clone, Debug, Default)]
-pub struct RecoverOptions {
-    /// Names or ids of deleted topics to bring back.
-    pub topics_to_undelete: Vec<String>,
-    /// Of several topics with one name, the one to keep.
-    pub keep_topic_ids: Vec<Uuid>,
-    /// Keys of dynamic configs to remove from all resources.
-    pub drop_configs: Vec<String>,
-    /// The release or metadata.version to use if no copy has a feature level.
-    pub fallback_release: Option<String>,
-    /// Nodes that will never return with their disks.
-    pub lost_nodes: Vec<i32>,
-    /// Whether the retention in outdated metadata is known to be right.
-    pub keep_retention: bool,
-    /// The copy to start from, instead of the best one.
-    pub source_copy: Option<PathBuf>,
-}
 
 /// A repair, and what the operator has to know before applying it.
 #[derive(Debug)]
@@ -63,23 +35,6 @@ pub struct Recovery {
     pub notes: Vec<Note>,
     /// What `apply` needs.
     pub plan: RecoveryPlan,
-}
-
-/// The copy of the metadata that a repair starts from.
-#[derive(Debug, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct SourceCopy {
-    /// Where it is.
-    pub path: String,
-    /// Its last offset.
-    pub offset: Offset,
-    /// The epoch of that offset.
-    pub epoch: Epoch,
-    /// When that record was written. Later changes are unknown.
-    pub time: Timestamp,
-    /// Why it was chosen, for people.
-    pub reason: String,
 }
 
 /// The cluster after a repair.
@@ -101,17 +56,6 @@ pub struct RepairedCluster {
     pub partitions: usize,
 }
 
-/// A simpler way than a repair with new metadata.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
-pub enum SimplerRepair {
-    /// Start the nodes as they are.
-    PlainStart,
-    /// Follow the steps of `audit`.
-    ByHand,
-}
-
 impl Recovery {
     /// Whether anything is or may be lost.
     pub fn may_have_losses(&self) -> bool {
@@ -121,30 +65,14 @@ impl Recovery {
     /// A way without this repair that loses nothing, according to the diagnosis of the same files.
     pub fn simpler_repair(&self, evidence: &Evidence) -> Option<SimplerRepair> {
         let [cluster] = evidence.clusters.as_slice() else { return None };
-        // The diagnosis knows neither the operator's wishes nor the segments of partitions.
-        let needs_repair = |note: &Note| {
-            matches!(
-                note.code,
-                NoteCode::DroppedConfig | NoteCode::LostNode | NoteCode::IncompleteReplica
-            )
-        };
-        if self.may_have_losses() || self.notes.iter().any(needs_repair) {
+        // The diagnosis does not know the operator's wishes.
+        let mut codes = self.notes.iter().map(|note| note.code);
+        let is_wanted =
+            codes.any(|code| matches!(code, NoteCode::DroppedConfig | NoteCode::LostNode));
+        if is_wanted || self.may_have_losses() {
             return None;
         }
-        let assessment = assess(cluster.clone(), &DiagnoseOptions::default(), &())?;
-        let Assessment { diagnosis, plan, .. } = &assessment;
-        if assessment.needs_metadata_rebuild()
-            || plan.safety != Safety::Safe
-            || !plan.loss.is_empty()
-        {
-            return None;
-        }
-        let has_file_problem =
-            diagnosis.actionable_causes().any(|cause| cause.scope != Scope::State);
-        match diagnosis.worst_severity() {
-            None => Some(SimplerRepair::PlainStart),
-            Some(_) => has_file_problem.then_some(SimplerRepair::ByHand),
-        }
+        assess_by_hand(cluster.clone(), &DiagnoseOptions::default(), &())?.simpler_repair()
     }
 }
 
@@ -158,44 +86,45 @@ pub fn recover(
     backups: &Evidence,
     options: &RecoverOptions,
 ) -> Result<Recovery, Refusal> {
-    if let Some(error) = evidence.read_errors.iter().chain(&backups.read_errors).next() {
-        return Err(Reason::Unreadable.refuse(
-            error,
-            "a repair has to see every file: check the path and its permissions, or pack the \
-             bundle again",
-        ));
-    }
-    let mut notes = Notes::default();
-    let disks = log_dir_scan::read_disks(evidence)?;
-    let dirs = log_dir_scan::index_partitions(&disks, &mut notes)?;
-    cluster_identity::check_backups(backups, &disks, &dirs, options)?;
-    let copies = MetadataCopies::choose(evidence, backups, &dirs, options)?;
-    let features = features::choose_feature_levels(&copies, options, &mut notes)?;
-    let mut nodes = NodePlanner::new(
-        &disks,
-        &copies,
-        features.metadata_version.level,
-        &options.lost_nodes,
-        &mut notes,
-    )?;
-    let topics = topics::reconcile_with_disks(&copies, &dirs, &mut nodes, options, &mut notes)?;
-    let content = snapshot::SnapshotContent {
-        copies: &copies,
-        nodes: &nodes,
-        topics: &topics,
-        features: &features,
+    check_exact(evidence)?;
+    check_exact(backups)?;
+    let mut repair = choose_repair(&evidence.clusters, &backups.clusters, options)?;
+
+    let (end_offset, epoch) = repair.snapshot_id;
+    let metadata_version = repair.features.metadata_version.level;
+    let plan = RecoveryPlan {
+        cluster_id: repair.cluster_id.clone(),
+        end_offset: end_offset.0,
+        epoch: epoch.0,
+        metadata_version,
+        disks: repair.disks.all.par_iter().map(DiskPlan::new).collect::<Result<_, _>>()?,
+        snapshot: snapshot::write_snapshot(&mut repair, options)?,
     };
-    let snapshot = content.to_snapshot_bytes(options, &mut notes)?;
+    proof::prove(&plan, &mut repair)?;
+
     let repaired_cluster = RepairedCluster {
-        metadata_version: features.metadata_version.level,
-        is_dynamic: !nodes.voter_endpoints.is_empty(),
-        voters: nodes.controllers.clone(),
-        brokers: nodes.brokers.clone(),
-        topics: topics.len(),
-        partitions: topics.iter().map(|topic| topic.partitions.len()).sum(),
+        metadata_version,
+        topics: repair.topics.len(),
+        partitions: repair.partition_count(),
+        is_dynamic: !repair.members.voter_endpoints.is_empty(),
+        voters: repair.members.controllers,
+        brokers: repair.members.brokers,
     };
-    let plan = nodes.into_plan(snapshot)?;
-    verify::check_repair(&plan, &repaired_cluster, &mut notes)?;
-    let notes = notes.finish();
-    Ok(Recovery { source: copies.source_summary(), repaired_cluster, notes, plan })
+    Ok(Recovery { source: repair.source, repaired_cluster, notes: repair.notes.finish(), plan })
+}
+
+/// Refuses unless every file was read as it is on its node.
+fn check_exact(evidence: &Evidence) -> Result<(), Refusal> {
+    if let Some(error) = evidence.read_errors.first() {
+        let hint = "a repair has to see every file: check the path and its permissions, or pack \
+             the bundle again";
+        return Err(Reason::Unreadable.refuse(error, hint));
+    }
+
+    let mut nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes);
+    if let Some(node) = nodes.find(|node| node.log.is_masked()) {
+        let message = format!("{} is masked: its secrets are gone", node.path().display());
+        return Err(Reason::SecretsMasked.refuse(message, "make an exact bundle of this node"));
+    }
+    Ok(())
 }

@@ -3,22 +3,29 @@
 //! It has no paths, only the names of entries in a log directory, and only such names as Kafka
 //! gives.
 
-use super::log_dir_scan::META_PROPERTIES;
-use super::refusal::{Reason, Refusal};
+use super::{Reason, Refusal};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::text::Hex;
-use crate::evidence::log_dirs::DirName;
 use crate::log::writer::snapshot_name;
 use crate::log::{DAMAGED_PLAN_MESSAGE, PlanContainer};
+use crate::plan::repair::{META_PROPERTIES, name_without_suffix};
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 /// How much of the SHA-256 names a plan. With 8 bytes, anybody could make two plans with one id.
 const ID_BYTES: usize = 16;
 
 /// The file in a partition directory that lists where each leader epoch begins.
 pub(super) const EPOCH_CHECKPOINT_FILE: &str = "leader-epoch-checkpoint";
+
+/// The file in a partition directory that has its topic id.
+pub(super) const PARTITION_METADATA: &str = "partition.metadata";
+
+/// The indexes of a segment that Kafka rebuilds when they are missing.
+pub(super) const INDEX_EXTENSIONS: [&str; 2] = ["index", "timeindex"];
 
 /// The files in which a broker keeps an offset for each partition.
 pub(super) const OFFSET_CHECKPOINT_FILES: [&str; 4] = [
@@ -59,19 +66,59 @@ pub struct DiskPlan {
     pub checksum: u32,
     /// Whether it gets the new snapshot.
     pub has_metadata: bool,
-    /// Small files to replace, with their new text. Only the list of epochs is inside a partition
-    /// directory.
+    /// Small files to replace, with their new text.
     pub files: BTreeMap<String, String>,
-    /// Partition directories to take out of Kafka's reach.
+    /// Partition directories, indexes and offset checkpoints to take out of Kafka's reach.
     pub set_aside: Vec<String>,
     /// Partition directories that lose their suffix.
     pub restore: Vec<String>,
+    /// Segments to replace with a copy that lacks these ranges of bytes, which are in order.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub invalid_bytes: BTreeMap<String, Vec<Range<u64>>>,
+    /// Damaged partition directories whose part of the checksum comes from reading every batch.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub read_in_full: BTreeSet<String>,
 }
 
-/// The name without its suffix; `None` for anything but a partition directory.
-fn name_without_suffix(name: &str) -> Option<String> {
-    let DirName::Partition { topic, partition, .. } = DirName::parse(name) else { return None };
-    (!name.contains(['/', '\\', '\0'])).then(|| format!("{topic}-{partition}"))
+/// What a path relative to a log directory names.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Entry {
+    MetaProperties,
+    OffsetCheckpoint,
+    PartitionDir,
+    PartitionTextFile,
+    Segment,
+    Index,
+    /// A repair never touches it.
+    Foreign,
+}
+
+impl Entry {
+    fn new(path: &str) -> Self {
+        match path.split_once('/') {
+            None if path == META_PROPERTIES => Self::MetaProperties,
+            None if OFFSET_CHECKPOINT_FILES.contains(&path) => Self::OffsetCheckpoint,
+            None if name_without_suffix(path).is_some() => Self::PartitionDir,
+            Some((dir, file)) if name_without_suffix(dir).is_some() => Self::in_partition(file),
+            _ => Self::Foreign,
+        }
+    }
+
+    fn in_partition(file: &str) -> Self {
+        if file == EPOCH_CHECKPOINT_FILE || file == PARTITION_METADATA {
+            return Self::PartitionTextFile;
+        }
+        match file.split_once('.') {
+            Some((base, _)) if base.parse::<i64>().is_err() => Self::Foreign,
+            Some((_, "log")) => Self::Segment,
+            Some((_, extension)) if INDEX_EXTENSIONS.contains(&extension) => Self::Index,
+            _ => Self::Foreign,
+        }
+    }
+}
+
+fn are_all<'a>(paths: impl IntoIterator<Item = &'a String>, kinds: &[Entry]) -> bool {
+    paths.into_iter().all(|path| kinds.contains(&Entry::new(path)))
 }
 
 impl DiskPlan {
@@ -81,21 +128,24 @@ impl DiskPlan {
     }
 
     fn is_valid(&self) -> bool {
-        let mut sources = BTreeSet::new();
-        let mut targets = BTreeSet::new();
-        let is_replaceable = |name: &String| match name.split_once('/') {
-            Some((dir, file)) => {
-                file == EPOCH_CHECKPOINT_FILE && name_without_suffix(dir).is_some()
-            }
-            None => name == META_PROPERTIES || OFFSET_CHECKPOINT_FILES.contains(&&**name),
+        use Entry::{
+            Index, MetaProperties, OffsetCheckpoint, PartitionDir, PartitionTextFile, Segment,
         };
-        self.files.keys().all(is_replaceable)
-            && self
-                .set_aside
-                .iter()
-                .chain(&self.restore)
-                .all(|name| name_without_suffix(name).is_some() && sources.insert(name))
-            && self.renames().all(|(from, to)| from != to && targets.insert(to))
+        let has_only_known_names =
+            are_all(self.files.keys(), &[MetaProperties, OffsetCheckpoint, PartitionTextFile])
+                && are_all(&self.set_aside, &[PartitionDir, Index, OffsetCheckpoint])
+                && are_all(self.restore.iter().chain(&self.read_in_full), &[PartitionDir])
+                && are_all(self.invalid_bytes.keys(), &[Segment]);
+
+        let moves_each_once =
+            self.files.keys().chain(&self.set_aside).chain(&self.restore).all_unique()
+                && self.renames().all(|(from, to)| from != to)
+                && self.renames().map(|(_, to)| to).all_unique();
+        let has_ordered_ranges = self
+            .invalid_bytes
+            .values()
+            .all(|ranges| ranges.iter().flat_map(|bytes| [bytes.start, bytes.end]).is_sorted());
+        has_only_known_names && moves_each_once && has_ordered_ranges
     }
 }
 

@@ -33,6 +33,7 @@ enum ResolvedPath<'a> {
     Disk(Cow<'a, Path>),
     ArchiveMember(&'a Archive, Cow<'a, Path>),
     Memory(&'a [u8]),
+    MemoryDir,
     Missing,
 }
 
@@ -124,6 +125,7 @@ impl Storage {
             ResolvedPath::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
             ResolvedPath::ArchiveMember(archive, path) => archive.read_member(&path, None),
             ResolvedPath::Memory(content) => Ok((Bytes::Owned(content.into()), None)),
+            ResolvedPath::MemoryDir => Err(io::ErrorKind::IsADirectory.into()),
             ResolvedPath::Missing => Err(io::ErrorKind::NotFound.into()),
         };
         let (bytes, damage) = content.map_err(|error| Error::io(error, path))?;
@@ -161,6 +163,7 @@ impl Storage {
                 FileReader::Memory(archive.read_member(&path, None)?.0)
             }
             ResolvedPath::Memory(content) => FileReader::Memory(Bytes::Owned(content.into())),
+            ResolvedPath::MemoryDir => return Err(io::ErrorKind::IsADirectory.into()),
             ResolvedPath::Missing => return Err(io::ErrorKind::NotFound.into()),
         })
     }
@@ -176,6 +179,7 @@ impl Storage {
                 None => archive.is_dir(&path).then_some((EntryKind::Dir, 0)),
             },
             ResolvedPath::Memory(content) => Some((EntryKind::File, content.len() as u64)),
+            ResolvedPath::MemoryDir => Some((EntryKind::Dir, 0)),
             ResolvedPath::Missing => None,
         }
     }
@@ -272,6 +276,7 @@ impl Storage {
                     Some((OverlayEntry::CopyOf(files, original), rest)) => {
                         files.entries(&original.iter().chain(rest).collect::<PathBuf>())?
                     }
+                    Some((OverlayEntry::NewDir, rest)) if rest == Path::new("") => Vec::new(),
                     Some(_) => return Err(io::ErrorKind::NotFound.into()),
                 };
                 entries.iter_mut().for_each(|entry| {
@@ -403,6 +408,7 @@ pub struct Overlay(BTreeMap<PathBuf, OverlayEntry>);
 #[derive(Clone, Debug)]
 enum OverlayEntry {
     Removed,
+    NewDir,
     CopyOf(Storage, PathBuf),
     Content(Arc<[u8]>),
 }
@@ -415,6 +421,11 @@ impl Overlay {
     /// Makes `path` a copy of the file or directory `original` in `files`.
     pub(crate) fn copy_from(&mut self, path: &Path, files: Storage, original: &Path) {
         self.set(path, OverlayEntry::CopyOf(files, original.into()));
+    }
+
+    /// Makes `path` an empty directory.
+    pub(crate) fn create_dir(&mut self, path: &Path) {
+        self.set(path, OverlayEntry::NewDir);
     }
 
     pub(crate) fn write(&mut self, path: &Path, content: Vec<u8>) {
@@ -441,6 +452,7 @@ impl Overlay {
             Some((OverlayEntry::Content(content), rest)) if rest == Path::new("") => {
                 ResolvedPath::Memory(content)
             }
+            Some((OverlayEntry::NewDir, rest)) if rest == Path::new("") => ResolvedPath::MemoryDir,
             Some(_) => ResolvedPath::Missing,
         }
     }

@@ -84,6 +84,12 @@ impl OffsetCheckpoints {
         entry.copied().unwrap_or_default()
     }
 
+    pub(crate) fn remove(&mut self, topic: &str, partition: i32) {
+        if let Some(partitions) = self.by_topic.get_mut(topic) {
+            partitions.remove(&partition);
+        }
+    }
+
     /// Each topic and partition that the broker had here, with an offset that its log had reached.
     pub fn reached_offsets(&self) -> impl Iterator<Item = (&String, &i32, Offset)> {
         self.by_topic.iter().flat_map(|(topic, partitions)| {

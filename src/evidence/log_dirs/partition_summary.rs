@@ -51,6 +51,9 @@ pub struct PartitionSummary {
     /// The offsets that the last batch skips. Unless the log is compacted, its header is damaged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offset_jump: Option<Range<Offset>>,
+    /// The byte of the newest segment at which that batch begins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub offset_jump_position: Option<u64>,
     /// An offset beyond its end that the name of an index or a producer snapshot has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_end: Option<Offset>,
@@ -94,13 +97,6 @@ impl PartitionSummary {
     /// outlast a change of `cleanup.policy`.
     pub(crate) fn unexplained_gaps(&self, compacted_below: Option<Offset>) -> &[Range<Offset>] {
         &self.gaps[..self.gaps.partition_point(|gap| Some(gap.end) > compacted_below)]
-    }
-
-    pub(crate) fn has_any_offset_in(&self, range: &Range<Offset>) -> bool {
-        let start = range.start.max(self.start_offset);
-        let end = range.end.min(self.end_offset);
-        let gap = self.gaps.get(self.gaps.partition_point(|gap| gap.start > start));
-        start < end && gap.is_none_or(|gap| gap.end < end)
     }
 
     pub(crate) fn has_all_offsets_in(&self, range: &Range<Offset>) -> bool {
@@ -165,6 +161,7 @@ impl PartitionSummary {
 
         self.newest_segment_base_and_size = Some((segment.base, scan.size));
         self.offset_jump = scan.offset_jump.clone();
+        self.offset_jump_position = scan.offset_jump_position;
         self.end_offset = scan.end;
         if let Some(first) = scan.damage.iter().find(|damage| damage.kind == DamageKind::Corrupt) {
             self.end_offset = first.offsets.start;
@@ -250,7 +247,13 @@ impl PartitionFiles {
             return None;
         }
         let offsets = base..segment.next_base.unwrap_or(base);
-        Some(SegmentDamage { kind: DamageKind::Missing, segment: base, position: 0, offsets })
+        Some(SegmentDamage {
+            kind: DamageKind::Missing,
+            segment: base,
+            position: 0,
+            length: 0,
+            offsets,
+        })
     }
 
     // Kafka: a producer snapshot is named after the end of the log at that time, and a truncation

@@ -31,6 +31,8 @@ pub struct SegmentDamage {
     pub segment: Offset,
     /// The byte of the segment at which it begins.
     pub position: u64,
+    /// How many invalid bytes follow from there.
+    pub length: u64,
     /// The offsets that belong there. Empty at the end of the log, where no neighbor shows them.
     pub offsets: Range<Offset>,
 }
@@ -67,6 +69,8 @@ pub(super) struct SegmentScan {
     pub damage: Vec<SegmentDamage>,
     /// The offsets that the last valid batch skips.
     pub offset_jump: Option<Range<Offset>>,
+    /// The byte at which that batch begins, if it skips any.
+    pub offset_jump_position: Option<u64>,
 }
 
 impl Segment<'_> {
@@ -127,16 +131,24 @@ impl Segment<'_> {
 
             if bytes.start > last_valid_bytes.end {
                 let offsets = scan.end..header.base_offset;
-                scan.add_damage(self.damage(DamageKind::Corrupt, last_valid_bytes.end, offsets));
+                let invalid = last_valid_bytes.end..bytes.start;
+                scan.add_damage(self.damage(DamageKind::Corrupt, invalid, offsets));
                 scan.end = header.base_offset;
             }
             scan.add_batch(&header);
             last_valid_bytes = bytes;
         }
 
+        if scan.offset_jump.is_some() {
+            scan.offset_jump_position = Some(last_valid_bytes.start);
+        }
         if last_valid_bytes.end < scan.size {
             let offsets = scan.end..self.next_base.unwrap_or(scan.end);
-            scan.damage.push(self.damage(DamageKind::Torn, last_valid_bytes.end, offsets));
+            scan.damage.push(self.damage(
+                DamageKind::Torn,
+                last_valid_bytes.end..scan.size,
+                offsets,
+            ));
         }
         Ok(scan)
     }
@@ -148,8 +160,9 @@ impl Segment<'_> {
             && (header.base_offset == expected || (header.base_offset > expected && is_in_segment))
     }
 
-    fn damage(&self, kind: DamageKind, position: u64, offsets: Range<Offset>) -> SegmentDamage {
-        SegmentDamage { kind, segment: self.base, position, offsets }
+    fn damage(&self, kind: DamageKind, bytes: Range<u64>, offsets: Range<Offset>) -> SegmentDamage {
+        let length = bytes.end - bytes.start;
+        SegmentDamage { kind, segment: self.base, position: bytes.start, length, offsets }
     }
 }
 
@@ -168,7 +181,10 @@ impl SegmentScan {
 
     fn add_damage(&mut self, damage: SegmentDamage) {
         match self.damage.get_mut(MAX_DAMAGE_ENTRIES - 1) {
-            Some(last) => last.offsets.end = damage.offsets.end,
+            Some(last) => {
+                last.offsets.end = damage.offsets.end;
+                last.length = damage.position + damage.length - last.position;
+            }
             None => self.damage.push(damage),
         }
     }

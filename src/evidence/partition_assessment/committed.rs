@@ -45,11 +45,16 @@ fn committed_end(replicas: &[Replica<'_>], copies: &[&ReplicaCopy<'_>]) -> Offse
 }
 
 /// Whether an in-sync replica, or at least its checkpoint, can show where the partition ended.
-pub(super) fn is_end_known(replicas: &[Replica<'_>]) -> bool {
+pub(super) fn is_end_known(replicas: &[Replica<'_>], spares: &[ReplicaCopy<'_>]) -> bool {
+    if replicas.is_empty() {
+        return spares.iter().any(|copy| !copy.is_outdated);
+    }
+
     let has_in_sync = replicas.iter().any(|replica| replica.is_in_sync);
     replicas.iter().filter(|replica| replica.is_in_sync || !has_in_sync).any(|replica| {
         replica.is_unknown()
             || replica.high_watermark.is_some()
+            || spares.iter().any(|copy| copy.broker == replica.broker && !copy.is_outdated)
             || replica.copy.as_ref().is_some_and(|copy| !copy.is_outdated)
     })
 }

@@ -3,6 +3,7 @@
 //! Every statement about missing messages rests on this, in a diagnosis and in a repair.
 
 mod committed;
+mod divergence;
 mod replica_copy;
 
 pub use replica_copy::ReplicaCopy;
@@ -78,6 +79,8 @@ struct PartitionKey<'k> {
     topic: &'k str,
     topic_id: Uuid,
     partition: i32,
+    /// Whether other metadata than that of the inventory has its topic compacted.
+    is_compacted: bool,
 }
 
 impl PartitionKey<'_> {
@@ -86,6 +89,12 @@ impl PartitionKey<'_> {
         disk.dirs_named(self.topic, self.partition).iter().filter(move |dir| {
             dir.valid_topic_id().map_or(dir.suffix.is_none(), |id| id == self.topic_id)
         })
+    }
+
+    fn is_checkpointed_on(self, disk: &LogDir) -> bool {
+        // The first lookup is the cheaper one, and rules out most disks.
+        disk.checkpoints.get(self.topic, self.partition).high_watermark.is_some()
+            && self.checkpointed_on(disk).high_watermark.is_some()
     }
 
     /// Its entries in the checkpoints of a disk, unless they may be those of an earlier topic with
@@ -105,25 +114,59 @@ impl PartitionKey<'_> {
 impl<'a> Inventory<'a> {
     /// Assesses a partition, which the metadata need not have. It reads no file.
     pub fn assess(&self, topic: &str, topic_id: Uuid, partition: i32) -> PartitionAssessment<'a> {
-        let key = PartitionKey { topic, topic_id, partition };
-        let mut copies = replica_copy::find_copies(self, key);
-
         let known =
             self.image.topics().by_id(topic_id).and_then(|topic| topic.partition(partition));
-        let mut replicas = match known {
-            Some(known) => assigned_replicas(&self.image.partition_view(known)),
-            None => replicas_in_use(&copies),
+        let Some(known) = known else {
+            return self.assess_unassigned(topic, topic_id, partition, false);
         };
+
+        let key = PartitionKey { topic, topic_id, partition, is_compacted: false };
+        let replicas = assigned_replicas(&self.image.partition_view(known));
+        self.assess_replicas(key, replicas, replica_copy::find_copies(self, key))
+    }
+
+    /// Assesses a partition by the disks alone, because its assignment is unknown or outdated.
+    pub(crate) fn assess_unassigned(
+        &self,
+        topic: &str,
+        topic_id: Uuid,
+        partition: i32,
+        is_compacted: bool,
+    ) -> PartitionAssessment<'a> {
+        let key = PartitionKey { topic, topic_id, partition, is_compacted };
+        let copies = replica_copy::find_copies(self, key);
+
+        // Nothing shows which replicas were in sync.
+        let mut replicas = Vec::new();
+        for (&id, broker) in &self.brokers {
+            let is_in_use =
+                copies.iter().any(|copy| copy.broker == id && copy.dir.suffix.is_none());
+            if is_in_use || broker.node.log_dirs.iter().any(|disk| key.is_checkpointed_on(disk)) {
+                replicas.push(Replica::not_given(id, Uuid::UNASSIGNED, false));
+            }
+        }
+        self.assess_replicas(key, replicas, copies)
+    }
+
+    fn assess_replicas(
+        &self,
+        key: PartitionKey<'_>,
+        mut replicas: Vec<Replica<'a>>,
+        mut copies: Vec<ReplicaCopy<'a>>,
+    ) -> PartitionAssessment<'a> {
         for replica in &mut replicas {
             if let Some(broker) = self.brokers.get(&replica.broker) {
                 replica.locate(broker, key, &mut copies);
+            }
+            if self.is_complete && replica.presence == Presence::NotGiven {
+                replica.presence = Presence::Gone;
             }
         }
 
         committed::mark_diverged(&mut replicas);
         PartitionAssessment {
             committed: committed::committed_offsets(&replicas, &copies),
-            is_end_known: committed::is_end_known(&replicas),
+            is_end_known: committed::is_end_known(&replicas, &copies),
             replicas,
             spare_copies: copies,
         }
@@ -139,15 +182,6 @@ fn assigned_replicas<'a>(view: &PartitionView<'_>) -> Vec<Replica<'a>> {
     assignments
         .map(|(broker, directory)| Replica::not_given(broker, directory, in_sync.contains(&broker)))
         .collect()
-}
-
-/// Without metadata, nothing shows which replicas were in sync.
-fn replicas_in_use<'a>(copies: &[ReplicaCopy<'a>]) -> Vec<Replica<'a>> {
-    let in_use = copies.iter().filter(|copy| copy.dir.suffix.is_none());
-    let mut replicas: Vec<_> =
-        in_use.map(|copy| Replica::not_given(copy.broker, Uuid::UNASSIGNED, false)).collect();
-    replicas.dedup_by_key(|replica| replica.broker);
-    replicas
 }
 
 impl<'a> Replica<'a> {

@@ -43,6 +43,8 @@ pub struct ReplicaCopy<'a> {
     pub last_epoch: Option<Epoch>,
     /// Whether its disk is from before the last run of its broker.
     pub is_outdated: bool,
+    /// Whether the lists of epochs of its partition differ, and compaction may explain that.
+    pub(super) epochs_may_begin_late: bool,
 }
 
 /// All directories of a partition that could be read.
@@ -63,9 +65,16 @@ pub(super) fn find_copies<'a>(
     // The cleaner of any replica counts: a follower copies its leader's gaps, and they outlast a
     // change of cleanup.policy.
     let cleaned = copies.iter().filter_map(|copy| key.checkpointed_on(copy.disk).cleaned).max();
+    let lists_differ = copies.iter().any(|copy| copy.summary.epochs != copies[0].summary.epochs);
     for copy in &mut copies {
         let broker = &inventory.brokers[&copy.broker];
-        let configs = TopicConfigs { image: inventory.image, broker, topic: key.topic };
+        let configs = TopicConfigs {
+            image: inventory.image,
+            broker,
+            topic: key.topic,
+            is_compacted: key.is_compacted,
+        };
+        copy.epochs_may_begin_late = lists_differ && configs.may_be_compacted();
         copy.remove_unexplained_gaps(&configs, cleaned);
         // A running broker does not change its segments and its other files in one step.
         if broker.run_state != RunState::Running {
@@ -107,6 +116,7 @@ impl<'a> ReplicaCopy<'a> {
             expires_early_below: None,
             last_epoch: summary.last_epoch,
             is_outdated: broker.is_outdated(disk),
+            epochs_may_begin_late: false,
         })
     }
 
@@ -207,6 +217,7 @@ struct TopicConfigs<'a> {
     image: &'a Image,
     broker: &'a BrokerInventory<'a>,
     topic: &'a str,
+    is_compacted: bool,
 }
 
 impl TopicConfigs<'_> {
@@ -220,6 +231,7 @@ impl TopicConfigs<'_> {
     /// Kafka compacts its internal topics, which is known even if their configs are lost.
     fn may_be_compacted(&self) -> bool {
         ["__consumer_offsets", "__transaction_state"].contains(&self.topic)
+            || self.is_compacted
             || self.contains("cleanup.policy", "compact")
     }
 }

@@ -1,6 +1,6 @@
 //! An open directory. Every change goes through one, so that no link can redirect it.
 
-use crate::recover::log_dir_scan::refuse_link;
+use crate::plan::repair::refuse_link;
 use crate::recover::{Reason, Refusal};
 use rustix::fs::{self as sys, Access, AtFlags, FileType, Mode, OFlags, Stat};
 use rustix::io::Errno;

@@ -4,11 +4,12 @@ use super::dir_handle::{DirHandle, current_uid, file_type, mode, refuse_changed,
 use super::lock::LockedDir;
 use super::matching::{Checksums, read_checksums};
 use super::owner::Owner;
+use super::partition_files::ValidBytes;
 use crate::base::bytes::crc32c;
 use crate::log::METADATA_DIR;
-use crate::recover::log_dir_scan::{
-    FileChecksum, MAX_META_PROPERTIES_BYTES, META_PROPERTIES, combine_checksums,
-    metadata_dir_checksum,
+use crate::plan::repair::META_PROPERTIES;
+use crate::recover::checksums::{
+    FileChecksum, MAX_META_PROPERTIES_BYTES, combine_checksums, metadata_dir_checksum,
 };
 use crate::recover::{DiskPlan, Reason, RecoveryPlan, Refusal};
 use rustix::fs::{FileType, Mode};
@@ -73,12 +74,17 @@ impl DiskRepair<'_> {
         self.dir().has(&self.backup_part("new"))
     }
 
-    fn replaced_checkpoints(&self) -> impl Iterator<Item = &str> {
+    fn replaced_text_files(&self) -> impl Iterator<Item = &str> {
         self.plan.files.keys().map(String::as_str).filter(|name| *name != META_PROPERTIES)
     }
 
+    /// All but `meta.properties`, which has its own place in the order.
+    pub(super) fn replaced_files(&self) -> impl Iterator<Item = &str> {
+        self.replaced_text_files().chain(self.plan.invalid_bytes.keys().map(String::as_str))
+    }
+
     fn staged_names(&self) -> Vec<&str> {
-        let mut names: Vec<_> = self.replaced_checkpoints().collect();
+        let mut names: Vec<_> = self.replaced_files().collect();
         if self.plan.has_metadata {
             names.push(METADATA_DIR);
         }
@@ -112,7 +118,7 @@ impl DiskRepair<'_> {
     pub(super) fn outgoing(&self) -> Result<Moves, Refusal> {
         let moved_in: BTreeSet<_> = self.incoming()?.done.into_iter().map(|done| done.to).collect();
         let mut names = vec![META_PROPERTIES, METADATA_DIR];
-        names.extend(self.replaced_checkpoints());
+        names.extend(self.replaced_files());
         names.extend(self.plan.set_aside.iter().map(String::as_str));
 
         let mut moves = Moves::default();
@@ -150,7 +156,7 @@ impl DiskRepair<'_> {
         self.check_layout()?;
         let mut before = Checksums::new();
         if self.dir().has(&self.backup_part("old"))? {
-            before = read_checksums(&self.dir().subdir(&self.backup_part("old"))?)?;
+            before = read_checksums(&self.dir().subdir(&self.backup_part("old"))?, &[self.plan])?;
         }
 
         for Move { from, to } in self.incoming()?.done {
@@ -167,6 +173,7 @@ impl DiskRepair<'_> {
 
         let count = before.len() + checksums.len();
         before.extend(checksums);
+        self.restore_checksums_of_mended_dirs(&mut before)?;
         if before.len() != count || combine_checksums(&before) != self.plan.checksum {
             let message = format!(
                 "{} has changed since the plan was made, or is not a disk of node {}",
@@ -228,7 +235,7 @@ impl DiskRepair<'_> {
     pub(super) fn stage(&self, plan: &RecoveryPlan, owner: &Owner) -> Result<(), Refusal> {
         let identity = self.new_meta_properties()?;
         let mut files = vec![(META_PROPERTIES, identity.as_slice())];
-        for name in self.replaced_checkpoints() {
+        for name in self.replaced_text_files() {
             files.push((name, self.plan.files[name].as_bytes()));
         }
 
@@ -240,12 +247,17 @@ impl DiskRepair<'_> {
             let mode = owner.file_mode(self.dir().stat(name)?);
             owner.create_file(&partial, &flat_name(name), content, mode)?;
         }
+        for (name, invalid) in &self.plan.invalid_bytes {
+            let mode = owner.file_mode(self.dir().stat(name)?);
+            let content = ValidBytes::open(self.dir(), name, invalid, owner)?;
+            owner.create_file(&partial, &flat_name(name), content, mode)?;
+        }
 
         if self.plan.has_metadata {
             let metadata = owner.create_dir(&partial, METADATA_DIR)?;
             // It has secrets, so others may not read it.
             let mode = owner.file_mode(None) - Mode::RWXO;
-            owner.create_file(&metadata, &plan.snapshot_name(), &plan.snapshot, mode)?;
+            owner.create_file(&metadata, &plan.snapshot_name(), &*plan.snapshot, mode)?;
             metadata.sync()?;
         }
         partial.sync()?;
@@ -286,6 +298,9 @@ impl DiskRepair<'_> {
     }
 
     pub(super) fn sync(&self) -> Result<(), Refusal> {
+        for dir in self.mended_dirs().keys() {
+            self.dir().subdir(&self.present_name(dir)?)?.sync()?;
+        }
         for relative in [&self.backup_part("old"), &self.backup_part("new"), &self.backup_name] {
             if self.dir().has(relative)? {
                 self.dir().subdir(relative)?.sync()?;

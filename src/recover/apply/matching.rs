@@ -3,18 +3,18 @@
 use super::dir_handle::DirHandle;
 use super::disk::DiskRepair;
 use super::lock::{LockedDir, options_that_keep_the_lock};
-use crate::evidence::log_dirs::LogDir;
+use crate::evidence::log_dirs::{LogDir, PartitionSummary};
 use crate::kafka::levels;
 use crate::log::{
-    BACKUP_DIR_PREFIX, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, METADATA_DIR, ServerProperties,
+    BACKUP_DIR_PREFIX, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, LogOptions, METADATA_DIR,
+    ReadDepth, ServerProperties,
 };
-use crate::recover::log_dir_scan::{
-    META_PROPERTIES, combine_checksums, entry_checksums, refuse_unreadable, summarize_partitions,
-};
+use crate::plan::repair::{META_PROPERTIES, name_without_suffix, refuse_unreadable};
+use crate::recover::checksums::{combine_checksums, entry_checksums};
 use crate::recover::{DiskPlan, Reason, RecoveryPlan, Refusal};
 use crate::source::Storage;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 /// By the name of an entry in a log directory.
@@ -55,7 +55,8 @@ pub(super) fn lock_and_match<'a>(
 
     let mut disks = Vec::new();
     for lock in locks {
-        let checksums = read_checksums(&lock.dir)?;
+        let plans: Vec<_> = candidates.iter().map(|candidate| candidate.plan).collect();
+        let checksums = read_checksums(&lock.dir, &plans)?;
         let chosen = candidates.remove(choose(&candidates, &lock.dir, &checksums, config)?);
         let disk =
             DiskRepair { plan: chosen.plan, backup_name: chosen.backup_name, lock, checksums };
@@ -213,8 +214,9 @@ fn read_log_dir(dir: &DirHandle) -> Result<LogDir, Refusal> {
         .map_err(|error| refuse_unreadable(&dir.path, error.kind()))
 }
 
-pub(super) fn read_checksums(dir: &DirHandle) -> Result<Checksums, Refusal> {
-    let dir = read_log_dir(dir)?;
+/// `plans` are those that the directory may belong to.
+pub(super) fn read_checksums(dir: &DirHandle, plans: &[&DiskPlan]) -> Result<Checksums, Refusal> {
+    let mut dir = read_log_dir(dir)?;
 
     // Any directory at all would pass for an empty disk.
     if dir.is_empty()
@@ -224,5 +226,16 @@ pub(super) fn read_checksums(dir: &DirHandle) -> Result<Checksums, Refusal> {
         let hint = "give the directories that log.dirs and metadata.log.dir name";
         return Err(Reason::DiskMismatch.refuse(message, hint));
     }
-    entry_checksums(&dir, &summarize_partitions(&dir)?)
+
+    // Damage that only `recover --deep` has found moves the end of a log.
+    let names = plans.iter().flat_map(|plan| &plan.read_in_full);
+    let damaged: BTreeSet<_> = names.filter_map(|name| name_without_suffix(name)).collect();
+    let options = LogOptions { partition_depth: ReadDepth::EveryBatch, ..LogOptions::default() };
+    for partition in dir.partitions.iter_mut().filter(|partition| !partition.is_link()) {
+        if name_without_suffix(&partition.name).is_some_and(|name| damaged.contains(&name)) {
+            let summary = PartitionSummary::read(&dir.path.join(&*partition.name), &options);
+            partition.summary = Some(summary.into());
+        }
+    }
+    entry_checksums(&dir)
 }

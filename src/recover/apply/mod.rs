@@ -18,15 +18,15 @@ mod disk;
 mod lock;
 mod matching;
 mod owner;
+mod partition_files;
 mod startup_check;
 
 pub use disk::Move;
 
-use super::log_dir_scan::META_PROPERTIES;
 use super::{DiskPlan, Reason, RecoveryPlan, Refusal};
 use crate::log::{Log, ServerProperties};
+use crate::plan::repair::META_PROPERTIES;
 use disk::DiskRepair;
-use matching::read_checksums;
 use owner::Owner;
 use std::path::{Path, PathBuf};
 
@@ -201,7 +201,10 @@ impl<'a> NodeRepair<'a> {
     pub fn check_unchanged(&self) -> Result<(), Refusal> {
         for disk in &self.disks {
             disk.lock.check_in_place()?;
-            disk.check_matches_plan(self.plan, read_checksums(disk.dir())?)?;
+            disk.check_matches_plan(
+                self.plan,
+                matching::read_checksums(disk.dir(), &[disk.plan])?,
+            )?;
         }
         Ok(())
     }

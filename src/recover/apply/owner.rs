@@ -7,7 +7,7 @@ use crate::recover::{Reason, Refusal};
 use rustix::fs::{FileType, Mode, OFlags, Stat, fchmod, fstat};
 use rustix::process::{getegid, getgroups};
 use std::fs::File;
-use std::io::Write as _;
+use std::io::Read;
 use std::os::unix::fs::fchown;
 use std::path::Path;
 
@@ -122,12 +122,12 @@ impl Owner {
         &self,
         dir: &DirHandle,
         name: &str,
-        content: &[u8],
+        mut content: impl Read,
         mode: Mode,
     ) -> Result<(), Refusal> {
         let mut file = dir.open_entry(name, OFlags::WRONLY | OFlags::CREATE | OFlags::EXCL)?;
         self.assign(&file, &dir.path.join(name), mode)?;
-        file.write_all(content).map_err(|error| dir.refuse(name, error))?;
+        std::io::copy(&mut content, &mut file).map_err(|error| dir.refuse(name, error))?;
         file.sync_all().map_err(|error| dir.refuse(name, error))
     }
 }

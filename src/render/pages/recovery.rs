@@ -2,7 +2,7 @@
 
 use crate::base::text::{Thousands, Utc, counted, join_and};
 use crate::kafka::levels::MetadataVersionText;
-use crate::recover::{Note, NoteSection, Recovery, RecoveryPlan, SimplerRepair};
+use crate::recover::{DiskPlan, Note, NoteSection, Recovery, RecoveryPlan, SimplerRepair};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -158,20 +158,7 @@ pub(crate) fn apply_preview_page(
     for (dir, disk, backup) in repair.disk_repairs() {
         let mut rows = vec![Row::new("directory", dir.display().to_string())];
         if !is_undo {
-            let written =
-                disk.has_metadata.then(|| format!("new metadata: {}", plan.snapshot_name()));
-            rows.extend(
-                written
-                    .into_iter()
-                    .chain(disk.files.keys().cloned())
-                    .map(|name| Row::new("write", name)),
-            );
-            rows.extend(disk.set_aside.iter().map(|name| Row::new("set aside", name)));
-            rows.extend(
-                disk.renames().map(|(from, to)| Row::new("rename", format!("{from} to {to}"))),
-            );
-        }
-        if !is_undo {
+            rows.extend(change_rows(plan, disk));
             let owner = format!("user {}, group {}", repair.owner.uid, repair.owner.gid);
             rows.push(Row::new("owner", owner));
         }
@@ -179,6 +166,28 @@ pub(crate) fn apply_preview_page(
         page.paragraph(rows);
     }
     page
+}
+
+fn change_rows(plan: &RecoveryPlan, disk: &DiskPlan) -> Vec<Row> {
+    let mut rows = Vec::new();
+    if disk.has_metadata {
+        rows.push(Row::new("write", format!("new metadata: {}", plan.snapshot_name())));
+    }
+    for name in disk.files.keys() {
+        rows.push(Row::new("write", name));
+    }
+    for (name, ranges) in &disk.invalid_bytes {
+        let count = Thousands(ranges.iter().map(|bytes| bytes.end - bytes.start).sum::<u64>());
+        let invalid = counted(count, "invalid byte", "invalid bytes");
+        rows.push(Row::new("write", format!("{name} without its {invalid}")));
+    }
+    for name in &disk.set_aside {
+        rows.push(Row::new("set aside", name));
+    }
+    for (from, to) in disk.renames() {
+        rows.push(Row::new("rename", format!("{from} to {to}")));
+    }
+    rows
 }
 
 pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -> Page {

@@ -7,8 +7,10 @@ const OTHER_ID: &str = "kWFjDzksQ8Ww1lUMWb1n0A";
 
 fn refusal_of_backup(drill: &Drill, backup: &Path, is_source: bool) -> Option<Reason> {
     let backups = collect(&[backup.into()], &[], &LogOptions::default());
-    let options =
-        RecoverOptions { source_copy: is_source.then(|| backup.into()), ..with_release("4.4") };
+    let mut options = RecoverOptions { source_copy: is_source.then(|| backup.into()), ..none() };
+    if !drill.path("node-1/data").join(METADATA).exists() {
+        options.fallback_release = Some("4.4".into());
+    }
     recover(&drill.evidence(), &backups, &options).err().map(|refusal| refusal.reason)
 }
 

@@ -99,7 +99,7 @@ fn check_row(row: &Value) {
         "{name}"
     );
     assert!(
-        after.plan.safety == Safety::Safe && !after.needs_metadata_rebuild(),
+        after.plan.safety == Safety::Safe && !after.offers_recover(),
         "{name}: {:?}",
         after.plan
     );
@@ -180,4 +180,33 @@ fn repair_by_hand_is_mentioned_first_if_it_loses_nothing() {
         let page = kraftlens(["recover", arg(Drill::new(name).root())]).out;
         assert_eq!(page.lines().next().unwrap().contains("kraftlens audit"), has_steps, "{name}");
     }
+}
+
+#[test]
+fn recover_is_a_step_before_any_that_loses_and_its_command_works() {
+    for name in ["poison-record", "config-lockout", "topic-deleted", "metadata-lost"] {
+        let drill = Drill::new(name);
+        let answer = crate::cli::only_cluster(&["audit", arg(drill.root())]);
+        let mut actions = items(&answer["plan"]["steps"]).iter().map(|step| &step["action"]);
+        let preparations = ["stop", "backup", "find-copy"];
+        let first = actions.find(|action| preparations.iter().all(|kind| action["kind"] != *kind));
+        let first = first.unwrap();
+        assert_eq!(first["kind"], "recover", "{name}");
+
+        let options = items(&first["options"]).iter().map(|option| option.as_str().unwrap());
+        let options: Vec<_> = options.map(|option| option.replace("VERSION", "4.4")).collect();
+        let command = first["command"].as_str().unwrap().split(' ').skip(1);
+        let ran = kraftlens(command.chain(options.iter().map(String::as_str)));
+        assert!(ran.status < 2, "{name}: {}", ran.err);
+    }
+}
+
+#[test]
+fn recover_is_not_offered_where_it_would_refuse() {
+    let drill = Drill::new("backup-only");
+    assert!(crate::assessed::assess_path(drill.root()).offers_recover());
+    let tiered =
+        crate::support::builder::config(2, "orders", "remote.storage.enable", Some("true"));
+    drill.append("", &[tiered]);
+    assert!(!crate::assessed::assess_path(drill.root()).offers_recover());
 }

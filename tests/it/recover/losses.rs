@@ -316,6 +316,14 @@ fn replica_without_a_middle_segment_is_copied_again() {
         "{lost:?}"
     );
     assert_eq!(subjects(&recovery, NoteCode::IncompleteReplica), [""; 0]);
+
+    // The brokers' default has the topic compacted too.
+    for broker in replicas {
+        drill.edit(&format!("broker-{broker}/server.properties"), |text| {
+            text + "\nlog.cleanup.policy=compact\n"
+        });
+    }
+    assert!(!drill.recover(&none()).may_have_losses());
 }
 
 #[test]
@@ -444,7 +452,7 @@ fn replica_that_retention_has_cut_leads_before_one_with_a_gap() {
 }
 
 #[test]
-fn messages_behind_a_corrupt_batch_are_announced_unless_the_leader_has_them() {
+fn corrupt_batch_is_announced_unless_another_replica_has_it() {
     let drill = Drill::healthy();
     for broker in 4..=6 {
         let path = drill
@@ -455,7 +463,7 @@ fn messages_behind_a_corrupt_batch_are_announced_unless_the_leader_has_them() {
         fs::write(path, bytes).unwrap();
         assert_eq!(
             subjects(&drill.recover(&none()), NoteCode::CorruptBatch).len(),
-            if broker == 6 { 3 } else { 0 }
+            usize::from(broker == 6)
         );
         let (code, severity, _) = drill.damaged_replicas().remove(0);
         assert_eq!((code, severity), (Code::CorruptReplica, Severity::Error));
@@ -534,4 +542,24 @@ fn second_plan_names_what_the_first_has_set_aside() {
     let drill = Drill::new("topic-deleted");
     drill.apply(&drill.recover(&none()).plan);
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::SetAsideEarlier).len(), 12);
+}
+
+#[test]
+fn snapshot_from_before_every_topic_is_still_the_metadata() {
+    for variant in ["before-the-topics", "one-topic-known", "no-topics"] {
+        let path = crate::support::case(&format!("snapshots/older-than-every-topic/{variant}"));
+        let evidence = collect(&[path], &[], &LogOptions::default());
+        let recovery = recover(&evidence, &Evidence::default(), &none()).unwrap();
+        assert_eq!(recovery.plan.metadata_version, 21, "{variant}");
+        assert_eq!(subjects(&recovery, NoteCode::NoMetadata), [""; 0], "{variant}");
+        assert_eq!(subjects(&recovery, NoteCode::MissingRecords).len(), 1, "{variant}");
+
+        let state = repaired(&recovery);
+        assert_eq!(ids(&state, Kind::Scram).len(), 1, "{variant}");
+        assert_eq!(ids(&state, Kind::Acl).len(), 1, "{variant}");
+        assert_eq!(state.image().topics().by_name("orders").is_none(), variant == "no-topics");
+
+        let raised = recover(&evidence, &Evidence::default(), &with_release("4.4"));
+        assert_eq!(raised.unwrap_err().reason, Reason::InvalidOption, "{variant}");
+    }
 }

@@ -2,6 +2,7 @@
 
 mod apply;
 mod cluster_identity;
+mod damaged_files;
 mod drills;
 mod interference;
 mod losses;

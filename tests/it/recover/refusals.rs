@@ -69,6 +69,9 @@ fn unknown_records_and_unproven_features_are_refused() {
     }
     let drill = Drill::healthy();
     drill.append("", &[config(2, "orders", "remote.storage.enable", Some("false"))]);
+    drill.edit("broker-4/server.properties", |text| {
+        text + "\nremote.log.storage.system.enable=true\n"
+    });
     drill.recover(&none());
 }
 
@@ -121,14 +124,12 @@ fn misspelled_options_are_refused() {
 }
 
 #[test]
-fn messages_need_a_topic_id() {
-    let drill = Drill::healthy();
+fn lost_topic_id_is_not_guessed_if_two_topics_had_the_name() {
+    let drill = Drill::new("recreated-and-majority-lost");
     drill.remove("broker-4/data/refunds-0/partition.metadata");
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::TopicId).len(), 1);
+    drill.remove("broker-4/data/orders-0/partition.metadata");
     assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
-    drill.edit("broker-4/data/refunds-0/leader-epoch-checkpoint", |_| String::new());
-    fs::write(drill.path("broker-4/data/refunds-0").join(writer::segment_name(Offset(0))), "")
-        .unwrap();
-    assert_eq!(subjects(&drill.recover(&none()), NoteCode::ReplicaBehind), ["partition:refunds-0"]);
 }
 
 #[test]

@@ -122,6 +122,13 @@ pub(crate) fn assess_paths(
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
     let mut clusters: Vec<Assessment> =
         clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
+    let mut args: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
+    args.sort();
+    let args: Vec<&str> = ["recover"].into_iter().chain(args.iter().map(AsRef::as_ref)).collect();
+    for assessment in &mut clusters {
+        assessment.set_recover_command(&global.suggested_command(&args));
+    }
+
     // What could not be read may contradict an all-clear, so that is no reason to start anything.
     for assessment in clusters.iter_mut().filter(|assessment| {
         !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none()

@@ -82,7 +82,7 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
         page.blank_line();
         let command = |name: &[&str]| command_for_paths(report, name, global);
         // `recover` takes the nodes of one cluster.
-        let next = if matches!(report.clusters.as_slice(), [only] if only.needs_metadata_rebuild())
+        let next = if matches!(report.clusters.as_slice(), [only] if only.offers_recover())
             && global.at.is_none()
         {
             format!("plan a repair with `{}`", command(&["recover"]))
@@ -211,17 +211,6 @@ fn add_check_page(
             page.line(warning, Tone::Heading);
         }
         page.rows(plan);
-    }
-    if assessment.needs_metadata_rebuild() && global.at.is_none() {
-        page.blank_line();
-        let recover = command_for_paths(report, &["recover"], global);
-        page.line(
-            format!(
-                "`{recover}` plans a repair that keeps the data on the disks. It needs the \
-                 directories of all nodes."
-            ),
-            Tone::Heading,
-        );
     }
 
     if command == CheckCommand::Verify {

@@ -1,6 +1,7 @@
 //! Why a repair refuses.
 
 use std::fmt::Display;
+use std::path::Path;
 
 /// Why a repair is not planned or not applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +41,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    pub(super) fn refuse(self, message: impl Display, hint: impl Display) -> Refusal {
+    pub(crate) fn refuse(self, message: impl Display, hint: impl Display) -> Refusal {
         Refusal { reason: self, message: message.to_string(), hint: hint.to_string() }
     }
 }
@@ -55,4 +56,17 @@ pub struct Refusal {
     pub message: String,
     /// What to do next.
     pub hint: String,
+}
+
+pub(crate) fn refuse_unreadable(path: &Path, reason: impl Display) -> Refusal {
+    let hint = "give the log directories themselves, or a `kraftlens bundle` of each node, as a \
+         user who may read them";
+    Reason::Unreadable.refuse(format!("{}: {reason}", path.display()), hint)
+}
+
+pub(crate) fn refuse_link(path: &Path) -> Refusal {
+    let message = format!("{} is a symbolic link, which a repair does not follow", path.display());
+    let hint = "if the link is yours, replace it with what it points to; otherwise remove it, and \
+         find out who made it";
+    Reason::Link.refuse(message, hint)
 }

@@ -1,5 +1,7 @@
 //! What a repair announces: what it cannot keep, and what it has to guess.
 
+use crate::base::offset_set::OffsetSet;
+use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -46,13 +48,11 @@ note_codes! {
     Lost VanishedPartition
         "The brokers once had messages in these partitions, but nothing is left of them. They do \
          not come back.";
-    Lost ShortLog "The brokers once had these messages, but all logs now end before them.";
+    Lost ShortLog "The brokers once had these messages, but the new leader's log ends earlier.";
     Lost MissingSegments
         "The log of the new leader lacks these messages. Retention did not remove them, and \
          there is no sign of compaction.";
-    Lost CorruptBatch
-        "Only these logs have these messages, behind a corrupt batch. Kafka may cut them off: \
-         copy the directories first.";
+    Lost CorruptBatch "These messages are corrupt in the log of the new leader.";
     Lost LastReplica "No replica that was in sync has its messages. Any newer than these are lost.";
     Lost UnknownReplicas
         "These nodes are lost or empty, and the metadata is too old to show what only they had.";
@@ -89,6 +89,9 @@ note_codes! {
          they keep all messages.";
     Guessed AdoptedPartition
         "Only the disks have these partitions. Their replicas are where the data is.";
+    Guessed TopicId
+        "The partition.metadata of these directories is missing or damaged. They get the id of \
+         the topic with their name.";
     Guessed FeatureLevels "The feature levels of the old cluster are unknown.";
     Guessed BrokerList
         "No metadata lists the brokers. The partitions of any broker that was not given are \
@@ -114,7 +117,16 @@ note_codes! {
     Changed RestoredDirectory "These directories are put back in use.";
     Changed EpochList
         "The leader-epoch-checkpoint of these directories contradicts their log, and is replaced.";
+    Changed DamagedSegment
+        "These segments are replaced with a copy of their valid batches, which needs room on the \
+         disk. The originals are set aside.";
+    Changed Indexes "Wrong indexes in these directories are set aside, and Kafka rebuilds them.";
+    Changed MalformedFile
+        "Kafka cannot parse these files, and does not need them. They are set aside.";
     Changed UnusedDirectory "These directories are not needed, and are set aside.";
+    Remaining RunningNode
+        "Kafka is running on these directories, so the plan will not fit them. Stop all nodes, \
+         and plan again.";
     Remaining UnprovenLevel
         "No drill has passed at this metadata.version. Try the plan on a copy first.";
     Remaining Problem "The repaired cluster still has these problems.";
@@ -145,21 +157,24 @@ pub struct NoteItem {
 }
 
 #[derive(Default)]
-pub(super) struct Notes(BTreeMap<NoteCode, Vec<NoteItem>>);
+pub(crate) struct Notes(BTreeMap<NoteCode, Vec<NoteItem>>);
 
 impl Notes {
-    pub(super) fn add(&mut self, code: NoteCode, subject: impl Display, detail: impl Display) {
+    pub(crate) fn add(&mut self, code: NoteCode, subject: impl Display, detail: impl Display) {
         self.0
             .entry(code)
             .or_default()
             .push(NoteItem { subject: subject.to_string(), detail: detail.to_string() });
     }
 
-    pub(super) fn has(&self, code: NoteCode) -> bool {
-        self.0.contains_key(&code)
-    }
-
-    pub(super) fn finish(self) -> Vec<Note> {
+    pub(crate) fn finish(self) -> Vec<Note> {
         self.0.into_iter().map(|(code, items)| code.note(items)).collect()
     }
+}
+
+/// `offsets 40 to 49, 60 to 60`. Unlike in other lists, no range is left out.
+pub(crate) fn list_offsets(offsets: &OffsetSet) -> String {
+    let mut ranges =
+        offsets.ranges().iter().map(|range| format!("{} to {}", range.start, range.end.plus(-1)));
+    format!("offsets {}", ranges.join(", "))
 }

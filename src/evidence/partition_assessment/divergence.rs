@@ -1,0 +1,92 @@
+//! Whether two directories of a partition have the same messages, as far as leader epochs show it.
+
+use super::ReplicaCopy;
+use crate::base::ids::{Epoch, Offset};
+use crate::base::offset_set::OffsetSet;
+
+impl ReplicaCopy<'_> {
+    /// How far its log got: the epoch of its last message, and its end. Of two directories, the
+    /// greater has the later history.
+    pub(crate) fn progress(&self) -> (Option<Epoch>, Offset) {
+        // After retention has removed every batch, only the list of epochs shows who wrote the
+        // last.
+        let is_expired = self.last_epoch.is_none()
+            && self.summary.start_offset > Offset(0)
+            && !self.dir.has_lost_newest_segment;
+        let epoch = if is_expired { self.epoch_at(self.end) } else { self.last_epoch };
+        (epoch, self.end)
+    }
+
+    /// The highest leader epoch in its log or its list of epochs.
+    pub(crate) fn highest_epoch(&self) -> Option<Epoch> {
+        self.epochs().max()
+    }
+
+    /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata
+    /// cuts that list.
+    pub(crate) fn unlisted_last_epoch(&self) -> Option<Epoch> {
+        let last = self.last_epoch.filter(|last| last.0 >= 0)?;
+        let is_listed =
+            self.summary.epochs.iter().any(|(epoch, start)| *epoch == last && *start < self.end);
+        if is_listed { None } else { Some(last) }
+    }
+
+    /// The offsets at which it has messages that are not in the history of `newest`. Epochs after
+    /// `last_shared_epoch` may have been given out twice.
+    // Kafka: a follower truncates to the end of the last epoch that it shares with the leader
+    // (KIP-101, KIP-279).
+    pub(crate) fn offsets_diverging_from(
+        &self,
+        newest: &Self,
+        last_shared_epoch: Option<Epoch>,
+    ) -> OffsetSet {
+        if std::ptr::eq(self.dir, newest.dir) {
+            return OffsetSet::default();
+        }
+
+        let limit = self.last_epoch.min(last_shared_epoch);
+        let written = self.epochs().filter(|&epoch| Some(epoch) <= limit);
+        let shared = written.rev().find(|&epoch| newest.epochs().rev().any(|other| other == epoch));
+        let mut fork = match shared {
+            Some(epoch) => self.end_of_epoch(epoch).min(newest.end_of_epoch(epoch)),
+            None => Offset(0),
+        };
+        if let Some(offset) = self.first_offset_in_other_epoch(newest) {
+            fork = fork.min(offset);
+        }
+
+        // What is before the start of the newest has expired.
+        self.holds.at_or_above(fork.max(newest.start)).union(&self.diverged)
+    }
+
+    /// One epoch may have had two leaders, who began it at different offsets.
+    fn first_offset_in_other_epoch(&self, other: &Self) -> Option<Offset> {
+        // A replica that copied a compacted log sees epochs begin later.
+        if self.summary.epochs == other.summary.epochs || self.epochs_may_begin_late {
+            return None;
+        }
+        if self.unlisted_last_epoch().is_some() || other.unlisted_last_epoch().is_some() {
+            return None;
+        }
+
+        let entries = self.summary.epochs.iter().chain(&other.summary.epochs);
+        let differing = entries.map(|(_, start)| *start).filter(|&start| {
+            self.epoch_at(start).zip(other.epoch_at(start)).is_some_and(|(a, b)| a != b)
+        });
+        differing.min()
+    }
+
+    /// Those in its list, ascending, and then that of its last batch.
+    fn epochs(&self) -> impl DoubleEndedIterator<Item = Epoch> {
+        self.summary.epochs.iter().map(|(epoch, _)| *epoch).chain(self.last_epoch)
+    }
+
+    fn epoch_at(&self, offset: Offset) -> Option<Epoch> {
+        self.summary.epochs.iter().rfind(|(_, start)| *start <= offset).map(|(epoch, _)| *epoch)
+    }
+
+    fn end_of_epoch(&self, epoch: Epoch) -> Offset {
+        let next = self.summary.epochs.iter().find(|(later, _)| *later > epoch);
+        next.map_or(self.end, |(_, start)| self.end.min(*start))
+    }
+}

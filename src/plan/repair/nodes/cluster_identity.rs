@@ -1,0 +1,174 @@
+//! Which cluster is repaired: its cluster.id, each disk's identity, and whether a backup belongs to
+//! it.
+
+use crate::base::ids::{Epoch, NodeId, Offset};
+use crate::evidence::{Cluster, Node, normalize_cluster_id};
+use crate::kafka::levels;
+use crate::log::MetaProperties;
+use crate::plan::repair::topic_ids::DirsByTopic;
+use crate::plan::repair::{
+    Disk, Disks, META_PROPERTIES, MetadataCopies, NoteCode, Notes, Reason, RecoverOptions, Refusal,
+    derive_id,
+};
+use itertools::Itertools as _;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+/// The cluster id of the disks with partitions, or else that of the metadata.
+pub(in crate::plan::repair) fn choose_cluster_id(
+    disks: &Disks<'_>,
+    copies: &MetadataCopies<'_>,
+) -> Result<String, Refusal> {
+    let disks = &disks.all;
+    let of_data = cluster_ids(disks.iter().filter(|disk| !disk.dir.partitions.is_empty()));
+    if of_data.len() > 1 {
+        let ids = of_data.iter().join(", ");
+        let message = format!("these disks have partitions of several clusters: {ids}");
+        return Err(Reason::Inconsistent.refuse(message, "give the nodes of one cluster"));
+    }
+
+    let source = copies.source().and_then(|source| source.node.meta_properties());
+    let others =
+        source.and_then(complete_id).into_iter().chain(disks.iter().filter_map(written_id));
+    let id = match of_data.into_iter().chain(others.filter_map(normalize_cluster_id)).next() {
+        Some(id) => Some(most_common_spelling(disks, id)),
+        // Kafka runs with an empty one.
+        None => disks.iter().find_map(written_id).map(str::to_owned),
+    };
+
+    match id {
+        // It is written into a properties file as it is.
+        Some(id) if id.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\\') => Ok(id),
+        _ => Err(Reason::Inconsistent.refuse(
+            "no meta.properties has a valid cluster.id, and no other file records it",
+            "find it in Kafka's server.log or in your deployment. Then write the lines version=1, \
+             cluster.id=ID and node.id=ID into the meta.properties of one disk, and plan again",
+        )),
+    }
+}
+
+/// Plans a new `meta.properties` wherever it is missing, damaged or from formatting with another
+/// id.
+pub(in crate::plan::repair) fn plan_identities(
+    disks: &mut Disks<'_>,
+    cluster_id: &str,
+    snapshot_id: (Offset, Epoch),
+    metadata_version: i16,
+    notes: &mut Notes,
+) {
+    for (index, Disk { node_id, dir, edits, .. }) in disks.all.iter_mut().enumerate() {
+        // The new metadata names whichever directory id the disk gets.
+        let mut directory_id = dir.directory_id().filter(|id| !id.is_reserved());
+        if directory_id.is_none() && metadata_version >= levels::DIRECTORY_ASSIGNMENT {
+            let seed = format!("{cluster_id} {node_id} {index} {snapshot_id:?}");
+            directory_id = Some(derive_id(&seed));
+        }
+
+        let identity = MetaProperties {
+            path: dir.path.join(META_PROPERTIES).into(),
+            version: 1,
+            node_id: Some(NodeId(*node_id)),
+            cluster_id: Some(cluster_id.to_owned()),
+            directory_id,
+        };
+        let lines = identity_lines(&identity);
+        if dir.properties().is_none_or(|old| identity_lines(old) != lines) {
+            notes.add(NoteCode::Identity, dir.path.display(), lines.join(", "));
+            edits.identity = Some(identity);
+        }
+    }
+}
+
+/// The lines of a `meta.properties` that follow its version.
+pub(crate) fn identity_lines(identity: &MetaProperties) -> Vec<String> {
+    let lines = [
+        identity.cluster_id.as_ref().map(|id| format!("cluster.id={id}")),
+        identity.node_id.map(|id| format!("node.id={id}")),
+        identity.directory_id.map(|id| format!("directory.id={id}")),
+    ];
+    lines.into_iter().flatten().collect()
+}
+
+fn written_id<'a>(disk: &Disk<'a>) -> Option<&'a str> {
+    complete_id(disk.dir.properties()?)
+}
+
+/// A file without a node id was cut short, perhaps in the middle of its cluster.id.
+fn complete_id(file: &MetaProperties) -> Option<&str> {
+    const UUID_LENGTH: usize = 22;
+    file.cluster_id.as_deref().filter(|id| file.node_id.is_some() || id.len() == UUID_LENGTH)
+}
+
+/// The normalized `id` as most disks write it. To Kafka, `Some(ID)` and `ID` are different ids, and
+/// its format tool, which some images run at every start, fails if the id has changed.
+fn most_common_spelling(disks: &[Disk<'_>], id: &str) -> String {
+    let spellings = disks.iter().filter_map(written_id);
+    let counts = spellings.filter(|written| normalize_cluster_id(written) == Some(id)).counts();
+    let best =
+        counts.into_iter().min_by_key(|&(written, count)| (Reverse(count), written.len(), written));
+    best.map_or(id, |(written, _)| written).to_owned()
+}
+
+/// Refuses a backup of another cluster, whose users and ACLs a repair would install.
+///
+/// A cluster.id can change by formatting, and all topics can have been created again. So `--source`
+/// overrules either sign, but another cluster.id only if a topic id connects the backup to the
+/// disks.
+pub(in crate::plan::repair) fn check_backups(
+    backups: &[Cluster],
+    disks: &Disks<'_>,
+    dirs: &DirsByTopic<'_>,
+    options: &RecoverOptions,
+) -> Result<(), Refusal> {
+    // A disk without partitions may have been formatted with any id.
+    let mut ids = cluster_ids(disks.all.iter().filter(|disk| !disk.dir.partitions.is_empty()));
+    if ids.is_empty() {
+        ids = cluster_ids(disks.all.iter());
+    }
+
+    for backup in backups.iter().flat_map(|cluster| &cluster.nodes) {
+        check_backup(backup, &ids, dirs, options)?;
+    }
+    Ok(())
+}
+
+fn cluster_ids<'a>(disks: impl Iterator<Item = &'a Disk<'a>>) -> BTreeSet<&'a str> {
+    disks.filter_map(written_id).filter_map(normalize_cluster_id).collect()
+}
+
+fn check_backup(
+    backup: &Node,
+    ids: &BTreeSet<&str>,
+    dirs: &DirsByTopic<'_>,
+    options: &RecoverOptions,
+) -> Result<(), Refusal> {
+    const OVERRULE: &str =
+        "if you are sure that it is from this cluster, add --source with its path";
+    let path = backup.path().display();
+    let topics = backup.state().image().topics();
+    let shares_topic = dirs.keys().any(|id| topics.by_id(*id).is_some());
+    let is_chosen =
+        options.source_copy.as_ref().is_some_and(|source| backup.log.path().starts_with(source));
+
+    if let Some(id) = backup.cluster_id().and_then(normalize_cluster_id)
+        && !ids.is_empty()
+        && !ids.contains(id)
+        && !(is_chosen && shares_topic)
+    {
+        let message = format!(
+            "the backup {path} is from cluster {id}, but the nodes belong to cluster {}",
+            ids.iter().join(", ")
+        );
+        let hint = if shares_topic { OVERRULE } else { "give a backup of this cluster, or none" };
+        return Err(Reason::Inconsistent.refuse(message, hint));
+    }
+
+    if !dirs.is_empty() && !shares_topic && !is_chosen {
+        let message = format!(
+            "the backup {path} has none of the topic ids that are on the disks, so it may be from \
+             another cluster"
+        );
+        return Err(Reason::NeedsOption.refuse(message, OVERRULE));
+    }
+    Ok(())
+}

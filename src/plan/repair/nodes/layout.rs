@@ -1,0 +1,137 @@
+//! Checks that each node's disks are all here, and only once, and finds the one for its metadata.
+
+use super::Members;
+use crate::base::text::join_and;
+use crate::evidence::log_dirs::registered_dirs;
+use crate::image::Image;
+use crate::log::{METADATA_DIR, ServerProperties};
+use crate::plan::repair::{Disk, Disks, Reason, Refusal};
+use itertools::Itertools as _;
+use std::path::Path;
+
+pub(in crate::plan::repair) fn choose_metadata_disks(
+    disks: &mut Disks<'_>,
+    members: &Members,
+    image: Option<&Image>,
+) -> Result<(), Refusal> {
+    for id in disks.node_ids() {
+        let node = NodeDisks { id, disks: disks.of_node(id), config: disks.server_properties(id) };
+        node.check_belong_together()?;
+        node.check_count(image)?;
+        if members.brokers.contains(&id) {
+            node.check_no_foreign_entries()?;
+        }
+
+        let index = disks.indexes_of(id).start + node.find_metadata_disk()?;
+        disks.all[index].edits.has_metadata = true;
+    }
+    Ok(())
+}
+
+struct NodeDisks<'a> {
+    id: i32,
+    disks: &'a [Disk<'a>],
+    config: Option<&'a ServerProperties>,
+}
+
+impl NodeDisks<'_> {
+    fn paths(&self) -> String {
+        join_and(self.disks.iter().map(|disk| disk.dir.path.display()))
+    }
+
+    fn configured_dirs(&self) -> Vec<&Path> {
+        self.config.into_iter().flat_map(ServerProperties::metadata_and_log_dirs).unique().collect()
+    }
+
+    fn check_belong_together(&self) -> Result<(), Refusal> {
+        let Self { id, disks, config } = *self;
+        // A meta.properties that was cut short has version 0 too, but no id.
+        if disks.iter().any(|disk| disk.node.uses_zookeeper() && disk.dir.node_id().is_some()) {
+            let message = format!("node {id} uses ZooKeeper");
+            return Err(Reason::Unsupported.refuse(message, "only KRaft can be repaired"));
+        }
+
+        let written = disks.iter().filter_map(|disk| Some(disk.node.id()?.0));
+        if written.chain(config.and_then(ServerProperties::node_id)).any(|other| other != id) {
+            let message = format!(
+                "{}: meta.properties says node {id}, but server.properties or another disk does \
+                 not",
+                self.paths()
+            );
+            let hint = "check that each disk is in its own machine";
+            return Err(Reason::Inconsistent.refuse(message, hint));
+        }
+
+        let log_count = disks.iter().filter(|disk| disk.dir.metadata_dir.is_some()).count();
+        if log_count > 1 || !disks.iter().filter_map(|disk| disk.dir.directory_id()).all_unique() {
+            let message = format!("{} cannot all be the present disks of node {id}", self.paths());
+            let hint = "give each node once, and older copies with --backup";
+            return Err(Reason::Inconsistent.refuse(message, hint));
+        }
+        Ok(())
+    }
+
+    fn check_count(&self, image: Option<&Image>) -> Result<(), Refusal> {
+        let mut expected = self.configured_dirs().len();
+        if expected == 0 {
+            // A registration leaves out a separate metadata.log.dir.
+            let registered = image.map_or(0, |image| registered_dirs(image, self.id).len());
+            expected = registered.max(self.disks.len());
+        }
+        if self.disks.len() == expected {
+            return Ok(());
+        }
+
+        let message = format!(
+            "node {} has {expected} log directories, but these are here: {}",
+            self.id,
+            self.paths()
+        );
+        let hint = "give exactly those in its server.properties; remove a lost disk from log.dirs, \
+             or format a new one";
+        Err(Reason::MissingNodeOrDisk.refuse(message, hint))
+    }
+
+    /// A repair moves only what Kafka has named. Anything else may be somebody's only backup.
+    fn check_no_foreign_entries(&self) -> Result<(), Refusal> {
+        for Disk { dir, .. } in self.disks {
+            if self.disks.len() > 1 && dir.has_only_metadata() {
+                continue;
+            }
+            let unexpected = dir.unexpected_dirs.iter().map(|name| dir.path.join(&**name));
+            if let Some(path) = unexpected.chain(dir.misnamed_files()).next() {
+                let message = format!("broker {} would stop at {}", self.id, path.display());
+                let hint = "move it out of the log directory, and plan again";
+                return Err(Reason::WouldNotStart.refuse(message, hint));
+            }
+        }
+        Ok(())
+    }
+
+    /// An index into its disks.
+    fn find_metadata_disk(&self) -> Result<usize, Refusal> {
+        if let Some(index) = self.disks.iter().position(|disk| disk.dir.metadata_dir.is_some()) {
+            return Ok(index);
+        }
+
+        // A copy is elsewhere than its original, so only the ends of the paths can match.
+        let configured = self.configured_dirs().first().copied().unwrap_or(Path::new(""));
+        let best = (0..self.disks.len())
+            .max_set_by_key(|&index| common_suffix_length(&self.disks[index].dir.path, configured));
+        if let [index] = best[..] {
+            return Ok(index);
+        }
+
+        let message = format!(
+            "nothing shows which of {} is for the metadata of node {}",
+            self.paths(),
+            self.id
+        );
+        let hint = format!("give its --server-properties, or create an empty {METADATA_DIR} there");
+        Err(Reason::NeedsOption.refuse(message, hint))
+    }
+}
+
+fn common_suffix_length(one: &Path, other: &Path) -> usize {
+    one.iter().rev().zip(other.iter().rev()).take_while(|(a, b)| a == b).count()
+}

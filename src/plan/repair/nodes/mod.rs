@@ -1,0 +1,129 @@
+//! Who is in the repaired cluster: brokers, voters and their disks. Nothing may be missing without
+//! the operator's word.
+
+mod cluster_identity;
+mod layout;
+mod quorum;
+
+pub(crate) use cluster_identity::identity_lines;
+pub(super) use cluster_identity::{check_backups, choose_cluster_id, plan_identities};
+pub(super) use layout::choose_metadata_disks;
+
+use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal};
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Where a controller listens.
+pub(crate) struct Endpoint {
+    pub name: String,
+    pub host: String,
+    pub port: u16,
+}
+
+/// The nodes of the repaired cluster, by id.
+#[derive(Default)]
+pub(crate) struct Members {
+    pub brokers: Vec<i32>,
+    pub controllers: Vec<i32>,
+    /// Empty in a static quorum.
+    pub voter_endpoints: BTreeMap<i32, Vec<Endpoint>>,
+}
+
+impl Members {
+    pub(super) fn assign_roles(
+        disks: &Disks<'_>,
+        copies: &MetadataCopies<'_>,
+        lost_nodes: &[i32],
+        notes: &mut Notes,
+    ) -> Result<Self, Refusal> {
+        let former = FormerMembers::new(disks, copies);
+        former.check_given_or_lost(disks, lost_nodes, notes)?;
+
+        let mut members = Self::default();
+        for id in disks.node_ids() {
+            members.add(id, disks, &former)?;
+        }
+        if members.controllers.is_empty() || members.brokers.is_empty() {
+            let message =
+                "a cluster needs a controller and a broker, and these nodes do not include both";
+            let hint = "give the log directories of all nodes, each with its server.properties";
+            return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
+        }
+        Ok(members)
+    }
+
+    fn add(&mut self, id: i32, disks: &Disks<'_>, former: &FormerMembers) -> Result<(), Refusal> {
+        let has_partitions = disks.has_partitions(id);
+        let mut is_broker = has_partitions || former.brokers.contains(&id);
+        let mut is_controller = former.voters.contains(&id);
+        if let Some(roles) = disks.server_properties(id).and_then(|file| file.get("process.roles"))
+        {
+            is_broker = roles.contains("broker");
+            is_controller = roles.contains("controller");
+        }
+
+        if !is_broker && (has_partitions || !is_controller) {
+            let message =
+                format!("node {id} has no known role, or has partitions although it is no broker");
+            let hint = "give its present file with --server-properties";
+            return Err(Reason::NeedsOption.refuse(message, hint));
+        }
+        if is_broker {
+            self.brokers.push(id);
+        }
+        if is_controller {
+            self.controllers.push(id);
+        }
+        Ok(())
+    }
+}
+
+/// The nodes that the metadata or a list of static voters names.
+#[derive(Default)]
+struct FormerMembers {
+    brokers: BTreeSet<i32>,
+    voters: BTreeSet<i32>,
+}
+
+impl FormerMembers {
+    fn new(disks: &Disks<'_>, copies: &MetadataCopies<'_>) -> Self {
+        let mut former = Self::default();
+        for image in copies.images_matching_disks() {
+            former.brokers.extend(image.cluster().brokers().keys());
+            former.voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
+        }
+        for file in disks.node_ids().into_iter().filter_map(|id| disks.server_properties(id)) {
+            former.voters.extend(file.static_voters().into_iter().flatten());
+        }
+        former
+    }
+
+    fn check_given_or_lost(
+        &self,
+        disks: &Disks<'_>,
+        lost_nodes: &[i32],
+        notes: &mut Notes,
+    ) -> Result<(), Refusal> {
+        let given = disks.node_ids();
+        let all = &self.brokers | &self.voters;
+        let missing =
+            all.iter().filter(|id| !given.contains(id) && !lost_nodes.contains(id)).join(", ");
+        if !missing.is_empty() {
+            let message = format!("the log directories of these nodes are not here: {missing}");
+            let hint = "they may have the newest data: give them too. For a replacement, give its \
+                 formatted disk. For a node that will never return, use --lost ID";
+            return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
+        }
+
+        for id in lost_nodes {
+            if given.contains(id) {
+                let message = format!("node {id} is declared lost, but its log directory is here");
+                let hint = "leave out the option or the directory";
+                return Err(Reason::InvalidOption.refuse(message, hint));
+            }
+            let detail = if all.contains(id) { "" } else { "no metadata has this id" };
+            notes.add(NoteCode::LostNode, format!("node {id}"), detail);
+        }
+        Ok(())
+    }
+}

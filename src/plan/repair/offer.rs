@@ -1,0 +1,153 @@
+//! Where a repair with new metadata belongs among the steps by hand.
+
+use super::{Reason, RecoverOptions, Refusal, choose_repair};
+use crate::base::problem::{Code, Severity};
+use crate::diagnosis::{Cause, Scope};
+use crate::evidence::Cluster;
+use crate::kafka::levels;
+use crate::plan::{Action, Assessment, Safety, Step};
+use crate::predict::ReplicaFate;
+use itertools::Itertools as _;
+use serde::Serialize;
+
+/// A simpler way than a repair with new metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum SimplerRepair {
+    /// Start the nodes as they are.
+    PlainStart,
+    /// Follow the steps of `audit`.
+    ByHand,
+}
+
+/// Adds `recover` to a plan whose steps lose data or do not bring the cluster back, if a repair can
+/// be chosen from the same files.
+pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
+    let cluster = &assessment.cluster;
+    if !assessment.steps_fall_short()
+        || cluster.partly_applied_recovery().is_some()
+        || cluster.log_dirs().next().is_none()
+    {
+        return;
+    }
+
+    let mut options = assessment.evident_options();
+    let mut result = try_repair(cluster, &options);
+    if result.as_ref().is_err_and(|refusal| refusal.reason == Reason::NeedsOption) {
+        // The operator knows the release. Any will show whether that is all that is missing.
+        let latest = levels::latest_level_by_release().last();
+        options.fallback_release = latest.map(|(release, _)| release.to_string());
+        result = try_repair(cluster, &options);
+    }
+
+    match result {
+        Ok(()) => insert_step(&mut assessment.plan.steps, &options),
+        Err(Refusal { reason: Reason::MissingNodeOrDisk, .. }) => {
+            let gap = "all log directories of all nodes, with which a repair may keep more";
+            assessment.diagnosis.evidence_gaps.push(gap.to_owned());
+        }
+        Err(_) => {}
+    }
+}
+
+/// Whether no start mends a problem, although none makes it worse.
+fn needs_new_metadata(cause: &Cause) -> bool {
+    let has_strayed_data = cause
+        .problems()
+        .any(|problem| problem.code == Code::StrayDirectory && problem.severity == Severity::Error);
+    has_strayed_data || cause.fatal_config().is_some()
+}
+
+fn try_repair(cluster: &Cluster, options: &RecoverOptions) -> Result<(), Refusal> {
+    choose_repair(std::slice::from_ref(cluster), &[], options).map(drop)
+}
+
+/// The step comes before anything that changes a file or starts a node.
+fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions) {
+    let preparations = steps.iter().take_while(|step| {
+        matches!(step.action, Action::Stop { .. } | Action::Backup { .. } | Action::FindCopy)
+    });
+    let index = preparations.count();
+
+    let mut args = Vec::new();
+    for key in &options.drop_configs {
+        args.push(format!("--drop-config={key}"));
+    }
+    for topic in &options.topics_to_undelete {
+        args.push(format!("--undelete={topic}"));
+    }
+    if options.fallback_release.is_some() {
+        args.push("--release=VERSION".to_owned());
+    }
+    let command = "kraftlens recover PATH...".to_owned();
+    let action = Action::Recover { command, options: args };
+    steps.insert(index, Step { action, only_if: None });
+}
+
+impl Assessment {
+    /// Whether its plan has `recover` as a step.
+    pub fn offers_recover(&self) -> bool {
+        self.plan.steps.iter().any(|step| matches!(step.action, Action::Recover { .. }))
+    }
+
+    /// Gives that step the command line that reads the same files.
+    pub(crate) fn set_recover_command(&mut self, line: &str) {
+        // It needs other files then.
+        if self.cluster.nodes.iter().any(|node| node.log.is_masked()) {
+            return;
+        }
+        for step in &mut self.plan.steps {
+            if let Action::Recover { command, .. } = &mut step.action {
+                line.clone_into(command);
+            }
+        }
+    }
+
+    /// A way without new metadata that loses nothing.
+    pub(crate) fn simpler_repair(&self) -> Option<SimplerRepair> {
+        if self.steps_fall_short() || self.plan.safety != Safety::Safe {
+            return None;
+        }
+        let has_edit =
+            self.plan.steps.iter().any(|step| matches!(step.action, Action::Edit { .. }));
+        let has_error = self.diagnosis.worst_severity() == Some(Severity::Error);
+        if self.diagnosis.outcome.is_intact() && !has_edit && !has_error {
+            return Some(SimplerRepair::PlainStart);
+        }
+
+        // A problem of the state takes a running cluster to mend.
+        if self.diagnosis.actionable_causes().all(|cause| cause.scope == Scope::State) {
+            return None;
+        }
+        Some(SimplerRepair::ByHand)
+    }
+
+    fn steps_fall_short(&self) -> bool {
+        self.plan.safety == Safety::DoNotStart
+            || !self.plan.loss.is_empty()
+            || self.diagnosis.actionable_causes().any(needs_new_metadata)
+    }
+
+    /// The options without which a repair would not mend what the diagnosis has found.
+    fn evident_options(&self) -> RecoverOptions {
+        let mut options = RecoverOptions::default();
+        let fatal = self.diagnosis.actionable_causes().filter_map(Cause::fatal_config);
+        let configs =
+            fatal.flat_map(|problem| &problem.affected).flat_map(|all| &all.first_objects);
+        let keys = configs.filter_map(|config| config.tree_path.rsplit('/').next());
+        options.drop_configs = keys.unique().map(str::to_owned).collect();
+
+        // Beside other damage, a deletion is most likely as it was meant.
+        let loss = &self.plan.loss;
+        let loses_only_deleted = self.plan.safety == Safety::Safe
+            && options.drop_configs.is_empty()
+            && loss.offsets.is_empty()
+            && loss.replicas.iter().all(|replica| replica.fate == ReplicaFate::Deleted);
+        if loses_only_deleted {
+            let topics = loss.replicas.iter().map(|replica| replica.topic.clone());
+            options.topics_to_undelete = topics.unique().collect();
+        }
+        options
+    }
+}

@@ -1,0 +1,82 @@
+//! Announces the difference between what a partition must have and what its new leader holds.
+
+use super::{PartitionPlanner, Ranking};
+use crate::base::offset_set::OffsetSet;
+use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
+use crate::plan::repair::NoteCode;
+use crate::plan::repair::notes::list_offsets;
+use crate::plan::repair::topics::CONSUMER_OFFSETS_TOPIC;
+
+impl PartitionPlanner<'_, '_> {
+    /// Returns the offsets that were announced.
+    pub(super) fn note_losses(
+        &mut self,
+        assessment: &PartitionAssessment<'_>,
+        ranking: &Ranking<'_>,
+    ) -> OffsetSet {
+        let Some(leader) = ranking.agreeing.first() else {
+            let detail = match ranking.required.end() {
+                Some(end) => format!("it had reached offset {} at least", end.plus(-1)),
+                None => String::new(),
+            };
+            self.notes.add(NoteCode::NoReplica, &self.subject, detail);
+            self.note_group_offsets();
+            return ranking.required.clone();
+        };
+
+        let mut replaced = OffsetSet::default();
+        for (copy, offsets) in &ranking.diverged {
+            let detail = format!("{} in {}", list_offsets(offsets), copy.path().display());
+            self.notes.add(NoteCode::DivergedMessages, &self.subject, detail);
+            replaced = replaced.union(offsets);
+        }
+
+        let missing = ranking.required.without(&leader.holds).without(&replaced);
+        self.note_missing(&missing, leader, ranking);
+        if !assessment.is_end_known {
+            let detail = format!(
+                "the new leader is {}, whose log ends at offset {}",
+                leader.broker, leader.end
+            );
+            self.notes.add(NoteCode::LastReplica, &self.subject, detail);
+        }
+
+        let lost = missing.union(&replaced);
+        if !lost.is_empty() || !assessment.is_end_known {
+            self.note_group_offsets();
+        }
+        lost
+    }
+
+    fn note_missing(
+        &mut self,
+        missing: &OffsetSet,
+        leader: &ReplicaCopy<'_>,
+        ranking: &Ranking<'_>,
+    ) {
+        let absent = missing.without(&leader.corrupt);
+        for (code, offsets) in [
+            (NoteCode::CorruptBatch, missing.intersection(&leader.corrupt)),
+            (NoteCode::MissingSegments, absent.below(leader.end)),
+            (NoteCode::ShortLog, absent.at_or_above(leader.end)),
+        ] {
+            if offsets.is_empty() {
+                continue;
+            }
+
+            // No log is pieced together from several, but a person can still read the others.
+            let mut detail = list_offsets(&offsets);
+            let mut others = ranking.agreeing.iter();
+            if let Some(other) = others.find(|copy| !copy.holds.intersection(&offsets).is_empty()) {
+                detail += &format!("; some are in {}, which is kept", other.path().display());
+            }
+            self.notes.add(code, &self.subject, detail);
+        }
+    }
+
+    fn note_group_offsets(&mut self) {
+        if self.topic.name == CONSUMER_OFFSETS_TOPIC {
+            self.notes.add(NoteCode::GroupOffsets, &self.subject, "it loses messages");
+        }
+    }
+}

@@ -1,0 +1,189 @@
+//! Puts each partition's replicas where its data is, and chooses the leader that loses least.
+
+mod assignment;
+mod files;
+mod losses;
+
+pub(crate) use assignment::Assignment;
+
+use super::{Disks, MetadataCopies, NoteCode, Notes, TopicDefinition};
+use crate::base::ids::{Epoch, Offset};
+use crate::base::offset_set::OffsetSet;
+use crate::evidence::inventory::Inventory;
+use crate::evidence::log_dirs::DirSuffix;
+use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
+use std::cmp::Reverse;
+
+pub(super) struct PartitionPlanner<'p, 'a> {
+    pub copies: &'p MetadataCopies<'a>,
+    pub brokers: &'p [i32],
+    pub disks: &'p mut Disks<'a>,
+    pub notes: &'p mut Notes,
+    pub topic: &'p TopicDefinition,
+    pub number: i32,
+    /// The partition as notes name it.
+    pub subject: String,
+    /// Empty if no metadata has the partition.
+    pub old: Assignment,
+    /// Whether the metadata proves nothing about where replicas belong.
+    pub has_stale_metadata: bool,
+}
+
+/// The directories of a partition, judged against each other.
+#[derive(Default)]
+struct Ranking<'c> {
+    /// Those on the newest line of history, the new leader first.
+    agreeing: Vec<&'c ReplicaCopy<'c>>,
+    /// The others, each with the offsets at which it has other messages.
+    diverged: Vec<(&'c ReplicaCopy<'c>, OffsetSet)>,
+    /// The offsets that the new leader should have.
+    required: OffsetSet,
+}
+
+/// How good a leader a directory makes. The lowest wins, and the first field counts most.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct LeaderRank {
+    missing_offsets: u64,
+    progress: Reverse<(Option<Epoch>, Offset)>,
+    is_out_of_use: bool,
+    /// Followers drop what is before their leader's start.
+    start_offset: Offset,
+    has_invalid_bytes: bool,
+    unlisted_last_epoch: Option<Epoch>,
+    place_among_replicas: usize,
+    disk_index: usize,
+}
+
+impl PartitionPlanner<'_, '_> {
+    pub(super) fn plan(mut self, inventory: &Inventory<'_>) -> Assignment {
+        let assessment = self.assess(inventory);
+        let ranking = self.rank(&assessment);
+        let used = self.choose_directories(&ranking);
+
+        let mut assignment = self.assign(&assessment, &used);
+        assignment.announced_loss = self.note_losses(&assessment, &ranking);
+        if let Some(leader) = used.first() {
+            assignment.promised = leader.holds.intersection(&ranking.required);
+        }
+        assignment
+    }
+
+    fn assess<'i>(&self, inventory: &Inventory<'i>) -> PartitionAssessment<'i> {
+        let TopicDefinition { name, id, .. } = self.topic;
+        if inventory.image.topics().by_id(*id).is_some() && !self.old.replicas.is_empty() {
+            let assessment = inventory.assess(name, *id, self.number);
+            // After an election that the metadata lacks, its ISR proves nothing.
+            let logged = Some(self.old.leader_epoch);
+            if assessment.copies().all(|copy| copy.highest_epoch() <= logged) {
+                return assessment;
+            }
+        }
+        inventory.assess_unassigned(name, *id, self.number, self.topic.is_compacted())
+    }
+
+    fn rank<'c>(&self, assessment: &'c PartitionAssessment<'c>) -> Ranking<'c> {
+        let mut ranking = Ranking { required: assessment.committed.clone(), ..Ranking::default() };
+
+        // The last leader decides what is history, as it does in Kafka.
+        let nothing = OffsetSet::default();
+        let newest = assessment.copies().min_by_key(|copy| self.leader_rank(copy, &nothing));
+        let Some(newest) = newest else { return ranking };
+        for copy in assessment.copies() {
+            let offsets = copy.offsets_diverging_from(newest, self.last_shared_epoch(copy, newest));
+            if offsets.is_empty() {
+                ranking.agreeing.push(copy);
+            } else {
+                ranking.diverged.push((copy, offsets));
+            }
+        }
+
+        // The replicas in use cannot show that what a start took out of use was not committed.
+        if newest.dir.suffix.is_some() {
+            let tail = newest.holds.at_or_above(ranking.required.end().unwrap_or_default());
+            ranking.required = ranking.required.union(&tail);
+        }
+        ranking.agreeing.sort_by_cached_key(|copy| self.leader_rank(copy, &ranking.required));
+        ranking
+    }
+
+    fn leader_rank(&self, copy: &ReplicaCopy<'_>, required: &OffsetSet) -> LeaderRank {
+        LeaderRank {
+            missing_offsets: required.without(&copy.holds).count(),
+            progress: Reverse(copy.progress()),
+            is_out_of_use: copy.dir.suffix.is_some(),
+            start_offset: copy.summary.start_offset,
+            has_invalid_bytes: files::has_lasting_damage(copy),
+            unlisted_last_epoch: copy.unlisted_last_epoch(),
+            place_among_replicas: self.old.place_of(copy.broker),
+            disk_index: self.disks.index_of(copy),
+        }
+    }
+
+    /// The highest leader epoch that means the same leader to both directories.
+    fn last_shared_epoch(&self, one: &ReplicaCopy<'_>, other: &ReplicaCopy<'_>) -> Option<Epoch> {
+        if let Some(split) = &self.copies.split_brain {
+            let one = self.disks.all[self.disks.index_of(one)].node;
+            let other = self.disks.all[self.disks.index_of(other)].node;
+            if split.separates(one, other) {
+                return split.last_common_leader_epoch(self.topic.id, self.number);
+            }
+        }
+        Some(Epoch(i32::MAX))
+    }
+
+    /// Returns the directories that Kafka will open, the leader first. Whatever it would truncate
+    /// or delete is set aside.
+    fn choose_directories<'c>(&mut self, ranking: &Ranking<'c>) -> Vec<&'c ReplicaCopy<'c>> {
+        let Some((&leader, others)) = ranking.agreeing.split_first() else { return Vec::new() };
+        let lost = ranking.required.without(&leader.holds);
+        self.remove_invalid_bytes(leader, &lost);
+        self.put_in_use(leader);
+
+        let mut used = vec![leader];
+        for &copy in others {
+            let is_wanted = self.is_wanted(copy, leader)
+                && used.iter().all(|other| other.broker != copy.broker);
+            if is_wanted && can_follow(copy, leader) {
+                self.put_in_use(copy);
+                used.push(copy);
+            } else if is_wanted || !copy.holds.intersection(&lost).is_empty() {
+                self.set_aside(NoteCode::IncompleteReplica, copy);
+            } else if matches!(copy.dir.suffix, None | Some(DirSuffix::Future)) {
+                self.set_aside(NoteCode::UnusedDirectory, copy);
+            }
+        }
+
+        for (copy, _) in &ranking.diverged {
+            self.disks.edits_of(copy).set_dir_aside(copy.dir);
+        }
+        used
+    }
+
+    fn is_wanted(&self, copy: &ReplicaCopy<'_>, leader: &ReplicaCopy<'_>) -> bool {
+        let is_assigned = self.old.replicas.is_empty() || self.old.replicas.contains(&copy.broker);
+        match copy.dir.suffix {
+            // The source of a finished move is stale, but all replicas of a deleted topic look
+            // alike.
+            Some(DirSuffix::Delete | DirSuffix::Future) => {
+                is_assigned && copy.progress() == leader.progress() && leader.dir.suffix.is_some()
+            }
+            Some(DirSuffix::Stray) | None => is_assigned || self.has_stale_metadata,
+        }
+    }
+
+    fn set_aside(&mut self, code: NoteCode, copy: &ReplicaCopy<'_>) {
+        self.notes.add(code, copy.path().display(), "");
+        self.disks.edits_of(copy).set_dir_aside(copy.dir);
+    }
+}
+
+/// A follower only fetches what is after its own end, and would hide what it lacks once it leads.
+/// And it deletes what is before its leader's start, or after its end.
+// Checked with Kafka 4.4.0: a leader without a middle segment serves the rest, and nothing reports
+// the gap.
+fn can_follow(copy: &ReplicaCopy<'_>, leader: &ReplicaCopy<'_>) -> bool {
+    let start = copy.start.max(leader.start);
+    copy.end <= leader.end
+        && copy.holds.at_or_above(start) == leader.holds.at_or_above(start).below(copy.end)
+        && !files::has_lasting_damage(copy)
+}

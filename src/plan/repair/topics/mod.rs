@@ -1,0 +1,165 @@
+//! Decides which topics the repaired cluster has, and with which configs.
+
+mod candidates;
+mod configs;
+mod staleness;
+
+use super::partitions::{Assignment, PartitionPlanner};
+use super::topic_ids::{DirsByTopic, FoundDir};
+use super::{Disks, Members, MetadataCopies, NoteCode, Notes, RecoverOptions, Refusal};
+use crate::base::ids::Uuid;
+use crate::evidence::inventory::Inventory;
+use crate::image::{Image, RecordResolver, ResourceConfigs, Topic};
+use crate::record::MetadataRecord;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+pub(super) const CONSUMER_OFFSETS_TOPIC: &str = "__consumer_offsets";
+const CLEANUP_POLICY: &str = "cleanup.policy";
+
+/// A topic as some metadata has it, or as the repair writes it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TopicDefinition {
+    pub name: String,
+    pub id: Uuid,
+    pub configs: BTreeMap<String, String>,
+    pub partitions: BTreeMap<i32, Assignment>,
+}
+
+/// Where a topic comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TopicOrigin {
+    SourceCopy,
+    /// Another branch, or the log before the topic was deleted.
+    OtherCopy,
+    DisksOnly,
+}
+
+/// A topic that the repaired cluster may have.
+struct Candidate<'a> {
+    topic: TopicDefinition,
+    origin: TopicOrigin,
+    is_deleted: bool,
+    /// Sorted by partition.
+    dirs: &'a [FoundDir<'a>],
+}
+
+pub(super) struct TopicPlanner<'p, 'a> {
+    pub copies: &'p MetadataCopies<'a>,
+    pub members: &'p Members,
+    pub options: &'p RecoverOptions,
+    pub disks: &'p mut Disks<'a>,
+    pub notes: &'p mut Notes,
+}
+
+impl TopicPlanner<'_, '_> {
+    /// Returns the topics by name, and plans what happens to each partition directory.
+    pub(super) fn plan(&mut self, dirs: &DirsByTopic<'_>) -> Result<Vec<TopicDefinition>, Refusal> {
+        let nodes = self.disks.identified_nodes();
+        let no_metadata = Image::empty(Arc::clone(&nodes[0].log));
+        let image = self.copies.source_image().unwrap_or(&no_metadata);
+        let mut inventory = Inventory::of_nodes(nodes.iter().map(Arc::as_ref).enumerate(), image);
+        inventory.is_complete = true;
+
+        let candidates = self.choose_topics(dirs)?;
+        self.check_dropped_configs_exist(&candidates)?;
+        let is_stale = self.check_staleness(&candidates, &inventory);
+        self.check_no_tiered_topic(&candidates, is_stale)?;
+
+        let chosen = candidates.iter().map(|candidate| candidate.topic.id);
+        let handled = dirs.keys().copied().chain(chosen).collect();
+        let has_disputed_config = self.copies.note_other_branches(&handled, self.notes);
+        let policy = self.config_policy(is_stale || has_disputed_config);
+
+        let mut topics = Vec::new();
+        for mut candidate in candidates {
+            self.place_partitions(&mut candidate, &inventory, is_stale);
+            self.adjust_configs(&mut candidate, &policy);
+            topics.push(candidate.topic);
+        }
+        if is_stale {
+            self.note_what_stale_metadata_hides(&topics);
+        }
+        Ok(topics)
+    }
+
+    fn place_partitions(
+        &mut self,
+        candidate: &mut Candidate<'_>,
+        inventory: &Inventory<'_>,
+        is_stale: bool,
+    ) {
+        // Kafka numbers the partitions of a topic without gaps.
+        let last = candidate.partition_numbers().max().unwrap_or(0);
+        let Candidate { topic, origin, .. } = candidate;
+        for number in 0..=last {
+            let subject = format!("partition:{}-{number}", topic.name);
+            if *origin != TopicOrigin::DisksOnly && !topic.partitions.contains_key(&number) {
+                self.notes.add(NoteCode::AdoptedPartition, &subject, "");
+            }
+
+            let planner = PartitionPlanner {
+                copies: self.copies,
+                brokers: &self.members.brokers,
+                disks: self.disks,
+                notes: self.notes,
+                topic,
+                number,
+                subject,
+                old: topic.partitions.get(&number).cloned().unwrap_or_default(),
+                has_stale_metadata: is_stale || *origin != TopicOrigin::SourceCopy,
+            };
+            let assignment = planner.plan(inventory);
+            topic.partitions.insert(number, assignment);
+        }
+    }
+}
+
+impl TopicDefinition {
+    pub(super) fn new(
+        records: RecordResolver<'_>,
+        topic: &Topic,
+        configs: Option<&ResourceConfigs>,
+    ) -> Self {
+        let mut partitions = BTreeMap::new();
+        for partition in topic.partitions() {
+            partitions.insert(partition.id(), Assignment::new(&records.partition_view(partition)));
+        }
+        let configs = read_configs(records, configs);
+        Self { name: topic.name().to_string(), id: topic.id(), configs, partitions }
+    }
+
+    fn from_image(image: &Image, id: Uuid) -> Option<Self> {
+        let topic = image.topics().by_id(id)?;
+        Some(Self::new(image.records(), topic, image.configs().for_topic(topic.name())))
+    }
+
+    /// Whether its own configs have it compacted.
+    pub(super) fn is_compacted(&self) -> bool {
+        self.configs.get(CLEANUP_POLICY).is_some_and(|policy| policy.contains("compact"))
+    }
+
+    fn note_subject(&self) -> String {
+        format!("topic:{}", self.name)
+    }
+
+    /// `None` if the key is not set.
+    fn config_equals(&self, key: &str, expected: &str) -> Option<bool> {
+        self.configs.get(key).map(|value| value.trim().eq_ignore_ascii_case(expected))
+    }
+}
+
+fn read_configs(
+    records: RecordResolver<'_>,
+    configs: Option<&ResourceConfigs>,
+) -> BTreeMap<String, String> {
+    let mut values = BTreeMap::new();
+    for (key, handle) in configs.into_iter().flatten() {
+        if let Some(MetadataRecord::Config(record)) = records.read(*handle)
+            && let Some(value) = record.value
+        {
+            values.insert(key.to_string(), value.to_str().into_owned());
+        }
+    }
+    values
+}

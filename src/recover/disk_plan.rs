@@ -1,0 +1,97 @@
+//! Turns the edits that were chosen for a log directory into the files and moves of a plan.
+
+use super::checksums::{combine_checksums, entry_checksums};
+use super::plan_file::{
+    EPOCH_CHECKPOINT_FILE, INDEX_EXTENSIONS, OFFSET_CHECKPOINT_FILES, PARTITION_METADATA,
+};
+use super::{DiskPlan, Refusal};
+use crate::evidence::log_dirs::LogDir;
+use crate::log::writer::segment_name;
+use crate::log::{ReadDepth, file_name};
+use crate::plan::repair::{
+    Disk, DiskEdits, META_PROPERTIES, PartitionEdits, identity_lines, refuse_unreadable,
+};
+use itertools::Itertools as _;
+
+impl DiskPlan {
+    pub(super) fn new(Disk { node_id, dir, edits, .. }: &Disk<'_>) -> Result<Self, Refusal> {
+        let mut plan = Self {
+            node: *node_id,
+            name: file_name(&dir.path).into_owned(),
+            checksum: combine_checksums(&entry_checksums(dir)?),
+            has_metadata: edits.has_metadata,
+            set_aside: edits.set_aside.clone(),
+            restore: edits.restore.clone(),
+            ..Self::default()
+        };
+
+        if let Some(identity) = &edits.identity {
+            let text = format!("version=1\n{}\n", identity_lines(identity).join("\n"));
+            plan.files.insert(META_PROPERTIES.to_owned(), text);
+        }
+        plan.add_offset_checkpoints(dir, edits)?;
+        for (name, edits) in &edits.partitions {
+            plan.add_partition_files(name, edits);
+        }
+
+        for partition in &dir.partitions {
+            if let Some(summary) = partition.loaded_summary()
+                && summary.depth == ReadDepth::EveryBatch
+                && !summary.damage.is_empty()
+            {
+                plan.read_in_full.insert(partition.name.to_string());
+            }
+        }
+        Ok(plan)
+    }
+
+    fn add_offset_checkpoints(&mut self, dir: &LogDir, edits: &DiskEdits) -> Result<(), Refusal> {
+        let reused = edits.reused_names();
+        for name in OFFSET_CHECKPOINT_FILES {
+            let path = dir.path.join(name);
+            if edits.malformed_checkpoints.contains(&name) {
+                self.set_aside.push(name.to_owned());
+            } else if !reused.is_empty() && dir.storage.is_file(&path) {
+                let read = dir.storage.head_and_size(&path, u64::MAX);
+                let (bytes, _) = read.map_err(|error| refuse_unreadable(&path, error))?;
+                let text = String::from_utf8_lossy(&bytes);
+                let mut entries: Vec<_> = text.lines().skip(2).map(str::to_owned).collect();
+                entries.retain(|entry| !reused.contains(&entry.split(' ').take(2).join("-")));
+                self.files.insert(name.to_owned(), checkpoint_text(&entries));
+            }
+        }
+        Ok(())
+    }
+
+    fn add_partition_files(&mut self, dir: &str, edits: &PartitionEdits) {
+        // Kafka: PartitionMetadata.encode.
+        if let Some(id) = edits.topic_id {
+            let text = format!("version: 0\ntopic_id: {id}");
+            self.files.insert(format!("{dir}/{PARTITION_METADATA}"), text);
+        }
+        if let Some(epochs) = &edits.epochs {
+            let entries: Vec<_> =
+                epochs.iter().map(|(epoch, start)| format!("{epoch} {start}")).collect();
+            self.files.insert(format!("{dir}/{EPOCH_CHECKPOINT_FILE}"), checkpoint_text(&entries));
+        }
+
+        for base in &edits.rebuilt_indexes {
+            for extension in INDEX_EXTENSIONS {
+                self.set_aside.push(format!("{dir}/{:020}.{extension}", base.0));
+            }
+        }
+        for (base, ranges) in &edits.invalid_bytes {
+            self.invalid_bytes.insert(format!("{dir}/{}", segment_name(*base)), ranges.clone());
+        }
+    }
+}
+
+// Kafka: CheckpointFile has its version, the number of entries, and a line for each.
+fn checkpoint_text(entries: &[String]) -> String {
+    let mut text = format!("0\n{}\n", entries.len());
+    for entry in entries {
+        text += entry;
+        text.push('\n');
+    }
+    text
+}
