@@ -20,6 +20,7 @@ pub struct DerivedState<'a> {
     unfenced_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
     broker_load: OnceLock<foldhash::HashMap<i32, BrokerLoad>>,
     server_properties: &'a [ServerProperties],
+    reveals_secrets: bool,
     broker_configs: OnceLock<BrokerConfigs<'a>>,
     node_history: OnceLock<NodeHistory>,
     controller_lifecycles: OnceLock<HashMap<i32, ControllerLifecycle>>,
@@ -56,6 +57,7 @@ impl<'a> DerivedState<'a> {
             unfenced_brokers: OnceLock::new(),
             broker_load: OnceLock::new(),
             server_properties,
+            reveals_secrets: false,
             broker_configs: OnceLock::new(),
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),
@@ -64,6 +66,13 @@ impl<'a> DerivedState<'a> {
             authorizer: OnceLock::new(),
             users: OnceLock::new(),
         }
+    }
+
+    /// Decides whether comparisons of broker configs show secrets. Their values are parts of a
+    /// longer text, so a writer cannot mask them later.
+    #[must_use]
+    pub(crate) fn revealing_secrets(self, reveals_secrets: bool) -> Self {
+        Self { reveals_secrets, broker_configs: OnceLock::new(), ..self }
     }
 
     /// Finds exact times for objects that the snapshot set. This costs one more read of the log
@@ -164,8 +173,11 @@ impl<'a> DerivedState<'a> {
     }
 
     pub(crate) fn broker_configs(&self) -> &BrokerConfigs<'a> {
-        self.broker_configs
-            .get_or_init(|| BrokerConfigs::new(self.state.image(), self.server_properties))
+        self.broker_configs.get_or_init(|| {
+            let mut configs = BrokerConfigs::new(self.state.image(), self.server_properties);
+            configs.reveals_secrets = self.reveals_secrets;
+            configs
+        })
     }
 
     /// The first call reads the log again.

@@ -126,6 +126,7 @@ pub(crate) fn run(
     };
 
     let mut request = Request::parse(&args.targets, kind).map_err(usage_error)?;
+    request.reveals_secrets = global.reveal;
     request
         .retirements
         .extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));

@@ -77,8 +77,8 @@ impl<'a> ExportTable<'a> {
     }
 
     /// All objects of a kind, with the columns of `list`.
-    pub(crate) fn from_objects(derived: DerivedState<'a>, kind: Kind) -> Self {
-        let table = Table::from_derived(derived, kind, false);
+    pub(crate) fn from_objects(derived: DerivedState<'a>, kind: Kind, reveal: bool) -> Self {
+        let table = Table::from_derived(derived, kind, reveal);
         // Nobody can tell whether bytes that were not understood hold a secret.
         let is_raw = |field: &Field| kind == Kind::Problem && field.name == "value";
         let fields: Vec<&Field> = kind.fields().filter(|field| !is_raw(field)).collect();

@@ -24,6 +24,8 @@ use std::sync::Arc;
 pub(crate) struct BrokerConfigs<'a> {
     image: &'a Image,
     brokers: BTreeMap<i32, StaticSources<'a>>,
+    /// Whether secrets are compared and shown like other values.
+    pub(crate) reveals_secrets: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -107,7 +109,7 @@ impl<'a> BrokerConfigs<'a> {
             let file = files.iter().find(|file| file.node_id() == Some(broker.id));
             (broker.id, StaticSources { from_registration, file })
         });
-        Self { image, brokers: brokers.collect() }
+        Self { image, brokers: brokers.collect(), reveals_secrets: false }
     }
 
     /// Whether a broker reported its static configs, or its file was given.
@@ -216,7 +218,8 @@ impl<'a> BrokerConfigs<'a> {
     /// A setting's value as it is compared and shown.
     pub(crate) fn display_value(&self, setting: &Setting) -> ConfigValue {
         let Some(value) = &setting.value else { return ConfigValue::Null };
-        if self.should_redact(setting) {
+        let is_revealed = self.reveals_secrets && !secrets::is_masked_value(value);
+        if self.should_redact(setting) && !is_revealed {
             return ConfigValue::Secret;
         }
         let normalized = definition(&setting.key).map(|known| known.normalize(value));

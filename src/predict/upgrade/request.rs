@@ -62,6 +62,8 @@ pub struct Request {
     pub release_as_typed: Option<String>,
     /// The candidate levels of an upcoming release whose level is not final.
     pub upcoming_release_levels: &'static [i16],
+    /// Whether the answer shows the values of secret configs.
+    pub reveals_secrets: bool,
 }
 
 impl Request {

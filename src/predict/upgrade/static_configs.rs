@@ -40,7 +40,7 @@ pub(crate) struct ConfigProblem {
     /// The release that it was checked against.
     pub release: Release,
     pub key: String,
-    /// Secrets are always redacted.
+    /// Secrets are redacted unless `--reveal` is given.
     pub value: String,
     /// Why the release refuses it, as a clause; null for a removed key.
     pub reason: Option<String>,
@@ -54,18 +54,23 @@ impl ConfigProblem {
         key: &str,
         value: &str,
     ) -> Self {
-        let is_secret = match file {
-            Some(_) => is_secret_property(key, value),
-            None => is_secret_static_config(key, value),
-        };
-        let value = if is_secret { REDACTED } else { value.trim() }.to_owned();
         Self {
             node,
             file: file.map(str::to_owned),
             release,
             key: key.to_owned(),
-            value,
+            value: value.trim().to_owned(),
             reason: None,
+        }
+    }
+
+    fn redact_secret(&mut self) {
+        let is_secret = match self.file {
+            Some(_) => is_secret_property(&self.key, &self.value),
+            None => is_secret_static_config(&self.key, &self.value),
+        };
+        if is_secret {
+            self.value = REDACTED.to_owned();
         }
     }
 }
@@ -148,6 +153,12 @@ impl StaticConfigCheck {
                         value,
                     );
                 }
+            }
+        }
+
+        if !request.reveals_secrets {
+            for problem in check.refused.iter_mut().chain(&mut check.removed) {
+                problem.redact_secret();
             }
         }
         check

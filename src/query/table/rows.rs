@@ -37,6 +37,7 @@ impl<'a> Table<'a> {
         kind: Kind,
         reveal_secrets: bool,
     ) -> Self {
+        let derived = derived.revealing_secrets(reveal_secrets);
         let state = derived.state();
         let mut table = Self {
             kind,

@@ -60,6 +60,7 @@ pub(crate) struct ClusterReport<'a> {
     pub(crate) assessment: &'a Assessment,
     pub(crate) server_properties: Vec<ServerProperties>,
     pub(crate) history_bounds: HistoryBounds,
+    pub(crate) reveals_secrets: bool,
     /// The history of the copy to keep, then one for each group of copies that diverged from it.
     pub(crate) histories_by_lineage: Vec<(Vec<NodeIndex>, ClusterHistory)>,
 }
@@ -90,7 +91,11 @@ impl Report<'_> {
                     footer {
                         "Written by kraftlens " (env!("CARGO_PKG_VERSION"))
                         " from files, without connecting to Kafka."
-                        " Passwords and keys are left out."
+                        @if self.clusters.iter().any(|cluster| cluster.reveals_secrets) {
+                            " It was written with --reveal, and may contain passwords and keys."
+                        } @else {
+                            " Passwords and keys are left out."
+                        }
                     }
                 }
             }
@@ -166,8 +171,9 @@ impl ClusterReport<'_> {
         let state = cluster.best_node().state();
         let caveats = self.verdict_caveats(report);
         let end = state.image().provenance();
-        let derived =
-            DerivedState::with_server_properties(state, &self.server_properties).with_full_replay();
+        let derived = DerivedState::with_server_properties(state, &self.server_properties)
+            .with_full_replay()
+            .revealing_secrets(self.reveals_secrets);
         let objects = |kind| object_table(&derived, kind);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)

@@ -184,14 +184,15 @@ fn sha256(path: &Path) -> String {
 }
 
 #[test]
-fn page_never_has_secrets() {
+fn page_has_secrets_only_when_revealed() {
     let dir = write_secret_cluster();
     assert_no_secret(&report(&[arg(dir.path()), "--checksums"]));
-    assert_no_secret(&report(&[arg(dir.path()), "--untrusted", "--reveal"]));
+    assert_no_secret(&report(&[arg(dir.path()), "--untrusted"]));
     // A single change is not folded, so its value would be shown.
     let dir = tempdir().unwrap();
     builder::write(dir.path(), &[builder::config(4, "1", "ssl.key.password", Some("hunter2"))]);
-    let page = report(&[arg(dir.path()), "--reveal"]);
+    assert!(report(&[arg(dir.path()), "--reveal"]).contains("hunter2"));
+    let page = report(&[arg(dir.path())]);
     assert!(section(&page, 2).contains("ssl.key.password") && !page.contains("hunter2"));
 }
 

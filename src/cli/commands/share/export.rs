@@ -184,7 +184,11 @@ fn export_cluster(
     let configs = assessment.cluster.server_properties(&all.server_properties);
     for kind in Kind::ALL {
         let derived = DerivedState::with_server_properties(&state, &configs).with_full_replay();
-        write(kind.plural(), create(kind.plural())?, ExportTable::from_objects(derived, kind))?;
+        write(
+            kind.plural(),
+            create(kind.plural())?,
+            ExportTable::from_objects(derived, kind, global.reveal),
+        )?;
     }
     let options = HistoryOptions { reveals_secrets: global.reveal, ..HistoryOptions::default() };
     let progress = TerminalProgress::new("reading the history", &global.interrupted);

@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 ///
 /// The page has the verdict and the plan, a timeline with the length of each outage, the nodes,
 /// differing configs, every change of access, what could not be known, and the inputs. It loads no
-/// other file. Secrets are masked as in a terminal, even with --reveal; SECURITY.md says which
+/// other file. Secrets are masked unless you add --reveal; SECURITY.md says which
 /// values count as secrets.
 ///
 /// --from and --to limit the timeline and the changes. The verdict is always about the end of the
@@ -67,7 +67,11 @@ pub(crate) fn run(
         let cluster = &assessment.cluster;
         let log = &assessment.cluster.best_node().log;
         let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
-        let options = HistoryOptions { bounds: history_bounds, ..HistoryOptions::default() };
+        let options = HistoryOptions {
+            bounds: history_bounds,
+            reveals_secrets: global.reveal,
+            ..HistoryOptions::default()
+        };
         let server_properties = cluster.server_properties(&assessed.server_properties);
         let histories_by_lineage = replay_histories(cluster, &options, global)?;
         if !histories_by_lineage.iter().any(|(_, it)| it.coverage.covers_any(history_bounds)) {
@@ -77,6 +81,7 @@ pub(crate) fn run(
         clusters.push(ClusterReport {
             assessment,
             server_properties,
+            reveals_secrets: global.reveal,
             history_bounds,
             histories_by_lineage,
         });
@@ -97,8 +102,10 @@ pub(crate) fn run(
         return Ok(outcome);
     }
     admit_output(&args.out, args.paths.iter().chain(&global.properties_paths), &assessed, global)?;
-    let mut file =
-        OutputFile::create(&args.out, OutputOptions { overwrite: args.force, has_secrets: false })?;
+    let mut file = OutputFile::create(
+        &args.out,
+        OutputOptions { overwrite: args.force, has_secrets: global.reveal },
+    )?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;
     file.commit()?;
     let verdict = match assessed.clusters.len() {

@@ -217,3 +217,24 @@ fn damaged_control_record_leftovers_are_masked() {
         [false, true, true]
     );
 }
+
+#[test]
+fn compared_and_refused_values_show_only_when_revealed() {
+    let temp = tempfile::tempdir().unwrap();
+    let mut options = Vec::new();
+    for id in [1, 2] {
+        let path = temp.path().join(format!("{id}.properties"));
+        let content = format!("node.id={id}\ns3.sk=canary{id}\nnum.io.threads=8 canary\n");
+        std::fs::write(&path, content).unwrap();
+        options.push(format!("--server-properties={}", arg(&path)));
+    }
+
+    for (command, subject) in [("list", "config-differences"), ("preflight", "4.4")] {
+        let mut args = vec![command, "sample-snapshots/demo", subject, "-ojson"];
+        args.extend(options.iter().map(String::as_str));
+        assert!(!kraftlens(&args).out.contains("canary"), "{command}");
+
+        args.push("--reveal");
+        assert!(kraftlens(&args).out.contains("canary"), "{command}");
+    }
+}
