@@ -167,7 +167,7 @@ mod tests {
         assert!(read.static_voters().unwrap().is_empty());
         std::fs::write(&path, "controller.quorum.voters=one\n").unwrap();
         let voters = ServerProperties::read_from_disk(&path).unwrap().static_voters();
-        assert!(voters.unwrap_err().to_string().contains("\"one\""));
+        assert!(voters.unwrap_err().to_string().contains(STATIC_VOTERS_KEY));
         assert!(ServerProperties::read_from_disk(dir.path()).is_err());
     }
 }

@@ -258,7 +258,7 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
     let copies =
         if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
     let no_log = (!ctx.has_log_history())
-        .then(|| ("log", "there is no log, so there is no timeline".to_owned(), ScreenId::Files));
+        .then(|| ("log", "no log, so no timeline".to_owned(), ScreenId::Files));
     let facts = [
         ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ScreenId::Files),
         ("version", format!("metadata.version {level}"), ScreenId::Features),

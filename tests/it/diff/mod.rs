@@ -196,10 +196,10 @@ fn terms_select_kinds_objects_paths_and_fields() {
     for (term, hint) in [
         ("partitons", " partitions?"),
         ("imag", " image?"),
-        ("/imge/topics", "no object"),
-        ("/image/topcs", "no object"),
+        ("/imge/topics", "any object"),
+        ("/image/topcs", "any object"),
         ("isrs", " isr?"),
-        ("files", "no object"),
+        ("files", "any object"),
         ("orders", "topic:NAME"),
     ] {
         let error = term.parse::<SelectionTerm>().unwrap_err();

@@ -21,8 +21,8 @@ impl StalledReassignment {
             let name = &self.partition_name;
             let in_sync = join_and(&self.in_sync);
             format!(
-                "move {name} to a new target that keeps broker {in_sync}: the move cannot be \
-                 cancelled, because none of the old replicas is in sync"
+                "move {name} to a new target that keeps broker {in_sync}: it cannot go back to \
+                 the old replicas, because none of them is in sync"
             )
         };
         Fix::new(action).when("if it stays down")

@@ -194,7 +194,7 @@ mod tests {
         ] {
             assert_eq!(classify(typed, Kind::Partition), parsed, "{typed}");
         }
-        assert_eq!(classify("RF = 1", Kind::Topic), Condition("replicationFactor = 1".to_owned()));
+        assert_eq!(classify("RF = 1", Kind::Topic), Condition("RF = 1".to_owned()));
         for typed in ["leader", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"]
         {
             let classify = classify(typed, Kind::Partition);

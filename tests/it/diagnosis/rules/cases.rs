@@ -89,7 +89,7 @@ const EXPECTED: &[Expectation] = &[
             ),
             (
                 "returned-controller",
-                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 cleared \
+                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 registered again \
                      2026-01-01 00:00:01"],
             ),
             ("decommissioned-twice", &[]),
