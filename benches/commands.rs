@@ -177,7 +177,7 @@ fn measure_access(directory: &Path) -> ExitCode {
         "access PATH --from 0 -o csv",
         "access PATH topic:topic-1230",
         "access PATH User:app-7 topics --operation write",
-        "list users PATH",
+        "list PATH users",
         "audit PATH",
         "diff PATH --from 5000",
     ] {

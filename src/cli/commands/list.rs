@@ -103,7 +103,10 @@ pub(crate) fn run(
     }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
-    let files = global.server_properties.clone();
+    let files = match kind {
+        Kind::User => super::access::server_properties(args.operands.path(), global),
+        _ => global.server_properties.clone(),
+    };
     let (state, unlisted) = match kind {
         Kind::Problem => super::check::read_diagnosed_state(args.operands.path(), &files, global)?,
         _ => (global.read_state(args.operands.path())?, 0),

@@ -178,6 +178,9 @@ fn settings_come_from_the_file_beside_the_data() {
             .map(|question| status(&node, &format!("{question} --operation read")));
         assert_eq!(statuses, expected, "{settings}");
         assert_eq!(answer(&node, "")["settings"]["assumed"], json!([]));
+
+        let admin = run_json(&["list", arg(node.path()), "User:admin"]);
+        assert_eq!(admin["rows"][0]["superUser"], settings.contains("User:admin"));
     }
 }
 
