@@ -3,10 +3,11 @@
 //! A disk or a replica that is not here is only gone if the files prove that. Otherwise it was not
 //! given, and may be fine.
 
+use super::disk_age::is_outdated;
 use super::log_dirs::{LogDir, MetaPropertiesError, registered_dirs};
 use super::{Cluster, Node, NodeIndex, RunState};
 use crate::base::ids::Uuid;
-use crate::image::{Broker, BrokerList, Image};
+use crate::image::{BrokerList, Image};
 use serde::Serialize;
 use std::collections::{BTreeMap, HashMap};
 
@@ -246,38 +247,4 @@ fn disk_presence(node: &Node, directory: Uuid, registered: &[Uuid]) -> Presence 
 fn may_be_any_disk(disk: &LogDir) -> bool {
     let is_unreadable = matches!(disk.meta_properties, Err(MetaPropertiesError::Unreadable(_)));
     is_unreadable || (disk.directory_id().is_none() && !disk.is_empty())
-}
-
-/// Whether a disk is from before the last run of its broker.
-fn is_outdated(node: &Node, disk: &LogDir, broker: &Broker, image: &Image) -> bool {
-    // A start that failed early registers the broker, and leaves the disk as it was.
-    let has_served = !broker.fenced
-        || broker.in_controlled_shutdown
-        || broker.fenced_change_record != broker.registration;
-    if !has_served || disk.partitions.is_empty() {
-        return false;
-    }
-
-    // Kafka: LogManager deletes the marker when it loads the disk.
-    if let Some(epoch @ 0..) = disk.clean_shutdown_broker_epoch {
-        return epoch < broker.epoch;
-    }
-
-    // Kafka: BrokerHeartbeatManager unfences a broker once it has its own registration, whose
-    // offset is the broker epoch. But the metadata may have been restored without the partitions.
-    let (_, end) = node.log_end();
-    let lacks_registration =
-        node.has_records() && end.0 <= broker.epoch && end <= image.provenance().offset;
-    lacks_registration
-        && node.log.find_record_loss_defect().is_none()
-        && !has_partition_newer_than(disk, node.state().image())
-}
-
-/// Whether a disk has a topic or a leader epoch that `image` has not.
-fn has_partition_newer_than(disk: &LogDir, image: &Image) -> bool {
-    disk.partitions.iter().filter(|dir| dir.suffix.is_none()).any(|dir| {
-        let Some(id) = dir.valid_topic_id() else { return false };
-        let known = image.topics().by_id(id).and_then(|topic| topic.partition(dir.partition));
-        known.is_none_or(|partition| dir.leader_epoch > Some(partition.leader_epoch()))
-    })
 }

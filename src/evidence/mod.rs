@@ -10,6 +10,7 @@ mod cluster_membership;
 mod collect;
 mod copies;
 mod copy_identity;
+mod disk_age;
 mod divergence;
 mod incomplete_state;
 pub mod inventory;

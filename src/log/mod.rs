@@ -100,11 +100,22 @@ pub struct LogOptions {
     pub follow: bool,
     /// How much to read of each partition directory.
     pub partition_depth: ReadDepth,
+    /// Where to report how far that reading is.
+    pub partition_progress: Option<Arc<dyn PartitionProgress>>,
     /// Whether to ask if Kafka holds the `.lock` of a log directory, and so is running. A process
     /// that holds this lock itself must not ask, since that would drop it.
     pub detects_running_nodes: bool,
     /// Changes to the files that exist only in memory.
     pub overlay: Option<Arc<Overlay>>,
+}
+
+/// Counts the partition directories that are read, from several threads.
+pub trait PartitionProgress: std::fmt::Debug + Send + Sync + std::panic::RefUnwindSafe {
+    /// Announces the directories of another disk.
+    fn add_to_total(&self, count: u64);
+
+    /// Reports that one directory has been read.
+    fn advance(&self);
 }
 
 /// How much is read of a partition directory. It depends on what is at stake, never on its size.
@@ -185,6 +196,7 @@ impl Default for LogOptions {
             accepts_newer_record_versions: false,
             follow: false,
             partition_depth: ReadDepth::default(),
+            partition_progress: None,
             detects_running_nodes: false,
             overlay: None,
         }

@@ -32,8 +32,7 @@ pub(super) fn simulate_replica_repair(cluster: &Cluster, outcome: &Outcome) -> O
     }
 
     let after = predict::outcome(&simulation.cluster(), &Scenario::default());
-    let is_unsafe = after.incomplete_replicas().any(|(_, replica)| replica.makes_start_unsafe());
-    if is_unsafe { None } else { Some(simulation) }
+    if after.endangers_messages() { None } else { Some(simulation) }
 }
 
 fn replace_replica(

@@ -81,7 +81,8 @@ impl Outcome {
 
         let leader = worst_leader(election, &quorum);
         let surviving_state = election.state_after_start(leader);
-        let partitions = predict_partitions(cluster, &inventory);
+        let rivals = quorum.possible_leaders.iter().map(|&node| election.state_after_start(node));
+        let partitions = predict_partitions(cluster, &inventory, &rivals.collect::<Vec<_>>());
         let data_ahead = find_data_ahead(cluster, &inventory);
 
         let mut loss = Loss::default();
@@ -106,6 +107,11 @@ impl Outcome {
             && self.data_ahead.is_empty()
             && self.loss.is_empty()
             && self.incomplete_replicas().all(|(_, replica)| replica.is_harmless())
+    }
+
+    /// Whether the election of some replica would cost messages that a disk still has.
+    pub fn endangers_messages(&self) -> bool {
+        self.incomplete_replicas().any(|(_, replica)| replica.makes_start_unsafe())
     }
 
     /// Each replica that lacks something, with its partition.

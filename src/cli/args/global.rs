@@ -6,6 +6,7 @@ use crate::cli::accepts_flag;
 use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
+use crate::cli::output::progress::PartitionBar;
 use crate::log::{LogOptions, Moment, ReadDepth, ServerProperties, TrustMode, file_name};
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
@@ -157,6 +158,7 @@ impl GlobalArgs {
             schemas: self.schemas.clone(),
             accepts_newer_record_versions: self.assume_compatible,
             partition_depth: if self.deep { ReadDepth::EveryBatch } else { ReadDepth::SegmentEnds },
+            partition_progress: Some(Arc::new(PartitionBar::default())),
             detects_running_nodes: true,
             ..defaults
         }

@@ -3,6 +3,7 @@
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::cell::{Cell, OnceCell};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 /// How long a terminal waits before the bar shows.
@@ -74,4 +75,34 @@ pub(crate) fn start_spinner(message: &'static str) -> ProgressBar {
         bar.enable_steady_tick(SHOW_BAR_AFTER / 4);
     }
     bar
+}
+
+/// Shows how many partitions have been read, if stderr is a terminal and that takes a while.
+#[derive(Debug, Default)]
+pub(crate) struct PartitionBar(Mutex<Option<ProgressBar>>);
+
+impl crate::log::PartitionProgress for PartitionBar {
+    fn add_to_total(&self, count: u64) {
+        let mut slot = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let bar = slot.get_or_insert_with(|| {
+            let template = "reading {wide_bar} {human_pos} of {human_len} partitions, {eta} left";
+            let style = ProgressStyle::with_template(template);
+            let bar = ProgressBar::with_draw_target(Some(0), ProgressDrawTarget::hidden());
+            bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
+        });
+        bar.inc_length(count);
+    }
+
+    fn advance(&self) {
+        let mut slot = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some(bar) = slot.as_ref() else { return };
+        if bar.is_hidden() && bar.elapsed() >= SHOW_BAR_AFTER {
+            bar.set_draw_target(ProgressDrawTarget::stderr_with_hz(10));
+        }
+        bar.inc(1);
+        if Some(bar.position()) == bar.length() {
+            bar.finish_and_clear();
+            *slot = None;
+        }
+    }
 }

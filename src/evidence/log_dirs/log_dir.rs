@@ -112,22 +112,33 @@ impl LogDir {
             is_copy_without_segments: false,
             storage,
         };
-        dir.read_partitions(&mut entries, options.partition_depth)?;
+        dir.read_partitions(&mut entries, options)?;
         dir.add_other_dirs(&entries);
         dir.detect_missing_segments();
         Ok(dir)
     }
 
     /// Reads the partition directories, or takes the summaries of a bundle out of `entries`.
-    fn read_partitions(&mut self, entries: &mut Vec<DirEntry>, mut depth: ReadDepth) -> Result<()> {
+    fn read_partitions(&mut self, entries: &mut Vec<DirEntry>, options: &LogOptions) -> Result<()> {
+        let mut depth = options.partition_depth;
         // A node that does not run may be started next.
         if depth == ReadDepth::NewestSegment && !self.is_locked {
             depth = ReadDepth::SegmentEnds;
         }
-        self.partitions = entries
-            .par_iter()
-            .filter_map(|entry| PartitionDir::read(&self.storage, entry, self.kafka_user, depth))
-            .collect();
+
+        let progress =
+            if depth == ReadDepth::Listing { None } else { options.partition_progress.as_deref() };
+        if let Some(progress) = progress {
+            progress.add_to_total(entries.len() as u64);
+        }
+        let dirs = entries.par_iter().filter_map(|entry| {
+            let dir = PartitionDir::read(&self.storage, entry, self.kafka_user, depth);
+            if let Some(progress) = progress {
+                progress.advance();
+            }
+            dir
+        });
+        self.partitions = dirs.collect();
 
         // Beside real partitions, those of a bundle are a foreign directory like any other.
         let bundled = entries.iter().position(|entry| entry.path.ends_with(BUNDLED_PARTITIONS_DIR));

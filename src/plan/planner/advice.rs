@@ -112,9 +112,13 @@ impl Planner<'_> {
             })
     }
 
-    /// Whether a cause endangers messages, and the edits leave none in danger.
+    /// Whether a cause endangers messages, and the steps save all of them.
     fn gets_its_messages(&self, cause: &Cause) -> bool {
-        cause.lost_messages > Some(0) && self.plan.loss.messages.is_empty()
+        let Some(affected) = &cause.problem.affected else { return false };
+        let still_loses = self.plan.loss.messages.iter().any(|loss| {
+            affected.first_objects.iter().any(|partition| partition.name == loss.partition)
+        });
+        cause.lost_messages > Some(0) && !still_loses
     }
 
     fn is_covered_by_steps(&self, cause: &Cause) -> bool {

@@ -15,7 +15,7 @@ use super::replica_repair::simulate_replica_repair;
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::problem::Code;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
-use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters};
+use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
 use crate::predict::{Outcome, QuorumElection, Scenario};
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
@@ -65,11 +65,23 @@ impl Planner<'_> {
         if let Some(repaired) = simulate_replica_repair(self.cluster, &self.diagnosis.outcome) {
             self.simulation = repaired;
             self.plan_repair();
-        } else if self.diagnosis.actionable_causes().any(|cause| self.may_need_edits(cause)) {
+        } else if self.diagnosis.actionable_causes().any(|cause| self.may_need_edits(cause))
+            || self.needs_newest_leader()
+        {
             self.plan_repair();
         } else {
             self.plan_start_without_repair();
         }
+    }
+
+    /// Whether messages are in danger, and may be so only under a controller that lacks the last
+    /// changes of an ISR.
+    fn needs_newest_leader(&self) -> bool {
+        let outcome = &self.diagnosis.outcome;
+        let [newest, .., oldest] = outcome.quorum.possible_leaders[..] else { return false };
+        let (_, end) = outcome.nodes[oldest].metadata.recovered_log_end;
+        outcome.endangers_messages()
+            && state_changing_records(&self.cluster.nodes[newest].log, end).next().is_some()
     }
 
     fn may_need_edits(&self, cause: &Cause) -> bool {

@@ -51,7 +51,8 @@ impl Planner<'_> {
             .find(|voters| voters.len() >= majority && voters.iter().any(is_complete))?;
 
         // A bare majority cannot elect a leader without the vote of its newest log.
-        if !election.possible_leaders(&first).iter().all(is_complete) {
+        if !election.possible_leaders(&first).iter().all(is_complete) || self.needs_newest_leader()
+        {
             sort_by_key(&mut first, |&node| Reverse(election.startups[node].recovered_log_end));
             first.truncate(majority);
             first.sort_unstable();

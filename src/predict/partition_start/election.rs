@@ -3,36 +3,51 @@
 
 use crate::evidence::inventory::Inventory;
 use crate::evidence::{Cluster, RunState};
-use crate::image::{Partition, Topic};
+use crate::image::{Partition, PartitionView, State, Topic};
 use crate::model::availability::UncleanElectionPolicy;
 use crate::model::effective_configs::EffectiveConfigs;
 
 pub(super) struct LeaderElection<'a> {
     inventory: &'a Inventory<'a>,
+    /// The metadata of the other voters that can become the active controller.
+    rival_states: &'a [State],
     unclean_policy: UncleanElectionPolicy<'a>,
 }
 
 impl<'a> LeaderElection<'a> {
-    pub(super) fn new(cluster: &'a Cluster, inventory: &'a Inventory<'a>) -> Self {
+    pub(super) fn new(
+        cluster: &'a Cluster,
+        inventory: &'a Inventory<'a>,
+        rival_states: &'a [State],
+    ) -> Self {
         // The controller elects, so its file has the default that counts.
         let voters = cluster.voters();
         let mut controllers = cluster.nodes.iter().filter(|node| voters.contains(node));
         let file = controllers.find_map(|node| node.config.as_ref());
         let configs = EffectiveConfigs::new(inventory.image, file);
-        Self { inventory, unclean_policy: UncleanElectionPolicy::new(configs) }
+        Self { inventory, rival_states, unclean_policy: UncleanElectionPolicy::new(configs) }
     }
 
     /// The ids of the brokers that can lead before they have caught up with another, sorted.
     pub(super) fn possible_leaders(&self, topic: &Topic, partition: &Partition) -> Vec<i32> {
-        let mut brokers = self.candidates(topic, partition);
+        let mut brokers = self.candidates(topic, &self.inventory.image.partition_view(partition));
+
+        // A controller that lacks the last records still has brokers in the ISR that had left it.
+        for image in self.rival_states.iter().map(State::image) {
+            if let Some(topic) = image.topics().by_id(topic.id())
+                && let Some(earlier) = topic.partition(partition.id())
+                && earlier.partition_epoch() != partition.partition_epoch()
+            {
+                brokers.extend(self.candidates(topic, &image.partition_view(earlier)));
+            }
+        }
+
         brokers.sort_unstable();
         brokers.dedup();
         brokers
     }
 
-    fn candidates(&self, topic: &Topic, partition: &Partition) -> Vec<i32> {
-        let view = self.inventory.image.partition_view(partition);
-
+    fn candidates(&self, topic: &Topic, view: &PartitionView<'_>) -> Vec<i32> {
         // While an in-sync replica runs, a broker that starts has to catch up with it.
         let running: Vec<i32> = view.isr.iter().filter(|&id| self.is_running(id)).collect();
         if !running.is_empty() {

@@ -16,7 +16,7 @@ use crate::evidence::Cluster;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::log_dirs::{DamageKind, METADATA_TOPIC, SegmentDamage, TopicIdFile};
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
-use crate::image::{Partition, Topic};
+use crate::image::{Partition, State, Topic};
 use election::LeaderElection;
 use rayon::prelude::*;
 use serde::Serialize;
@@ -75,6 +75,7 @@ impl PartitionOutcome {
 pub(super) fn predict_partitions(
     cluster: &Cluster,
     inventory: &Inventory<'_>,
+    rival_states: &[State],
 ) -> Vec<PartitionOutcome> {
     let image = inventory.image;
     let brokers = inventory.brokers.values().filter(|broker| broker.shows_replicas());
@@ -83,7 +84,7 @@ pub(super) fn predict_partitions(
         return Vec::new();
     }
 
-    let election = LeaderElection::new(cluster, inventory);
+    let election = LeaderElection::new(cluster, inventory, rival_states);
     // A topic named like the metadata log never gets its directory.
     let topics: Vec<_> =
         image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC).collect();

@@ -24,7 +24,9 @@ pub(crate) struct ReadOptions {
 
 impl ReadOptions {
     fn collect_evidence(&self, paths: &[PathBuf], partition_depth: ReadDepth) -> Evidence {
-        let options = LogOptions { at: None, partition_depth, ..self.log.clone() };
+        // A bar on stderr would draw over the screen.
+        let options =
+            LogOptions { at: None, partition_depth, partition_progress: None, ..self.log.clone() };
         collect(paths, &self.server_properties, &options)
     }
 

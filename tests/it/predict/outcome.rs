@@ -8,15 +8,20 @@ use crate::assessed::{
 use crate::cli::{arg, command, kraftlens};
 use crate::evidence::partition_summary::write_segment;
 use crate::recover::Drill;
+use crate::support::builder::partition_change;
 use crate::support::{case, copy_dir, samples};
+use kraftlens::Timestamp;
 use kraftlens::internal::base::offset_set::OffsetSet;
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
 use kraftlens::internal::log::ReadDepth;
+use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::internal::predict::{
     ConditionStatus, Doubt, PartitionOutcome, ReplicaFault, StartCondition,
 };
+use kraftlens::internal::record::RecordBuilder;
+use kraftlens::internal::record::record;
 use kraftlens::{LogOptions, Offset};
 use std::fs;
 use std::ops::Range;
@@ -282,5 +287,52 @@ fn each_depth_finds_the_damage_that_it_reads() {
         let summary = PartitionSummary::read(dir.path(), &options).unwrap();
         let damaged: OffsetSet = summary.damage.into_iter().map(|damage| damage.offsets).collect();
         assert_eq!(damaged.to_string(), expected);
+    }
+}
+
+/// Appends records to the metadata of some nodes, each that many minutes after the log's end.
+fn append_records(drill: &Drill, node_ids: &[i32], records: &[(i64, RecordBuilder)]) {
+    let cluster = assess_path(drill.root()).cluster;
+    let best = cluster.best_node();
+    let (epoch, end) = best.log_end();
+    let last_time = best.state().image().provenance().time;
+    let segment = &best.log.segments().last().unwrap().path;
+
+    let mut bytes = fs::read(segment).unwrap();
+    for (offset, (minutes, record)) in (end.0..).zip(records) {
+        let time = Timestamp(last_time.0 + minutes * 60_000);
+        BatchWriter::new(Offset(offset), epoch, time)
+            .record(None, Some(&record.to_bytes().unwrap()))
+            .write(&mut bytes);
+    }
+    for node in cluster.nodes.iter().filter(|node| node_ids.contains(&node.id().unwrap().0)) {
+        let path = &node.log.segments().last().unwrap().path;
+        assert_eq!(path.file_name(), segment.file_name());
+        fs::write(path, &bytes).unwrap();
+    }
+}
+
+/// Each broker with the only replica of a partition of `clicks` stays behind.
+#[test]
+fn disk_from_last_night_is_outdated_although_its_broker_never_restarted() {
+    for (minutes, is_outdated) in [(5, false), (600, true)] {
+        let drill = Drill::healthy();
+        let idle = [0, minutes].map(|minutes| (minutes, record("NoOpRecord", 0)));
+        append_records(&drill, &[1, 2, 3], &idle);
+        let answer = assess_path(drill.root());
+        assert_eq!(codes(&answer).contains(&"outdated-disk"), is_outdated, "{}", describe(&answer));
+    }
+}
+
+#[test]
+fn broker_can_lead_until_a_majority_knows_that_it_left_the_isr() {
+    for (voters, leaders) in [(&[1][..], &[4, 5, 6][..]), (&[1, 2], &[4, 6])] {
+        let drill = Drill::healthy();
+        drill.remove("broker-5/data/orders-1");
+        let topic = only_partition(&assess_path(drill.root())).topic_id;
+        let change =
+            partition_change(1).set("TopicId", topic).set("Leader", 4).set("Isr", vec![4, 6]);
+        append_records(&drill, voters, &[(0, change)]);
+        assert_eq!(only_partition(&assess_path(drill.root())).possible_leaders, leaders);
     }
 }
