@@ -63,7 +63,7 @@ impl Authorizer {
     }
 
     pub(crate) fn is_super_user(&self, principal: &Principal) -> bool {
-        matches!(principal, Principal::Named(name) if self.settings.super_users.contains(&**name))
+        matches!(principal, Principal::Named(name) if self.settings.is_super_user(name))
     }
 
     /// Any ACL on a resource ends the default, even one for somebody else or one that never

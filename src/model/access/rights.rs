@@ -105,6 +105,14 @@ impl AccessHistory {
             }
         }
 
+        // Whoever asks about a principal knows its name already.
+        if let Principal::Named(name) = &filter.scope.principal
+            && settings.hidden_super_users.contains(&**name)
+        {
+            let scope = filter.scope.clone();
+            rights.push(filter.full_right(scope, Reason::SuperUser, Period::default()));
+        }
+
         if settings.allow_everyone_if_no_acl_found {
             let acls = self.all_acls.for_resources(&filter.scope.resources);
             for period in Period::default().without(acls.map(|acl| acl.period).collect()) {

@@ -2,7 +2,9 @@
 
 use crate::base::text::join_and;
 use crate::image::Image;
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_static_config};
+use crate::kafka::secrets::{
+    is_masked_or_from_provider, is_secret_property, is_secret_static_config,
+};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
 use serde::Serialize;
@@ -23,6 +25,10 @@ pub struct AuthorizerSettings {
     /// `super.users`.
     #[cfg_attr(test, schemars(with = "Vec<String>"))]
     pub super_users: BTreeSet<String>,
+    /// The entries of `super.users` that may have a secret joined to them. They decide like the
+    /// others, but are never listed.
+    #[serde(skip)]
+    pub(super) hidden_super_users: BTreeSet<String>,
     /// `allow.everyone.if.no.acl.found`.
     pub allow_everyone_if_no_acl_found: bool,
     /// The keys that no node shows, and whose values are assumed.
@@ -45,7 +51,13 @@ impl AuthorizerSettings {
         settings.authorizer = unusual.unwrap_or_else(|| STANDARD_AUTHORIZER.to_owned());
 
         let lists = settings.read(image, files, SUPER_USERS_KEY, parse_super_users);
-        settings.super_users = lists.into_iter().flatten().collect();
+        for user in lists.into_iter().flatten() {
+            if is_secret_property(SUPER_USERS_KEY, &user) {
+                settings.hidden_super_users.insert(user);
+            } else {
+                settings.super_users.insert(user);
+            }
+        }
 
         let flags = settings.read(image, files, DEFAULT_KEY, |it| it.eq_ignore_ascii_case("true"));
         settings.allow_everyone_if_no_acl_found = flags.contains(&true);
@@ -116,6 +128,11 @@ impl AuthorizerSettings {
         self.has_authorizer() && self.authorizer != STANDARD_AUTHORIZER
     }
 
+    /// Whether `super.users` has this principal.
+    pub(super) fn is_super_user(&self, name: &str) -> bool {
+        self.super_users.contains(name) || self.hidden_super_users.contains(name)
+    }
+
     /// Whether any file shows `super.users`.
     pub(crate) fn knows_super_users(&self) -> bool {
         !self.assumed.contains(&SUPER_USERS_KEY)
@@ -146,6 +163,13 @@ impl AuthorizerSettings {
                 "The nodes differ in {}. This shows the most that any broker allows.",
                 join_and(&self.differing)
             ));
+        }
+        if !self.hidden_super_users.is_empty() {
+            sentences.push(
+                "Some entries of super.users are not listed, because they may contain a secret. \
+                 `kraftlens list PATH effective-config:super.users --reveal` shows them."
+                    .to_owned(),
+            );
         }
         sentences
     }
