@@ -167,7 +167,7 @@ impl ClusterReport<'_> {
     }
 
     fn article(&self, cluster_number: usize, report: &Report<'_>) -> Markup {
-        let Assessment { cluster, diagnosis, .. } = self.assessment;
+        let cluster = &self.assessment.cluster;
         let state = cluster.best_node().state();
         let caveats = self.verdict_caveats(report);
         let end = state.image().provenance();
@@ -179,9 +179,6 @@ impl ClusterReport<'_> {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
         };
         let timelines: Vec<_> = self.histories_by_lineage.iter().map(timeline).collect();
-        let count = |severity| {
-            diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count()
-        };
         let unknown_configs = describe_unknown_configs(&derived);
         let mut copies = Page::default();
         copies.add_log_ends(self.assessment);
@@ -240,19 +237,7 @@ impl ClusterReport<'_> {
                     "All times are in " (zone_name(end.time)) "."
                 }
             }
-            div.verdict.(self.verdict_class(report)) {
-                p.kicker {
-                    "Verdict"
-                    @let errors = count(Severity::Error);
-                    @let warnings = count(Severity::Warning);
-                    @for (count, name) in [(errors, "error"), (warnings, "warning")] {
-                        @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
-                    }
-                }
-                p.headline { (text_to_html(&self.assessment.headline())) }
-                @if let Some(step) = self.assessment.next_step() { p { (text_to_html(&step)) } }
-                @for caveat in caveats.iter().take(3) { p { strong { (text_to_html(caveat)) } } }
-            }
+            (self.verdict(report, &caveats))
             (markup::rows_to_html(&cluster_summary_rows(self.assessment, 6)))
             @for ((nodes, _), timeline) in self.histories_by_lineage.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline {
@@ -270,6 +255,28 @@ impl ClusterReport<'_> {
                 }
             }
         } }
+    }
+
+    fn verdict(&self, report: &Report<'_>, caveats: &[String]) -> Markup {
+        let diagnosis = &self.assessment.diagnosis;
+        let count = |severity| {
+            diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count()
+        };
+        html! {
+            div.verdict.(self.verdict_class(report)) {
+                p.kicker {
+                    "Verdict"
+                    @let errors = count(Severity::Error);
+                    @let warnings = count(Severity::Warning);
+                    @for (count, name) in [(errors, "error"), (warnings, "warning")] {
+                        @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
+                    }
+                }
+                p.headline { (text_to_html(&self.assessment.headline())) }
+                @if let Some(step) = self.assessment.next_step() { p { (text_to_html(&step)) } }
+                @for caveat in caveats.iter().take(3) { p { strong { (text_to_html(caveat)) } } }
+            }
+        }
     }
 
     /// Says whose records follow, if the copies diverged.

@@ -161,8 +161,8 @@ impl Grid {
         }
         for (_, column, width) in &mut visible {
             let more = column.max_cell_width.saturating_sub(*width).min(remaining);
-            *width = *width + more;
-            remaining = remaining - more;
+            *width += more;
+            remaining -= more;
         }
         visible
     }

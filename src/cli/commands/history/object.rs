@@ -329,7 +329,7 @@ impl<'a> EventPrinter<'a> {
             went_offline_count: 0,
         });
         run.end = time;
-        run.event_count = run.event_count + 1;
+        run.event_count += 1;
         if run.first_event_lines.len() < PartitionEventGroup::MAX_UNFOLDED_EVENTS {
             run.first_event_lines.push((time, line(), event_tone(event)));
         }

@@ -346,8 +346,9 @@ impl View for TimelineView {
                 self.move_to_column(window.column_at(time) as isize + 1);
             }
             (Command::ZoomIn, Some((window, time)), _) => {
-                self.zoom_level =
-                    self.zoom_level + u32::from(window.length_ms >= 2 * MIN_WINDOW_MS);
+                if window.length_ms >= 2 * MIN_WINDOW_MS {
+                    self.zoom_level += 1;
+                }
                 self.center_ms = time;
             }
             (Command::ZoomOut, Some((_, time)), _) => {
