@@ -147,6 +147,12 @@ pub fn full_history() -> Values {
     [small_cluster(), quorum(), security(), with_passwords(), failure()].concat()
 }
 
+/// Enough further brokers for the browser to draw a grid.
+pub fn many_brokers() -> Values {
+    let brokers: Vec<_> = (10..22).map(|id| broker(id, 3)).collect();
+    batches(&[&brokers])
+}
+
 /// Short logs that all begin with the same small cluster.
 pub fn scenarios() -> Vec<Values> {
     let offline =

@@ -348,6 +348,14 @@ fn make_zip(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
 
 /// Key sequences for the browser: each view and its actions.
 const SCRIPTS: &[&str] = &[
+    "3\nn\nnK",
+    "3\np\na",
+    ":broker:1\n\n",
+    "44\nn\n",
+    "4\nn\n",
+    "6sj\n\nn\n",
+    "9dn\n\n",
+    "444jl\n",
     "\n\n",
     "11\n",
     "2k +h\n",

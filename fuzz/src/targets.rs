@@ -817,7 +817,8 @@ pub fn browser(data: &[u8]) {
     thread_local! {
         static DRIVER: (FuzzDriver, tempfile::TempDir) = {
             let dir = tempfile::tempdir().expect("a temporary directory");
-            for (name, bytes) in make_files(8, &parts(&cluster::full_history().join(SEPARATOR))) {
+            let history = [cluster::full_history(), cluster::many_brokers()].concat();
+            for (name, bytes) in make_files(8, &parts(&history.join(SEPARATOR))) {
                 std::fs::write(dir.path().join(name), bytes).expect("a temporary file");
             }
             (FuzzDriver::open(&[dir.path()]).expect("an intact log"), dir)

@@ -1,13 +1,11 @@
 //! Values derived from a whole state, computed once on first use.
 
 use super::{Id, Lifetimes, Object, ObjectData};
-use crate::base::ids::Uuid;
 use crate::image::State;
-use crate::kafka::codes::AclResourceType;
 use crate::log::ServerProperties;
-use crate::model::access::{Authorizer, Resources, User, find_users};
+use crate::model::access::{AccessHistory, Authorizer, User, find_users};
 use crate::model::availability::MinIsrResolver;
-use crate::model::effective_configs::BrokerConfigs;
+use crate::model::effective_configs::{BrokerConfigs, ConfigAgreement, KeyComparison};
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
@@ -30,13 +28,15 @@ pub struct DerivedState<'a> {
     /// `None` if the log is not to be read again.
     lifetimes: Option<OnceLock<Lifetimes>>,
     authorizer: OnceLock<Authorizer>,
+    access_history: OnceLock<AccessHistory>,
+    differing_broker_configs: OnceLock<Vec<KeyComparison>>,
     users: OnceLock<BTreeMap<Arc<str>, User>>,
 }
 
 /// A broker's leader and replica counts.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct BrokerLoad {
-    pub(super) leader_count: u64,
+    pub(crate) leader_count: u64,
     pub(crate) replica_count: u64,
 }
 
@@ -64,6 +64,8 @@ impl<'a> DerivedState<'a> {
             fully_replayed_state: None,
             lifetimes: None,
             authorizer: OnceLock::new(),
+            access_history: OnceLock::new(),
+            differing_broker_configs: OnceLock::new(),
             users: OnceLock::new(),
         }
     }
@@ -111,15 +113,39 @@ impl<'a> DerivedState<'a> {
         self.authorizer.get_or_init(|| Authorizer::new(self.state.image(), self.server_properties))
     }
 
+    /// Whether it was made [`Self::with_full_replay`].
+    pub(crate) fn reads_log_again(&self) -> bool {
+        self.lifetimes.is_some()
+    }
+
+    pub(crate) fn server_properties(&self) -> &'a [ServerProperties] {
+        self.server_properties
+    }
+
+    /// It has the rights that have ended only [`Self::with_full_replay`].
+    pub(crate) fn access_history(&self) -> &AccessHistory {
+        let image = self.state.image();
+        self.access_history.get_or_init(|| {
+            if self.reads_log_again() {
+                AccessHistory::read(image, self.server_properties)
+            } else {
+                AccessHistory::of_state(image, self.authorizer().clone())
+            }
+        })
+    }
+
+    /// The keys in which brokers differ, those that are not overridden first.
+    pub(crate) fn differing_broker_configs(&self) -> &[KeyComparison] {
+        self.differing_broker_configs.get_or_init(|| {
+            let mut keys = self.broker_configs().compare_all();
+            keys.retain(|key| key.agreement <= ConfigAgreement::DiffersOverridden);
+            keys
+        })
+    }
+
     /// The principals that the state names.
     pub(crate) fn users(&self) -> &BTreeMap<Arc<str>, User> {
         self.users.get_or_init(|| find_users(self.state.image(), self.authorizer()))
-    }
-
-    /// The ACLs that apply to a topic by its name, a prefix of it, or `*`.
-    pub(crate) fn topic_acl_ids(&self, topic: &str) -> Vec<Uuid> {
-        let topic = Resources::single(AclResourceType::TOPIC, topic);
-        self.authorizer().acls.for_resources(&topic).map(|acl| acl.id).collect()
     }
 
     pub(crate) fn state(&self) -> &'a State {
@@ -148,7 +174,7 @@ impl<'a> DerivedState<'a> {
     }
 
     /// Whether a broker is registered and not fenced.
-    pub(super) fn is_broker_unfenced(&self, broker: i32) -> bool {
+    pub(crate) fn is_broker_unfenced(&self, broker: i32) -> bool {
         let live = self.unfenced_brokers.get_or_init(|| {
             let brokers = self.state.image().cluster().brokers().values();
             brokers.filter(|b| !b.fenced).map(|b| b.id).collect()
@@ -185,7 +211,7 @@ impl<'a> DerivedState<'a> {
         self.node_history.get_or_init(|| NodeHistory::read(self.state.image()))
     }
 
-    pub(super) fn controller_lifecycle(&self, id: i32) -> Option<&ControllerLifecycle> {
+    pub(crate) fn controller_lifecycle(&self, id: i32) -> Option<&ControllerLifecycle> {
         let all = || ControllerLifecycle::all(self.state.image(), self.node_history());
         self.controller_lifecycles
             .get_or_init(|| all().into_iter().map(|one| (one.id, one)).collect())

@@ -2,17 +2,23 @@
 //!
 //! Texts in it are raw; [`Page::pane_lines`] escapes them.
 
+pub(crate) mod columns;
 pub(crate) mod formats;
+mod lanes;
+mod link;
 pub(crate) mod pages;
 pub(crate) mod records;
 pub(crate) mod report;
+pub(crate) mod subject;
+pub(crate) mod time_axis;
 mod wrap;
 
+pub(crate) use link::Link;
 pub(crate) use pages::change::{
     UNKNOWN_DELETER_NOTE, action_mark, event_summary, event_tone, field_rows,
 };
 pub(crate) use pages::cluster_names::{cluster_label, describe_id_collisions};
-pub use pages::details::details_page;
+pub(crate) use pages::details::fields_page;
 pub(crate) use pages::details::stopped_cluster_note;
 pub(crate) use pages::info::{evidence_gaps_row, roles};
 pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows, step_rows_with_shell_lines};
@@ -68,6 +74,20 @@ enum Block {
     /// An indent and its rows.
     Rows(usize, Vec<Row>),
     Table(Vec<Vec<String>>),
+    /// A dim, indented remark.
+    Note(String),
+    /// One line in several colors, which is not wrapped.
+    Line(StyledLine),
+    Lanes(lanes::Lanes),
+    Section(columns::Section),
+}
+
+impl From<Vec<Row>> for Page {
+    fn from(rows: Vec<Row>) -> Self {
+        let mut page = Self::default();
+        page.rows(rows);
+        page
+    }
 }
 
 /// `brokers   3, all up`
@@ -79,7 +99,7 @@ pub struct Row {
     pub text: String,
     /// The color of the text.
     pub tone: Option<Tone>,
-    /// The path in the tree of the object that it is about: `/image/topics/byName/orders`.
+    /// Where it leads in the browser, as a `Link` in text: `/image/topics/byName/orders`.
     pub link: Option<String>,
     /// Whether the text is one shell command.
     pub is_command: bool,
@@ -119,6 +139,24 @@ pub struct StyledLine {
     pub link: Option<String>,
 }
 
+impl StyledLine {
+    fn new(tone: Tone, text: String) -> Self {
+        Self { spans: vec![(Some(tone), text)], link: None }
+    }
+
+    /// Without its colors.
+    pub(crate) fn text(&self) -> String {
+        self.spans.iter().map(|(_, text)| text.as_str()).collect()
+    }
+}
+
+impl Block {
+    /// Its escaped lines, for a format that has no form of its own for it.
+    fn plain_lines(&self) -> Vec<String> {
+        Page { blocks: vec![self.clone()] }.pane_lines(None).iter().map(StyledLine::text).collect()
+    }
+}
+
 /// The columns of the shortest label, and of the longest in a terminal.
 const LABEL_WIDTH_RANGE: (usize, usize) = (10, 40);
 
@@ -126,6 +164,23 @@ impl Page {
     /// A sentence across the page.
     pub(crate) fn line(&mut self, text: impl Into<String>, tone: impl Into<Option<Tone>>) {
         self.blocks.push(Block::Text(text.into(), tone.into()));
+    }
+
+    /// A remark below rows.
+    pub(crate) fn note(&mut self, text: impl Into<String>) {
+        self.blocks.push(Block::Note(text.into()));
+    }
+
+    /// A line that is made of raw texts with their colors.
+    fn spans(&mut self, mut spans: Vec<(Option<Tone>, String)>, link: Option<String>) {
+        for (_, text) in &mut spans {
+            *text = escape(text).into_owned();
+        }
+        self.blocks.push(Block::Line(StyledLine { spans, link }));
+    }
+
+    fn lanes(&mut self, lanes: lanes::Lanes) {
+        self.blocks.push(Block::Lanes(lanes));
     }
 
     /// An empty line, unless nothing is above it.
@@ -194,6 +249,19 @@ impl Page {
                 }
                 Block::Rows(indent, rows) => {
                     lay_out_rows(*indent, rows, width, wraps_commands, &mut lines)
+                }
+                Block::Note(text) => {
+                    let room = width.map_or(usize::MAX, |width| width.saturating_sub(2));
+                    for line in wrap_text(&escape_keeping_shell_quotes(text), room) {
+                        lines.push(StyledLine::new(Tone::Dim, format!("  {line}")));
+                    }
+                }
+                Block::Line(line) => lines.push(line.clone()),
+                Block::Lanes(lanes) => lanes.lay_out(width, &mut lines),
+                Block::Section(section) => {
+                    lines.push(StyledLine::default());
+                    lines.push(StyledLine::new(Tone::Heading, escape(&section.title).into_owned()));
+                    lines.extend(section.body.lay_out(width, wraps_commands));
                 }
                 Block::Table(rows) => lay_out_table(rows, &mut lines),
             }

@@ -24,7 +24,7 @@ use tui_input::Input;
 /// Characters that take other room than their bytes suggest.
 const UNUSUAL_CHARS: [char; 4] = ['日', '\u{301}', '\u{202e}', '\x1b'];
 /// Lines for `:` that chance would hardly type.
-const FUZZ_PROMPT_INPUTS: [&str; 16] = [
+const FUZZ_PROMPT_INPUTS: [&str; 24] = [
     "partitions",
     "features",
     "files",
@@ -41,6 +41,14 @@ const FUZZ_PROMPT_INPUTS: [&str; 16] = [
     "history topic",
     "list voters",
     "changes",
+    "access",
+    "broker:1",
+    "broker:2",
+    "controller:1",
+    "User:*",
+    "user:alice",
+    "topic:invoices",
+    "partition:orders-0",
 ];
 
 pub(super) fn settings(executor: Executor) -> Settings {
@@ -207,7 +215,7 @@ impl FuzzDriver {
                 24..32 => {
                     if let (Mode::Panes, Some(line)) = (
                         &model.mode,
-                        FUZZ_PROMPT_INPUTS.get(usize::from(byte % 8) + 8 * usize::from(next(2))),
+                        FUZZ_PROMPT_INPUTS.get(usize::from(byte % 8) + 8 * usize::from(next(3))),
                     ) {
                         model.mode = Mode::Prompt {
                             line: Input::from(*line),

@@ -73,6 +73,7 @@ pub(crate) enum Command {
     GoToRecord,
     Bytes,
     ShowConfigs,
+    ShowPartitions,
     ShowInTree,
     CopyPath,
     CopyValue,
@@ -258,6 +259,13 @@ pub(crate) const BINDINGS: &[Binding] = {
         ),
         bind(
             Selection,
+            &[K::Char('p')],
+            C::ShowPartitions,
+            "partitions",
+            "the partitions of a topic or broker, as a table",
+        ),
+        bind(
+            Selection,
             &[K::Char('t')],
             C::ShowInTree,
             "tree",
@@ -278,7 +286,13 @@ pub(crate) const BINDINGS: &[Binding] = {
             "filter",
             "filter: text, !text, a|b, or a condition: leader = 3",
         ),
-        bind(List, &[K::Char('n')], C::NextMatch, "next", "next match"),
+        bind(
+            List,
+            &[K::Char('n')],
+            C::NextMatch,
+            "next",
+            "next match; on a page: the next line with ›",
+        ),
         bind(List, &[K::Char('N')], C::PreviousMatch, "previous", "previous match"),
         bind(
             List,

@@ -37,7 +37,23 @@ impl AccessHistory {
             AccessRecorder::new(log, image.provenance().offset, supports_ranges),
         );
         pass.read_all();
-        let (_, mut recorder) = pass.pause();
+        let (_, recorder) = pass.pause();
+        Self::from_recorder(recorder, authorizer, image)
+    }
+
+    /// The ACLs of the state alone, with the times of their records. It reads no log.
+    pub(crate) fn of_state(image: &Image, authorizer: Authorizer) -> Self {
+        let supports_ranges = authorizer.acls.supports_ranges;
+        let recorder = AccessRecorder::new(image.log(), image.provenance().offset, supports_ranges);
+        Self::from_recorder(recorder, authorizer, image)
+    }
+
+    fn from_recorder(
+        mut recorder: AccessRecorder<'_>,
+        authorizer: Authorizer,
+        image: &Image,
+    ) -> Self {
+        let supports_ranges = authorizer.acls.supports_ranges;
 
         let acls = recorder.take_acls(&authorizer.acls, image);
         let denies = acls.iter().filter(|acl| !acl.is_allow()).cloned().collect();

@@ -11,7 +11,6 @@ mod kafka_lines;
 mod kafka_shell;
 mod kafka_text;
 mod node;
-mod offline_reason;
 
 pub use crate::base::text::GlobPattern;
 pub(crate) use crate::base::text::tree_path::push as push_component;

@@ -36,6 +36,11 @@ pub(crate) fn write_page(page: &Page, out: &mut dyn Write) -> io::Result<()> {
                     writeln!(out, "- {}", escape_line(&item))?;
                 }
             }
+            Block::Note(_) | Block::Line(_) | Block::Lanes(_) | Block::Section(_) => {
+                for line in block.plain_lines() {
+                    writeln!(out, "    {line}")?;
+                }
+            }
             Block::Table(rows) => {
                 let Some((names, rows)) = rows.split_first() else { continue };
                 write_header(names, out)?;

@@ -15,6 +15,9 @@ use crate::model::nodes::EventTime;
 use crate::model::{Kind, Selector, TopicNames, suggest_selectors};
 use std::collections::BTreeSet;
 
+pub(crate) const INCOMPLETE_ACLS_NOTE: &str =
+    "Some records could not be read, so ACLs may be missing.";
+
 /// Rights as the cells of a table, the head first. It has the column `until` if any right ended.
 pub(crate) fn rights_table(rights: &[Right<'_>]) -> Vec<Vec<String>> {
     /// Every row is padded to the longest name. This is more than any topic has.
@@ -44,7 +47,7 @@ pub(crate) fn rights_table(rights: &[Right<'_>]) -> Vec<Vec<String>> {
     rows
 }
 
-fn describe_resources(right: &Right<'_>) -> String {
+pub(crate) fn describe_resources(right: &Right<'_>) -> String {
     let resources = right.scope.describe_resources_and_hosts();
     if right.reason == Reason::NoAclFound && !right.scope.resources.is_single {
         return format!("{resources} without an ACL");
@@ -61,7 +64,7 @@ fn describe_time(when: EventTime) -> String {
 }
 
 /// Names the rule, and says in what an ACL is wider than the row.
-fn describe_rule(right: &Right<'_>) -> String {
+pub(crate) fn describe_rule(right: &Right<'_>) -> String {
     let acl = match right.reason {
         Reason::Acl(acl) => acl,
         Reason::NoAuthorizer => return "no authorizer".to_owned(),

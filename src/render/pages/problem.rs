@@ -8,7 +8,7 @@ use crate::diagnosis::Cause;
 use crate::diagnosis::rule_runner::find_rule;
 use crate::log::FileKind;
 use crate::plan::Assessment;
-use crate::render::{Block, Page, Row, SEVERITY_WIDTH, Tone};
+use crate::render::{Block, Link, Page, Row, SEVERITY_WIDTH, Tone};
 use std::path::Path;
 
 impl Page {
@@ -188,9 +188,27 @@ fn fact_rows(problem: &Problem) -> impl Iterator<Item = Row> {
             }
             (None, _) => String::new(),
         };
-        Row::new(consequence.kind.label(), count + &name)
+        let link =
+            consequence_filter(consequence.kind, problem).map(|it| Link::Partitions(it).into());
+        Row { link, ..Row::new(consequence.kind.label(), count + &name) }
     });
     consequences.chain(problem.labeled_facts.iter().map(|(label, text)| Row::new(label, text)))
+}
+
+/// A filter for the partitions that a problem counts under a consequence. If another problem has
+/// the same effect, it also selects the partitions of that one.
+fn consequence_filter(kind: ConsequenceKind, problem: &Problem) -> Option<&'static str> {
+    Some(match kind {
+        ConsequenceKind::Offline => "offline",
+        ConsequenceKind::UnderMinIsr => "underMinIsr and not offline",
+        ConsequenceKind::UnderReplicated => "outOfSync and not offline",
+        ConsequenceKind::LeaderDown => "leaderNotLive",
+        ConsequenceKind::Custom(_) if problem.code == Code::BROKER_DOWN => "reassigning",
+        // These are a part of the problem's own objects.
+        ConsequenceKind::ReplicasBelowMinIsr
+        | ConsequenceKind::ReplicaDown
+        | ConsequenceKind::Custom(_) => return None,
+    })
 }
 
 fn describe_loss(loss: &DataLoss) -> Option<String> {

@@ -90,7 +90,7 @@ pub(crate) fn outage_per_broker_page(
 }
 
 /// The impact in a few words, worst first.
-fn describe_impact(outage: &Outage<'_>) -> String {
+pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
     let partitions = outage.counts_by_impact.iter().map(|(impact, count)| {
         let (one, many) = match impact {
             Impact::UncleanElection => ("loses records", "lose records"),
@@ -131,6 +131,15 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut rows = capped_rows(
         outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)),
     );
+    rows.extend(outage_summary_rows(outage));
+    rows.push(quorum_row(&outage.quorum));
+    page.paragraph(rows);
+    page
+}
+
+/// What the simulation could not know, and who takes over.
+pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
+    let mut rows = Vec::new();
     let may_lose = |affected: &AffectedPartition<'_>| {
         let is_open = affected.impact == Impact::NoLeader
             && !outage.unclean_policy.is_setting_known(affected.topic);
@@ -154,13 +163,11 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
             leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("new leaders", join_and(leaders)));
     }
-    rows.push(quorum_row(&outage.quorum));
-    page.paragraph(rows);
-    page
+    rows
 }
 
 /// A partition that is harmed.
-fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
+pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_>) -> Row {
     let outcome = outage.predict_election(affected.topic, affected.partition);
     let complete = &outcome.candidates.electable_once_active;
     let text = match affected.leader_after {

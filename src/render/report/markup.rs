@@ -44,6 +44,9 @@ pub(super) fn page_to_html(page: &Page) -> Markup {
             b { (row.label) } " " span { (text_to_html(&row.text)) } " " code { (code) }
         },
         Block::Rows(_, all) => (rows_to_html(all)),
+        Block::Note(_) | Block::Line(_) | Block::Lanes(_) | Block::Section(_) => pre {
+            (block.plain_lines().join("\n"))
+        },
         Block::Table(all) => table {
             @for cells in all { tr { @for cell in cells { td { (text_to_html(cell)) } } } }
         },

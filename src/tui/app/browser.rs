@@ -6,6 +6,7 @@ use crate::base::ids::Offset;
 use crate::base::text::shell_quote;
 use crate::model::{Id, Kind, selected_paths};
 use crate::query::tree::{Node, Secrets};
+use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::data::event_history::EventHistory;
@@ -17,9 +18,10 @@ use crate::tui::task::{Task, take_if_finished};
 use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{
-    Response, ScreenId, Selection, Target, View, controllers, diff, effective_configs, overview,
+    Response, ScreenId, Selection, Target, View, access, diff, effective_configs, overview,
+    problems, subject,
 };
-use crate::tui::widgets::layout::{Layout, LayoutRequest, content_area};
+use crate::tui::widgets::layout::{DetailPlacement, Layout, LayoutRequest, content_area};
 use crate::tui::widgets::page_view::wrap_line;
 use crate::tui::widgets::text_filter::Syntax;
 use ratatui::layout::Rect;
@@ -44,15 +46,13 @@ struct ScreenStack {
     id: ScreenId,
     /// Never empty: the last one is shown.
     screens: Vec<Screen>,
-    /// The panels for spare room. They never have the focus.
-    filler_panels: Vec<Box<dyn View>>,
 }
 
 impl ScreenStack {
     fn open(id: ScreenId, ctx: &Context) -> Self {
         let active_panel = if id == ScreenId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
         let screen = Screen { panels: (id.entry().open)(ctx), active_panel, peak_detail_lines: 0 };
-        Self { id, screens: vec![screen], filler_panels: id.open_filler_panels(ctx) }
+        Self { id, screens: vec![screen] }
     }
 }
 
@@ -128,11 +128,7 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
-        self.screen()
-            .panels
-            .iter()
-            .chain(self.filler_panels())
-            .any(|view| view.progress_percent().is_some())
+        self.screen().panels.iter().any(|view| view.progress_percent().is_some())
             || self.time_travel.travel_percent().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_diagnosing()
@@ -171,9 +167,7 @@ impl Browser {
     fn reload_views(&mut self) {
         for stack in self.visited_stacks.iter_mut().chain(&mut self.closed_stacks) {
             let panels = stack.screens.iter_mut().flat_map(|screen| &mut screen.panels);
-            panels
-                .chain(&mut stack.filler_panels)
-                .for_each(|view| view.on_state_changed(&self.ctx));
+            panels.for_each(|view| view.on_state_changed(&self.ctx));
         }
     }
 
@@ -241,15 +235,14 @@ impl Browser {
         (stack.screens.last_mut().expect("a stack is never empty"), ctx)
     }
 
-    pub(crate) fn filler_panels(&self) -> &[Box<dyn View>] {
-        &self.stack().filler_panels
+    pub(crate) fn views_mut(&mut self) -> (impl Iterator<Item = &mut Box<dyn View>>, &Context) {
+        let (screen, ctx) = self.screen_mut();
+        (screen.panels.iter_mut(), ctx)
     }
 
-    /// The panels of the screen and then the fillers, as [`Layout::panel_slots`] has them.
-    pub(crate) fn views_mut(&mut self) -> (impl Iterator<Item = &mut Box<dyn View>>, &Context) {
-        let (stack, ctx) = self.stack_mut();
-        let panels = stack.screens.last_mut().into_iter().flat_map(|screen| &mut screen.panels);
-        (panels.chain(&mut stack.filler_panels), ctx)
+    /// Whether the active view is a page, which its details would only repeat.
+    fn shows_page(&self) -> bool {
+        self.active_view().detail_placement() == DetailPlacement::OnRequest
     }
 
     /// The active view.
@@ -321,8 +314,10 @@ impl Browser {
     /// Moves the focus through the panels and then, except on the overview, to the details.
     pub(crate) fn cycle_focus(&mut self, forward: bool) {
         let is_last = self.screen().active_panel + 1 == self.screen().panels.len();
-        let stops_at_details =
-            is_last && self.detail.is_some() && !self.shows_main_screen(ScreenId::Overview);
+        let stops_at_details = is_last
+            && self.detail.is_some()
+            && !self.shows_page()
+            && !self.shows_main_screen(ScreenId::Overview);
         match (self.focus, forward) {
             (Focus::Detail, false) => {}
             (Focus::View, true) if stops_at_details => return self.focus = Focus::Detail,
@@ -360,10 +355,12 @@ impl Browser {
             Target::Screen(id) => self.show_main_screen(id),
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
-            Target::PathOrSelector(path) => match self.find_node(&path) {
-                Some(node) => self.open_node(self.ctx.prefer_by_name_node(node)),
-                None => return Some("it does not exist at this point in time".to_owned()),
-            },
+            Target::PathOrSelector(path) => return self.open_path_or_selector(&path),
+            Target::Page(subject) => self.push_view(subject::open(subject)),
+            Target::AllFields => return self.handle_object_command(Command::ToggleShowAll),
+            Target::Rights(subject) => self.push_view(access::open(subject)),
+            Target::Outage(broker) => self.push_view(subject::outage::open(broker)),
+            Target::Affected(cause) => self.push_view(problems::open_affected(cause, &self.ctx)?),
             Target::Table { kind, title, condition } => {
                 self.push_view(TableView::open_where(kind, &title, condition))
             }
@@ -390,18 +387,50 @@ impl Browser {
         None
     }
 
-    /// Opens the best view for a node: the partitions of a topic, otherwise its table.
+    /// Returns a status message.
+    fn open_path_or_selector(&mut self, text: &str) -> Option<String> {
+        if let Some(subject) = Subject::parse(text) {
+            return self.go(Target::Page(subject));
+        }
+        match self.find_node(text) {
+            Some(node) => self.go(Target::Node(self.ctx.prefer_by_name_node(node))),
+            None => Some("it does not exist at this point in time".to_owned()),
+        }
+    }
+
+    /// Lists the partitions of the selected topic or broker. Returns a status message.
+    fn show_partitions(&mut self) -> Option<String> {
+        let view = match self.selected_node() {
+            Some(Node::Topic(_, id)) => TableView::open_topic(id, &self.ctx),
+            Some(node @ Node::Partition(_, id, _)) => {
+                let mut view = TableView::open_topic(id, &self.ctx);
+                view.select_target(&Target::Node(node), &self.ctx);
+                view
+            }
+            Some(Node::Object(Id::Broker(id))) => {
+                let title = format!("On broker {id}");
+                TableView::open_where(Kind::Partition, &title, format!("{id} in replicas"))
+            }
+            _ => return Some("select a broker or a topic that exists at this moment".to_owned()),
+        };
+        self.push_view(view);
+        None
+    }
+
+    /// Opens the best view for a node: its page, or else its table.
     fn open_node(&mut self, node: Node) {
         if let Some(id) = ScreenId::for_directory_node(&node) {
             return self.show_main_screen(id);
         }
+        if let Some(subject) = Subject::from_node(&node, self.ctx.state.image()) {
+            return self.push_view(subject::open(subject));
+        }
+
         let mut view = match &node {
-            Node::Topic(_, id) => return self.push_view(TableView::open_topic(*id, &self.ctx)),
-            Node::Partition(_, id, _) => TableView::open_topic(*id, &self.ctx),
-            Node::Object(Id::Controller(_) | Id::Voter(_)) => controllers::open(false),
-            Node::Object(id)
-                if matches!(id.kind(), Kind::Broker | Kind::Config | Kind::Acl | Kind::Quota) =>
-            {
+            Node::Object(Id::Voter(id)) => {
+                return self.push_view(subject::open(Subject::Controller(*id)));
+            }
+            Node::Object(id) if matches!(id.kind(), Kind::Config | Kind::Acl | Kind::Quota) => {
                 TableView::open(id.kind())
             }
             _ => return self.show_and_select(ScreenId::Tree, &Target::Node(node)),
@@ -448,7 +477,7 @@ impl Browser {
         match self.active_view().selected(&self.ctx)? {
             Selection::Node(node) => Some(node),
             Selection::Custom(details) => self.find_node(&details.path_or_selector),
-            Selection::Record(_) => None,
+            Selection::Record(_) | Selection::Subject(_) => None,
         }
     }
 
@@ -469,6 +498,7 @@ impl Browser {
                     .selected_node()
                     .map_or(Target::Screen(ScreenId::Tree), Target::NodeInTree));
             }
+            Command::ShowPartitions => return self.show_partitions(),
             Command::ShowConfigs => {
                 let Some(view) =
                     self.selected_node().and_then(|node| effective_configs::open(&node, &self.ctx))
@@ -502,6 +532,7 @@ impl Browser {
         };
         match (self.detail_section == section && self.are_details_expanded, section) {
             (true, Section::Summary) => self.close_details(),
+            (true, _) | (_, Section::Summary) if self.shows_page() => self.close_details(),
             (true, _) => self.detail_section = Section::Summary,
             (false, _) => {
                 self.detail_section = section;
@@ -549,7 +580,7 @@ impl Browser {
             commands.extend([false, true].map(|forward| Command::StepInTime { forward }));
             commands.extend([Command::Diff, Command::ToggleMark]);
         }
-        if self.detail.is_some() && self.focus == Focus::View {
+        if self.detail.is_some() && self.focus == Focus::View && !self.shows_page() {
             commands.push(Command::Details);
         }
         if is_object {
@@ -579,11 +610,6 @@ impl Browser {
         let screen = self.screen();
         let mut request = LayoutRequest {
             panel_lines: screen.panels.iter().map(|view| view.unfiltered_height()).collect(),
-            filler_lines: self
-                .filler_panels()
-                .iter()
-                .map(|view| view.unfiltered_height())
-                .collect(),
             detail_lines: screen.peak_detail_lines,
             active_panel: screen.active_panel,
             is_overview: self.shows_main_screen(ScreenId::Overview),
@@ -666,12 +692,9 @@ impl Browser {
             self.ctx.results_revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
-        let has_filler_panels = self
-            .layout(size)
-            .is_some_and(|layout| layout.filler_panels.iter().any(|area| !area.is_empty()));
         let shows_events = self.main_screen_id() == ScreenId::Timeline
             || self.ctx.diagnosis.is_some()
-                && (self.main_screen_id() == ScreenId::Overview || has_filler_panels);
+                && matches!(self.main_screen_id(), ScreenId::Overview | ScreenId::Nodes);
         if shows_events
             && self.history_task.is_none()
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.event_history.is_none())
@@ -703,7 +726,7 @@ impl Browser {
         let (views, ctx) = self.views_mut();
         let sizes = layout
             .into_iter()
-            .flat_map(Layout::panel_slots)
+            .flat_map(|layout| layout.panels.iter().copied())
             .map(content_size)
             .chain(std::iter::repeat((0, 0)));
         views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));

@@ -435,6 +435,7 @@ impl Model {
             | Command::History
             | Command::GoToRecord
             | Command::ShowConfigs
+            | Command::ShowPartitions
             | Command::ShowInTree => {
                 *message = browser.handle_object_command(command);
             }
@@ -542,15 +543,11 @@ impl Model {
             self.status_message = browser.apply_response(response?);
         } else {
             let (index, area) =
-                layout.panel_slots().enumerate().find(|(_, area)| area.contains(click))?;
-            // A filler cannot have the focus, so one click opens what it shows.
-            let is_filler = index >= layout.panels.len();
-            if !is_filler {
-                browser.close_details();
-                browser.screen_mut().0.active_panel = index;
-            }
-            let (views, ctx) = browser.views_mut();
-            let response = { views }.nth(index)?.click(relative(area)?, double || is_filler, ctx);
+                layout.panels.iter().copied().enumerate().find(|(_, area)| area.contains(click))?;
+            browser.close_details();
+            browser.screen_mut().0.active_panel = index;
+            let (view, ctx) = browser.active_view_mut();
+            let response = view.click(relative(area)?, double, ctx);
             self.status_message = browser.apply_response(response);
         }
         None
@@ -565,8 +562,9 @@ impl Model {
             browser.detail.as_mut()?.scroll(by, content_size(layout.detail).1);
         } else {
             let (views, _) = browser.views_mut();
-            let (view, area) =
-                views.zip(layout.panel_slots()).find(|(_, area)| area.contains(position))?;
+            let (view, area) = views
+                .zip(layout.panels.iter().copied())
+                .find(|(_, area)| area.contains(position))?;
             view.list_cursor_mut().scroll(by, content_size(area).1);
         }
         Some(())
@@ -591,5 +589,5 @@ fn needs_rows(command: Command) -> bool {
             command,
             C::Details | C::History | C::GoToRecord | C::Bytes | C::ShowConfigs | C::ShowInTree
         )
-        || matches!(command, C::CopyPath | C::CopyValue | C::ShowCommandLine)
+        || matches!(command, C::CopyPath | C::CopyValue | C::ShowCommandLine | C::ShowPartitions)
 }

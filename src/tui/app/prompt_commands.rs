@@ -6,6 +6,7 @@ use super::tree_paths::{self, Completion};
 use crate::base::text::{TimeSpec, escape};
 use crate::model::Kind;
 use crate::query::tree::Tree;
+use crate::render::subject::Subject;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keymap::Command;
 use crate::tui::views::table::TableView;
@@ -64,6 +65,7 @@ impl Browser {
                 }
             },
             _ if tree_paths::has_pattern(line) => return self.run_path_command("ls", line),
+            _ if Subject::parse(line).is_some() => self.go(Target::PathOrSelector(line.to_owned())),
             _ => {
                 match (
                     ScreenId::from_unique_prefix(line),
@@ -74,7 +76,7 @@ impl Browser {
                     (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                     (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
                     _ if self.is_history_only_topic(line) => {
-                        return self.execute_prompt_line(&format!("history {line}"));
+                        self.go(Target::Page(Subject::Topic(line.into())))
                     }
                     _ if is_moment_or_range(line) => return self.travel_to(line),
                     (.., Err(reason)) => {

@@ -2,15 +2,15 @@
 //! diagnosis.
 
 use super::context::Context;
-use crate::base::problem::Severity;
-use crate::base::text::{capitalize, to_sentence};
+use crate::base::problem::{AffectedObjects, Severity};
+use crate::base::text::{Thousands, capitalize, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
 use crate::plan::{Assessment, assess};
 use crate::render::{
-    Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_on_start_rows,
-    partition_filter_for, step_rows,
+    Link, Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_on_start_rows,
+    step_rows,
 };
 use crate::tui::task::TaskProgress;
 
@@ -40,13 +40,7 @@ pub(crate) struct ProblemSummary {
 impl DiagnosisSummary {
     /// None if canceled.
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
-        let mut options = DiagnoseOptions::default();
-        options.audit_options.overrides.is_past_state = !ctx.log_position.is_end;
-        let assessment = assess(
-            ctx.input.load_cluster_at(&ctx.state, ctx.log_position.is_end),
-            &options,
-            progress,
-        )?;
+        let assessment = assess_moment(DiagnoseOptions::default(), ctx, progress)?;
         let incomplete =
             IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
         let is_cluster_stopped =
@@ -74,6 +68,49 @@ impl DiagnosisSummary {
     }
 }
 
+fn assess_moment(
+    mut options: DiagnoseOptions,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Assessment> {
+    options.audit_options.overrides.is_past_state = !ctx.log_position.is_end;
+    assess(ctx.input.load_cluster_at(&ctx.state, ctx.log_position.is_end), &options, progress)
+}
+
+/// Diagnoses the state again, to list up to `max` objects of a problem. None if canceled.
+pub(crate) fn list_affected_objects(
+    code: &str,
+    max: usize,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<AffectedObjects> {
+    let mut options = DiagnoseOptions::default();
+    options.audit_options.max_listed_objects = max;
+    let causes = assess_moment(options, ctx, progress)?.diagnosis.causes;
+
+    let problems = causes.into_iter().flat_map(|it| std::iter::once(it.problem).chain(it.symptoms));
+    let mut with_code = problems.filter(|problem| problem.code.as_str() == code);
+    Some(with_code.find_map(|problem| problem.affected).unwrap_or_default())
+}
+
+/// The evidence of a cause, in which each count leads to a list.
+fn linked_evidence_rows(index: usize, cause: &Cause) -> Vec<Row> {
+    let mut rows = evidence_rows(cause);
+    let Some(affected) = &cause.problem.affected else { return rows };
+
+    for row in &mut rows {
+        let is_count = cause.problem.consequences.iter().any(|it| it.kind.label() == row.label);
+        if is_count && row.link.is_none() {
+            row.link = Some(Link::Affected(index).into());
+        }
+    }
+    if affected.count > 1 {
+        let label = format!("all {}", Thousands(affected.count));
+        rows.push(Row::new(label, "as a list").with_link(Link::Affected(index)));
+    }
+    rows
+}
+
 fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
     let problem = &cause.problem;
@@ -82,13 +119,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     details
         .line(to_sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));
     details.blank_line();
-    let mut rows = evidence_rows(cause);
-    let condition = partition_filter_for(problem.code);
-    rows.extend(
-        condition.map(|condition| {
-            Row::new("all of them", "as a table").with_link(format!("?{condition}"))
-        }),
-    );
+    let mut rows = linked_evidence_rows(index, cause);
     rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
     if plan.has_only_advice_steps() || !cause.needs_action() {
         rows.extend(fix_rows(assessment, index));

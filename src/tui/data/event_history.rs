@@ -1,12 +1,10 @@
 //! The cluster's history, prepared in the background so that a frame only has to look things up.
 
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind,
-    PointInTime,
+    ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, PointInTime,
 };
 use crate::image::State;
 use crate::log::BaseSnapshot;
-use crate::model::Kind;
 use crate::query::tree::Secrets;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -42,8 +40,6 @@ pub(crate) struct EventRow {
     pub(crate) event_title: Option<String>,
     /// As `kraftlens history` takes it: `broker:2`.
     pub(crate) object_selector: Option<String>,
-    /// The kind of object that it is about.
-    pub(crate) object_kind: Option<Kind>,
 }
 
 impl EventHistory {
@@ -90,7 +86,6 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
     let index = rows.len();
     let start = event.start;
     let end = event.end;
-    let object_kind = subject_kind(event);
     let status = event.severity().map_or(Status::Plain, Status::from);
     let plain_row = |depth, subtree_end, folded_text| EventRow {
         depth,
@@ -101,7 +96,6 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
         folded_text,
         event_title: None,
         object_selector: None,
-        object_kind,
     };
     let event_title = Some(event.title());
     let object_selector = event.selector_text();
@@ -119,16 +113,4 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
     }
     event.children.iter().for_each(|child| append_event_rows(child, depth + 1, rows));
     rows[index].subtree_end = rows.len();
-}
-
-fn subject_kind(event: &ClusterEvent) -> Option<Kind> {
-    use ClusterEventKind as K;
-    Some(match &event.kind {
-        K::Election { .. } | K::Controller(..) => Kind::Controller,
-        K::Broker(..) | K::Restart { .. } | K::RollingRestart => Kind::Broker,
-        K::StaticConfigChange { .. } => Kind::Config,
-        K::Topic { .. } | K::OtherPartitionChanges => Kind::Topic,
-        K::OtherObject(update) => update.id.kind(),
-        K::Group | K::MissingOffsets { .. } => subject_kind(event.children.first()?)?,
-    })
 }

@@ -1,17 +1,18 @@
-//! The details of the selection: a summary, all fields, its history, or the bytes of its record.
+//! The details of the selection: the top of its page, all fields, its history, or the bytes of its
+//! record.
 
 mod bytes;
 mod history;
 mod summary;
 
 use super::data::context::Context;
-use super::task::{Task, take_if_finished};
 use super::theme;
+use super::views::subject::PageLoader;
 use super::views::{Response, Selection, Target};
 use super::widgets::canvas::Canvas;
 use super::widgets::page_view::PageView;
 use crate::base::ids::Offset;
-use crate::base::text::escape;
+use crate::base::text::{capitalize, escape};
 use crate::model::TopicNames;
 use crate::query::tree::Node;
 use crate::record::Text;
@@ -39,20 +40,20 @@ pub(super) struct DetailPane {
     pub(super) origin_record: Option<RecordRef>,
     /// What is loaded or loading; None while the pane is hidden.
     current_section: Option<Section>,
-    page_task: Option<Task<Page>>,
-    /// Looks up in older records what the snapshot only knows as "before".
-    pre_snapshot_lookup_task: Option<Task<(Page, Option<Offset>)>>,
-    /// The offset of the record that set it, if that was found there.
+    loader: PageLoader,
+    /// The title of its page, escaped.
+    page_title: Option<String>,
+    /// The offset of the record that set it, if the log has that.
     pub(super) exact_origin_offset: Option<Offset>,
     page_view: PageView,
     hex_view: Option<HexView>,
-    is_cursor_initialized: bool,
 }
 
 impl DetailPane {
     pub(super) fn new(selection: Selection, ctx: &Context) -> Self {
         let (path, origin_record) = match &selection {
             Selection::Node(node) => (ctx.tree().path(node), ctx.tree().origin_record(node)),
+            Selection::Subject(subject) => (subject.to_string(), None),
             Selection::Custom(details) => (details.path_or_selector.clone(), details.record),
             Selection::Record(record_ref) => match ctx.state.image().log().origin(*record_ref) {
                 Some(origin) if !origin.in_snapshot => {
@@ -65,17 +66,18 @@ impl DetailPane {
             },
         };
         let path = escape(&path).into_owned();
+        let page_title =
+            selection.subject(ctx).map(|it| escape(&capitalize(&it.title())).into_owned());
         Self {
             selection,
             path,
             origin_record,
             current_section: None,
-            page_task: None,
-            pre_snapshot_lookup_task: None,
+            loader: PageLoader::default(),
+            page_title,
             exact_origin_offset: None,
             page_view: PageView::default(),
             hex_view: None,
-            is_cursor_initialized: false,
         }
     }
 
@@ -117,6 +119,7 @@ impl DetailPane {
                     .collect()
             }
             (_, Selection::Node(node)) => vec!["cat".to_owned(), ctx.tree().path(node)],
+            (_, Selection::Subject(subject)) => vec!["cat".to_owned(), subject.to_string()],
             (_, Selection::Custom(_)) => return None,
         };
         Some(arguments)
@@ -127,12 +130,12 @@ impl DetailPane {
             (Section::Summary | Section::AllFields, Selection::Custom(details)) => {
                 &escape(&details.title)
             }
-            (Section::Summary, _) => "Details",
+            (Section::Summary, _) => self.page_title.as_deref().unwrap_or("Details"),
             (Section::AllFields, _) => "All fields",
             (Section::History, _) => "History",
             (Section::Bytes, _) => "Bytes",
         };
-        match self.page_task.as_ref().map(Task::percent) {
+        match self.loader.progress_percent() {
             Some(percent @ 1..) => format!("{name} … {percent}%"),
             _ => name.to_owned(),
         }
@@ -140,11 +143,11 @@ impl DetailPane {
 
     /// Whether there is nothing to show yet.
     pub(super) fn is_loading_page(&self) -> bool {
-        self.page_task.is_some()
+        self.loader.awaits_first_page()
     }
 
     pub(super) fn is_busy(&self) -> bool {
-        self.page_task.is_some() || self.pre_snapshot_lookup_task.is_some()
+        self.loader.progress_percent().is_some()
     }
 
     /// The first line on the screen, and how many there are.
@@ -163,35 +166,16 @@ impl DetailPane {
         if self.current_section.replace(section) != Some(section) {
             self.page_view = PageView::default();
             self.hex_view = None;
-            self.page_task = None;
-            self.is_cursor_initialized = false;
-            self.pre_snapshot_lookup_task = None;
+            self.loader = PageLoader::default();
             self.load(section, ctx);
         }
-        if let Some(page) = take_if_finished(&mut self.page_task) {
-            self.page_view = PageView::new(page);
-            if let (Selection::Node(node), Section::Summary | Section::AllFields) =
-                (&self.selection, section)
-                && ctx.state.image().log().may_have_unread_history()
-            {
-                let node = node.clone();
-                let all = section == Section::AllFields;
-                self.pre_snapshot_lookup_task = ctx.spawn(move |ctx, progress| {
-                    summary::describe_with_exact_times(&node, all, ctx, progress)
-                });
-            }
+        if let Some(loaded) = self.loader.poll() {
+            self.page_view.set_page(loaded.page);
+            self.exact_origin_offset = loaded.origin_offset.or(self.exact_origin_offset);
         }
-        if let Some((page, set_at)) = take_if_finished(&mut self.pre_snapshot_lookup_task) {
-            let list = self.page_view.list;
-            self.page_view = PageView::new(page);
-            self.exact_origin_offset = set_at;
-            self.page_view.list = list;
-        }
+
         self.page_view.resize(size);
-        if self.page_task.is_none()
-            && focused
-            && !std::mem::replace(&mut self.is_cursor_initialized, true)
-        {
+        if focused {
             self.page_view.select_first_link(size.1);
         }
         if let Some(bytes) = &mut self.hex_view {
@@ -202,16 +186,17 @@ impl DetailPane {
     fn load(&mut self, section: Section, ctx: &Context) {
         let missing = match (section, self.origin_record) {
             (Section::Summary | Section::AllFields, _) => {
-                let selection = self.selection.clone();
-                let all = section == Section::AllFields;
-                return self.page_task =
-                    ctx.spawn(move |ctx, _| Some(summary::describe(&selection, all, ctx)));
+                self.loader =
+                    summary::load(self.selection.clone(), section == Section::AllFields, ctx);
+                return;
             }
             (Section::History, _) => {
                 match self.history_selector(ctx).and_then(|subject| subject.parse().ok()) {
                     Some(query) => {
-                        return self.page_task =
-                            ctx.spawn(|ctx, progress| history::load(query, ctx, progress));
+                        self.loader = PageLoader::for_page(ctx, |ctx, progress| {
+                            history::load(query, ctx, progress)
+                        });
+                        return;
                     }
                     None => "It has no history: select a single object.",
                 }
@@ -231,6 +216,7 @@ impl DetailPane {
     fn history_selector(&self, ctx: &Context) -> Option<String> {
         let subject = match &self.selection {
             Selection::Node(node) => ctx.tree().path(node),
+            Selection::Subject(subject) => subject.to_string(),
             Selection::Custom(details) => details.path_or_selector.clone(),
             Selection::Record(record_ref) => {
                 let names = TopicNames::from_image(ctx.state.image());
@@ -252,26 +238,21 @@ impl DetailPane {
                 Some(Response::Go(Target::Record(self.origin_record?)))
             }
             Some(bytes) => bytes.try_handle(command, height).then_some(Response::Handled),
-            None if matches!(command, Command::Open | Command::Right) => Some(Response::Go(
-                Target::from_link(self.page_view.link(self.page_view.list.cursor())?),
-            )),
-            None => self
-                .page_view
-                .list
-                .try_handle_movement(command, height)
-                .then_some(Response::Handled),
+            None if self.page_view.try_move(command, height) => Some(Response::Handled),
+            None if matches!(command, Command::Open | Command::Right) => {
+                Some(Response::Go(Target::from_link(self.page_view.selected_link()?)))
+            }
+            None => None,
         }
     }
 
     /// A click, in columns and lines from the top left.
     pub(super) fn click(&mut self, position: (usize, usize), double: bool) -> Option<Response> {
-        self.is_cursor_initialized = true;
         if let Some(bytes) = &mut self.hex_view {
             bytes.click(position);
             return None;
         }
-        (self.page_view.list.try_select_screen_line(position.1) && double)
-            .then(|| self.handle(Command::Open, 1))?
+        (self.page_view.try_select_at(position) && double).then(|| self.handle(Command::Open, 1))?
     }
 
     pub(super) fn scroll(&mut self, by: isize, height: usize) {
@@ -286,7 +267,7 @@ impl DetailPane {
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
         match &self.hex_view {
             Some(bytes) => bytes.draw(canvas),
-            None if self.page_task.is_some() => {
+            None if self.loader.awaits_first_page() => {
                 canvas.line_writer(0).write(" reading …", theme::DIM)
             }
             None => self.page_view.draw(canvas),

@@ -63,8 +63,8 @@ fn draw_browser(
     header::draw(browser, model.settings.now, layout, buffer);
     Paragraph::new(browser.banner.clone()).render(layout.banner.inner(Margin::new(1, 0)), buffer);
     let screen = browser.screen();
-    let views = screen.panels.iter().chain(browser.filler_panels());
-    for (index, (view, area)) in views.zip(layout.panel_slots()).enumerate() {
+    for (index, (view, area)) in screen.panels.iter().zip(layout.panels.iter().copied()).enumerate()
+    {
         let focus = match browser.focus {
             _ if index != screen.active_panel => PaneFocus::Unfocused,
             Focus::View => PaneFocus::Focused,

@@ -8,7 +8,8 @@ fn command_line_matches_view() {
     let go = format!(":{partition}<Enter>");
     for (sample, text, command) in [
         (DYNAMIC, "1", format!("info {DYNAMIC}")),
-        (DYNAMIC, &format!("{go}d"), format!("cat {DYNAMIC} {partition}")),
+        (DYNAMIC, &go, format!("cat {DYNAMIC} partition:orders-0")),
+        (DYNAMIC, &format!("{go}pd"), format!("cat {DYNAMIC} {partition}")),
         (DYNAMIC, &format!("{go}H"), format!("history {DYNAMIC} {partition}")),
         (DYNAMIC, &format!("{go}b"), format!("records {DYNAMIC} --from 218 --to 218 --raw")),
         // Offsets 159 to 172 are one batch.

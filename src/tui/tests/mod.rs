@@ -3,6 +3,7 @@
 
 mod command_line;
 mod hostile;
+mod pages;
 pub(super) mod pictures;
 mod prompt;
 mod records;
@@ -169,7 +170,7 @@ fn screens_match_snapshots() {
     for (name, path, size, typed) in [
         ("overview_40x10", DEMO, (40, 10), "1"),
         ("overview_80x24", DEMO, (80, 24), ""),
-        ("partitions_80x24", DEMO, (80, 24), ":returns<Enter>"),
+        ("partitions_80x24", DEMO, (80, 24), ":topic:returns<Enter>p"),
         ("records_80x24", DYNAMIC, (80, 24), "8"),
         ("bytes_40x10", DYNAMIC, (40, 10), ":orders 3<Enter>b"),
         ("step_80x24", DYNAMIC, (80, 24), "3:@163<Enter>"),

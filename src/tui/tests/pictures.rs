@@ -23,6 +23,7 @@ const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
     ("configs", DEMO, (100, 24), "5j"),
     ("nodes", DEMO, (110, 30), "4G"),
     ("topics", DEMO, (150, 28), "3/orders<Enter><Esc>"),
+    ("broker", DEMO, (120, 26), ":broker:3<Enter>"),
     ("tree", DEMO, (110, 22), ":ls /image/cluster/brokers<Enter>jj"),
     ("bytes", DYNAMIC, (100, 30), ":/image/topics/byName/orders/3<Enter>bjj"),
 ];

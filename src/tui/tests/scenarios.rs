@@ -16,7 +16,7 @@ fn demo_after_keys(typed: &str) -> Model {
 #[test]
 fn why_a_partition_is_offline_and_since_when() {
     line_with(&demo_after_keys(""), &["✗ 2", "down 48m"]);
-    let model = demo_after_keys(":audit 0<Enter>d");
+    let model = demo_after_keys(":audit 0<Enter>");
     assert_eq!(selection(&model).0, "/image/topics/byName/audit/0");
     line_with(&model, &["down", "broker 2"]);
     line_with(&model, &["16:57:02"]);
@@ -46,7 +46,7 @@ fn which_static_configs_differ_and_what_is_in_force() {
 
 #[test]
 fn what_configs_a_deleted_topic_had() {
-    line_with(&demo_after_keys(":invoices<Enter>"), &["topic invoices deleted"]);
+    line_with(&demo_after_keys(":invoices<Enter>"), &["invoices was deleted"]);
     line_with(&demo_after_keys("2k "), &["no configs"]);
     // This one got its config at offset 48.
     let mut model = open_overview(super::DYNAMIC, (80, 24));

@@ -49,7 +49,7 @@ fn goes_to_paths() {
         (":?<Enter>", "tree › ls ?", "/image/topics/byName/orders/0"),
         ("t", "tree", "/image/topics/byName/orders/0"),
         (":cd /<Enter>", "tree", "/"),
-        (":/image/cluster/brokers/2<Enter>", "tree › brokers", "/image/cluster/brokers/2"),
+        (":/image/cluster/brokers/2<Enter>", "tree › broker 2", "/image/cluster/brokers/2"),
     ] {
         keys(&mut model, text);
         assert_eq!(

@@ -23,7 +23,7 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         ("/<C-u>ord<Enter><Esc>", "/orders", 3, "topics"),
         // canceling a filter restores the selection
         ("k/ord<Esc>j", "/orders", 3, "topics"),
-        ("<Enter>", "/orders/0", 0, orders),
+        ("p", "/orders/0", 0, orders),
         ("G", "/orders/5", 5, orders),
         ("s<Enter>", "/orders/5", 5, &sorted("partition")),
         ("s<Enter>", "/orders/5", 0, &sorted("-partition")),
@@ -57,10 +57,10 @@ fn overview_panels_open_their_views() {
     for (text, crumbs, path) in [
         ("<Tab>j<Enter>", "features", "/image/features/"),
         ("<Esc><Tab><Enter>", "timeline", "broker:2"),
-        ("<Esc><Tab><Enter>", "overview › audit", "/image/topics/byName/audit/0"),
+        ("<Esc><Tab><Enter>", "overview › topic audit", "/image/topics/byName/audit"),
         ("<Esc><Tab><Enter>", "timeline", "broker:2"),
-        ("<Esc><Tab>j<Enter>", "overview › brokers", "/image/cluster/brokers/2"),
-        ("<Esc><Tab>G<Enter>", "overview › controllers", "/image/cluster/controllers/3000"),
+        ("<Esc><Tab>j<Enter>", "overview › broker 2", "/image/cluster/brokers/2"),
+        ("<Esc><Tab>G<Enter>", "overview › controller 3000", "/image/cluster/controllers/3000"),
     ] {
         keys(&mut model, text);
         assert_eq!(breadcrumbs(&model), crumbs, "after {text}");
@@ -85,16 +85,6 @@ fn tabs_keys_and_moments_can_be_clicked() {
     keys(&mut model, "K");
     click_on(&mut model, "├", false);
     line_with(&model, &["demo", "09:00:0"]);
-}
-
-#[test]
-fn spare_room_shows_related_events_that_can_be_opened() {
-    let mut model = open_overview(DEMO, (200, 50));
-    keys(&mut model, "4");
-    line_with(&model, &["broker 2", "×"]);
-    assert!(!super::text(&model).contains("topic invoices"));
-    click_on(&mut model, "controller 3001 restarted", false);
-    assert_eq!((&*breadcrumbs(&model), selection(&model).0), ("timeline", "controller:3001"));
 }
 
 #[test]
@@ -130,10 +120,10 @@ fn prompt_finds_objects_by_fuzzy_match() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     let topic = "/image/topics/byName/orders";
     for (text, path) in [
-        (":ords", &*format!("{topic}/0")),
+        (":ords", topic),
         (":ord 3", &format!("{topic}/3")),
         (":orders-5", &format!("{topic}/5")),
-        (":Kw2VS5wuTUquOQK7Rq2PBQ", &format!("{topic}/0")),
+        (":Kw2VS5wuTUquOQK7Rq2PBQ", topic),
         (":brokers 2", "/image/cluster/brokers/2"),
         (":scram alice", "/image/scram/SCRAM-SHA-256/alice"),
         // Down selects the first match
@@ -152,7 +142,7 @@ fn s_reveals_secrets_only_if_allowed() {
         let mut model = Model::new(LoadingState::default(), settings, (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
-        keys(&mut model, "66a");
+        keys(&mut model, "666a");
         let masked = || screen(&model).backend().to_string().contains("[redacted]");
         assert!(masked());
         keys(&mut model, "S");
@@ -174,15 +164,4 @@ fn secrets_are_masked_in_tree_and_detail() {
     let masked = text(Secrets::Masked);
     assert!(masked.contains("[redacted]"), "{masked}");
     assert!(!text(Secrets::Revealed).contains("[redacted]"));
-}
-
-#[test]
-fn topic_details_link_to_partitions_and_brokers() {
-    let mut model = open_overview(DEMO, (160, 50));
-    keys(&mut model, "3/^audit<Enter>");
-    line_with(&model, &["min.insync.replicas"]);
-    click_on(&mut model, "went offline", true);
-    assert_eq!(selection(&model).0, "/image/topics/byName/audit/0");
-    click_on(&mut model, "down 48m", true);
-    assert_eq!(selection(&model).0, "/image/cluster/brokers/2");
 }

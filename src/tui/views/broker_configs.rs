@@ -8,7 +8,6 @@
 //! ```
 
 use super::View;
-use super::controllers::describe_event_time;
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::text::{counted, join_and};
 use crate::image::ConfigResource;
@@ -19,6 +18,7 @@ use crate::model::effective_configs::{
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
+use crate::render::time_axis::short_event_time;
 use crate::render::{self, Page, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
@@ -156,7 +156,7 @@ impl<'w> ConfigLayerRenderer<'w> {
     }
 
     fn describe_origin(&self, broker: i32, setting: &Setting) -> Option<String> {
-        let since = |since: EventTime| describe_event_time(since, self.ctx);
+        let since = |since: EventTime| short_event_time(since, self.ctx.log_position.time);
         Some(match setting.source {
             ConfigSource::File => format!("in {}", self.configs.properties_path(broker)?.display()),
             ConfigSource::BrokerStatic => {

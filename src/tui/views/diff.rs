@@ -2,12 +2,12 @@
 //! and the risks.
 
 use super::list_view::{ListRow, ListView, Listing};
-use super::timeline::short_time;
 use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, truncate_start};
 use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_defects};
 use crate::image::{Progress as _, State, StepSize, Timeline};
+use crate::render::time_axis::short_time;
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::tui::data::context::Context;
 use crate::tui::data::log_position::{LogPosition, MarkedState};

@@ -5,6 +5,7 @@ use super::{CustomDetails, Response, Selection, Target, View, split_args};
 use crate::base::text::{Thousands, escape};
 use crate::query::tree::Node;
 use crate::render::Page;
+use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
@@ -16,6 +17,10 @@ use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Line;
 use std::sync::Arc;
+
+/// The most rows of a list that could have one for each partition. Unlike those of a table, they
+/// all have their texts.
+pub(super) const MAX_ROWS: usize = 50_000;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ListRow {
@@ -59,6 +64,12 @@ impl ListRow {
         Self { detail_subject: Some(Selection::Custom(details)), ..self }
     }
 
+    /// The details show the top of a page, and Enter opens it.
+    pub(super) fn with_page(self, subject: Subject, ctx: &Context) -> Self {
+        let detail_subject = Some(Selection::from_subject(subject.clone(), ctx));
+        Self { detail_subject, ..self }.with_target(Target::Page(subject))
+    }
+
     pub(super) fn with_target(self, target: Target) -> Self {
         Self { enter_target: Some(target), ..self }
     }
@@ -78,6 +89,15 @@ pub(super) struct Listing {
     pub(super) empty_message: String,
     /// The closest equivalent command, without PATH.
     pub(super) command_line: Vec<String>,
+    /// The orders that the user can choose from, the default first. May be empty.
+    pub(super) sort_orders: Vec<SortOrder>,
+}
+
+#[derive(Debug)]
+pub(super) struct SortOrder {
+    pub(super) name: &'static str,
+    /// The indexes of all rows.
+    pub(super) rows: Vec<usize>,
 }
 
 impl Listing {
@@ -88,6 +108,15 @@ impl Listing {
     /// `command` has no spaces inside its arguments.
     pub(super) fn with_command_line(self, command: &str) -> Self {
         Self { command_line: split_args(command), ..self }
+    }
+
+    /// Says so in the title if the rows are only the first of `total`.
+    pub(super) fn with_total(self, total: u64) -> Self {
+        let listed = self.rows.len() as u64;
+        if listed >= total {
+            return self;
+        }
+        self.with_summary(format!("the first {} of {}", Thousands(listed), Thousands(total)))
     }
 
     pub(super) fn with_summary(self, summary: impl Into<String>) -> Self {
@@ -114,8 +143,9 @@ pub(super) struct ListView {
     matcher: Matcher,
     /// The indexes of the rows that match the filter.
     matching_rows: Vec<usize>,
-    /// The path of the row to select once the rows are there.
-    path_to_select: Option<String>,
+    /// An index into the sort orders of the listing.
+    sort_order: usize,
+    is_reversed: bool,
     grid: Grid,
     width: usize,
     list: ListCursor,
@@ -140,7 +170,8 @@ impl ListView {
             requested_revision: None,
             matcher: Matcher::default(),
             matching_rows: Vec::new(),
-            path_to_select: None,
+            sort_order: 0,
+            is_reversed: false,
             list: ListCursor::with_header(grid.header_height()),
             grid,
             width: usize::MAX,
@@ -159,11 +190,16 @@ impl ListView {
 
     /// Applies the filter, and selects the row whose first cell is `subject` if there is one.
     fn apply_filter(&mut self, subject: Option<Line<'static>>) {
-        let rows = self.listing.rows.iter().enumerate();
-        self.matching_rows = rows
-            .filter(|(_, row)| self.matcher.accepts_row(row.texts()))
-            .map(|(index, _)| index)
-            .collect();
+        let rows = &self.listing.rows;
+        self.matching_rows = match self.listing.sort_orders.get(self.sort_order) {
+            Some(order) => order.rows.clone(),
+            None => (0..rows.len()).collect(),
+        };
+        self.matching_rows.retain(|index| self.matcher.accepts_row(rows[*index].texts()));
+        if self.is_reversed {
+            self.matching_rows.reverse();
+        }
+
         self.list.resize(self.matching_rows.len(), 0);
         let is_same = |line: &usize| {
             self.row_at_line(*line)
@@ -262,16 +298,6 @@ impl View for ListView {
             self.grid.reset_widths();
             self.apply_filter(subject);
         }
-        if let Some(path) = self.path_to_select.take_if(|_| !self.is_stale) {
-            let is_wanted = |line: &usize| match self
-                .row_at_line(*line)
-                .and_then(|row| row.detail_subject.as_ref())
-            {
-                Some(Selection::Custom(details)) => details.path_or_selector == path,
-                _ => false,
-            };
-            self.list.select((0..self.matching_rows.len()).find(is_wanted).unwrap_or(0));
-        }
         self.list.resize(self.matching_rows.len(), height);
         let visible = self.matching_rows.iter().skip(self.list.top()).take(height);
         self.grid.widen_to_fit(
@@ -324,10 +350,15 @@ impl View for ListView {
         self.apply_filter(self.selected_first_cell());
     }
 
-    fn select_target(&mut self, target: &Target, ctx: &Context) {
-        if let Target::Node(node) = target {
-            self.path_to_select = Some(ctx.tree().path(node));
-        }
+    fn sort_columns_and_current(&self) -> (Vec<String>, usize) {
+        let names = self.listing.sort_orders.iter().map(|order| order.name.to_owned());
+        (names.collect(), self.sort_order)
+    }
+
+    fn sort(&mut self, order: usize) {
+        self.is_reversed = order == self.sort_order && !self.is_reversed;
+        self.sort_order = order;
+        self.apply_filter(None);
     }
 
     fn on_state_changed(&mut self, _: &Context) {

@@ -5,17 +5,17 @@
 //! the tab and the line in the help. Views know nothing of each other; they say with a [`Response`]
 //! where a key leads.
 
+pub(super) mod access;
 mod broker_configs;
-pub(super) mod controllers;
-mod copies;
 pub(super) mod diff;
 pub(super) mod effective_configs;
 mod features;
-pub(super) mod find_results;
 mod list_view;
+mod nodes;
 pub(super) mod overview;
-mod problems;
+pub(super) mod problems;
 pub(super) mod records;
+pub(super) mod subject;
 pub(super) mod table;
 mod timeline;
 mod tree;
@@ -29,14 +29,17 @@ use crate::base::ids::Offset;
 use crate::base::text::HumanDuration;
 use crate::model::Kind;
 use crate::query::tree::Node;
-use crate::render::Page;
+use crate::render::subject::Subject;
+pub(super) use crate::render::time_axis::short_time;
+use crate::render::{Link, Page};
 use crate::source::RecordRef;
 use crate::tui::keymap::Command;
 use crate::tui::widgets::layout::DetailPlacement;
+use nodes::{controllers, copies};
 use std::path::PathBuf;
 use std::sync::Arc;
 use table::TableView;
-pub(super) use timeline::short_time;
+pub(super) use tree::find_results;
 
 /// A screen of the registry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -51,6 +54,7 @@ pub(crate) enum ScreenId {
     Records,
     Problems,
     Partitions,
+    Access,
     Controllers,
     Copies,
     Features,
@@ -85,9 +89,7 @@ pub(super) const TAB_COUNT: usize = 9;
 
 /// In the order of [`ScreenId`].
 pub(super) static SCREENS: &[ScreenEntry] = &[
-    screen(ScreenId::Overview, "Overview", "how the cluster is, and what to do", |_| {
-        overview::open()
-    }),
+    screen(ScreenId::Overview, "Overview", "how the cluster is, and what to do", overview::open),
     screen(ScreenId::Timeline, "Timeline", "what happened, and for how long", |_| {
         vec![timeline::open()]
     }),
@@ -98,17 +100,16 @@ pub(super) static SCREENS: &[ScreenEntry] = &[
         ScreenId::Nodes,
         "Nodes",
         "controllers, brokers, and each node's copy of the log",
-        |_| vec![controllers::open(false), TableView::open(Kind::Broker), copies::open()],
+        nodes::open,
     ),
     screen(ScreenId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
         vec![broker_configs::open(), TableView::open(Kind::Config)]
     }),
-    screen(
-        ScreenId::Security,
-        "Security",
-        "ACLs, SCRAM users, quotas and delegation tokens",
-        |_| [Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open).into(),
-    ),
+    screen(ScreenId::Security, "Security", "access, ACLs, SCRAM users, quotas and tokens", |_| {
+        let mut panels = vec![access::open(None)];
+        panels.extend([Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open));
+        panels
+    }),
     screen(ScreenId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
     screen(ScreenId::Records, "Records", "the log, record by record", |ctx| {
         vec![records::open(ctx)]
@@ -118,6 +119,9 @@ pub(super) static SCREENS: &[ScreenEntry] = &[
     }),
     screen(ScreenId::Partitions, "Partitions", "the partitions of all topics", |_| {
         vec![TableView::open(Kind::Partition)]
+    }),
+    screen(ScreenId::Access, "Access", "who may do what, and since when", |_| {
+        vec![access::open(None)]
     }),
     screen(ScreenId::Controllers, "Controllers", "voters, and decommissioned controllers", |_| {
         vec![controllers::open(false)]
@@ -146,32 +150,6 @@ impl ScreenId {
 
     pub(super) fn has_tab(self) -> bool {
         (self as usize) < TAB_COUNT
-    }
-
-    /// The panels that fill the room that a screen leaves: the related events and the lanes. A lone
-    /// snapshot has neither, and shows more of its state.
-    pub(super) fn open_filler_panels(self, ctx: &Context) -> Vec<Box<dyn View>> {
-        let kinds: &[Kind] = match self {
-            Self::Overview | Self::Timeline | Self::Records => return Vec::new(),
-            Self::Topics | Self::Partitions => &[Kind::Topic],
-            Self::Nodes | Self::Controllers | Self::Copies => &[Kind::Broker, Kind::Controller],
-            Self::Configs => &[Kind::Config],
-            Self::Security => &[Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token],
-            Self::Features => &[Kind::Feature, Kind::Controller],
-            Self::Tree | Self::Problems | Self::Files | Self::Changes => &[],
-        };
-        match self {
-            _ if ctx.has_log_history() => {
-                vec![timeline::open_latest_events(kinds), timeline::open_timeline_strip(usize::MAX)]
-            }
-            Self::Nodes | Self::Controllers | Self::Copies => {
-                vec![features::open(), overview::open_topics()]
-            }
-            Self::Topics | Self::Partitions => {
-                vec![problems::open(false), overview::open_brokers()]
-            }
-            _ => vec![overview::open_brokers(), overview::open_topics()],
-        }
     }
 
     /// The screen that shows the contents of a directory of the tree, where one does.
@@ -214,6 +192,23 @@ pub(super) enum Selection {
     Record(RecordRef),
     /// Shared, because views are asked for their selection after every key.
     Custom(Arc<CustomDetails>),
+    /// What has a page but no node: a user, or something that was deleted.
+    Subject(Subject),
+}
+
+impl Selection {
+    pub(super) fn from_subject(subject: Subject, ctx: &Context) -> Self {
+        subject.node(&ctx.tree()).map_or(Self::Subject(subject), Self::Node)
+    }
+
+    /// What it is, if that has a page.
+    pub(super) fn subject(&self, ctx: &Context) -> Option<Subject> {
+        match self {
+            Self::Node(node) => Subject::from_node(node, ctx.state.image()),
+            Self::Subject(subject) => Some(subject.clone()),
+            Self::Record(_) | Self::Custom(_) => None,
+        }
+    }
 }
 
 /// Details that a view writes itself. Texts are raw.
@@ -232,6 +227,16 @@ pub(super) struct CustomDetails {
 pub(crate) enum Target {
     /// The details of the selection.
     Details,
+    /// All fields of the selection.
+    AllFields,
+    /// The page of a subject, which may not exist in this state.
+    Page(Subject),
+    /// All rights, or those of a user or on a topic.
+    Rights(Option<Subject>),
+    /// The partitions that stopping this broker would harm.
+    Outage(i32),
+    /// The objects of the problem with this index.
+    Affected(usize),
     Screen(ScreenId),
     /// The view in which a node is best seen.
     Node(Node),
@@ -257,20 +262,21 @@ pub(crate) enum Target {
 }
 
 impl Target {
-    /// Reads the link of a page's row: a tree path, `?CONDITION` for partitions, or `@OFFSET` for a
-    /// record.
+    /// Reads the link of a page's row.
     pub(super) fn from_link(link: &str) -> Self {
-        match (
-            link.strip_prefix('?'),
-            link.strip_prefix('@').and_then(|offset| offset.parse().ok()),
-        ) {
-            (Some(condition), _) => Self::Table {
+        match Link::parse(link) {
+            Link::Object(object) => Self::PathOrSelector(object.to_owned()),
+            Link::Partitions(condition) => Self::Table {
                 kind: Kind::Partition,
                 title: condition.to_owned(),
                 condition: condition.to_owned(),
             },
-            (_, Some(offset)) => Self::RecordAtOffset(Offset(offset)),
-            (None, None) => Self::PathOrSelector(link.to_owned()),
+            Link::Record(offset) => Self::RecordAtOffset(offset),
+            Link::Event(offset) => Self::TimelineEvent(offset),
+            Link::Moment(offset) => Self::OverviewAt(Destination::Offset(offset)),
+            Link::Rights(subject) => Self::Rights(Subject::parse(subject)),
+            Link::Outage(broker) => Self::Outage(broker),
+            Link::Affected(cause) => Self::Affected(cause),
         }
     }
 }

@@ -1,53 +1,50 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
 use super::list_view::{ListRow, ListView, Listing};
+use super::nodes::broker_grid;
 use super::{ScreenId, Target, View, controllers, problems, render_bar, round_duration, timeline};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{ByteSize, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
 use crate::image::{Broker, BrokerState, Topic};
-use crate::model::{Id, Kind};
-use crate::query::table::quote_value;
+use crate::model::DerivedState;
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
+use crate::render::subject::{LeaderBalance, Subject};
 use crate::render::{Page, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
-use foldhash::HashMap;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
 /// The panel that has the focus at first: the problems.
 pub(crate) const INITIAL_FOCUS_PANEL: usize = 2;
-/// With more brokers than this, those that are up are grouped by rack.
-const MAX_UNGROUPED_BROKERS: usize = 12;
 const MAX_BROKER_LANES: usize = 6;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
 /// The panels, in the order that `layout::layout_overview` knows.
-pub(super) fn open() -> Vec<Box<dyn View>> {
+pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
     vec![
-        open_brokers(),
+        broker_grid::open_if_many("Brokers", ctx).unwrap_or_else(open_brokers),
         controllers::open(true),
         problems::open(false),
         ListView::open("Cluster", untitled_columns(), &[], list_cluster_facts),
-        timeline::open_latest_events(&[]),
+        timeline::open_latest_events(),
         open_topics(),
         timeline::open_timeline_strip(MAX_BROKER_LANES),
     ]
 }
 
-pub(super) fn open_brokers() -> Box<dyn View> {
+fn open_brokers() -> Box<dyn View> {
     let mut columns =
         vec![Column::untruncated("id"), Column::untruncated("state"), Column::number("leaders")];
     columns.extend([Column::bar(), Column::text("rack")]);
     ListView::open("Brokers", columns, &[], list_brokers)
 }
 
-pub(super) fn open_topics() -> Box<dyn View> {
+fn open_topics() -> Box<dyn View> {
     ListView::open("Topics", untitled_columns(), &[], list_topics)
 }
 
@@ -91,68 +88,33 @@ pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
 }
 
 /// Each broker's state and share of the leaders.
-fn list_brokers(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
+fn list_brokers(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
     let image = ctx.state.image();
-    let mut leaders: HashMap<i32, usize> = HashMap::default();
-    for topic in image.topics().iter() {
-        progress.continue_unless_canceled()?;
-        topic
-            .partitions()
-            .iter()
-            .for_each(|partition| *leaders.entry(partition.leader().0).or_default() += 1);
-    }
     let brokers = image.cluster().brokers();
-    let led_by = |broker: &Broker| leaders.get(&broker.id).copied().unwrap_or(0);
-    let max_leaders = brokers.values().map(|broker| led_by(broker)).max().unwrap_or(0);
-    let row = |status, name: String, state: String, led: usize, count: usize, rack: &str| {
-        let share = render_bar(led / count, max_leaders, BAR_WIDTH);
-        let cells = [name, state, Thousands(led as u64).to_string(), share, rack.to_owned()];
-        ListRow::new(status, cells)
-            .with_cell_style(3, if status == Status::Good { theme::GOOD } else { theme::TEXT })
-    };
+    let derived = DerivedState::new(&ctx.state);
+    let balance = LeaderBalance::new(&derived);
+
     let mut rows = Vec::new();
-    let mut racks = BTreeMap::<_, Vec<&Broker>>::new();
     for broker in brokers.values() {
-        let rack = image
-            .broker_view(broker)
-            .and_then(|b| b.registration.rack)
-            .map(|rack| rack.to_str().into_owned());
+        let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
         let (status, state) = describe_broker_state(broker, ctx);
-        if brokers.len() > MAX_UNGROUPED_BROKERS && status < Status::Warning {
-            racks.entry((rack, status, state)).or_default().push(broker);
-            continue;
-        }
-        let node = Node::Object(Id::Broker(broker.id));
-        let row = row(
-            status,
+        let leader_count = derived.broker_load(broker.id).leader_count;
+        let cells = [
             broker.id.to_string(),
             state,
-            led_by(broker),
-            1,
-            rack.as_deref().unwrap_or("-"),
-        );
-        rows.push(row.with_node_details(node.clone()).with_target(Target::Node(node)));
+            Thousands(leader_count).to_string(),
+            render_bar(leader_count as usize, balance.max as usize, BAR_WIDTH),
+            rack.map_or("-".to_owned(), |rack| rack.to_str().into_owned()),
+        ];
+        let bar_style = match status {
+            Status::Good if balance.is_outlier(leader_count) => theme::WARNING,
+            Status::Good => theme::GOOD,
+            _ => theme::TEXT,
+        };
+        let row = ListRow::new(status, cells).with_cell_style(3, bar_style);
+        rows.push(row.with_page(Subject::Broker(broker.id), ctx));
     }
-    for ((rack, status, state), members) in racks {
-        let condition = rack
-            .as_ref()
-            .map_or("rack is null".into(), |rack| format!("rack = {}", quote_value(rack)));
-        let rack = rack.unwrap_or_else(|| "-".into());
-        let led = members.iter().map(|broker| led_by(broker)).sum();
-        let row = row(
-            status,
-            counted(members.len(), "broker", "brokers"),
-            state,
-            led,
-            members.len(),
-            &rack,
-        );
-        rows.push(row.with_target(Target::Table {
-            kind: Kind::Broker,
-            title: format!("Rack {rack}"),
-            condition,
-        }));
-    }
+
     let up = brokers.values().filter(|broker| !broker.fenced).count();
     let summary = if ctx.is_cluster_stopped() || up == brokers.len() {
         brokers.len().to_string()

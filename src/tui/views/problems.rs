@@ -1,12 +1,13 @@
 //! The problems, a line each. The details have their consequences, fixes and objects.
 
-use super::View;
-use super::list_view::{ListRow, ListView, Listing};
+use super::list_view::{ListRow, ListView, Listing, MAX_ROWS};
+use super::{Target, View};
 use crate::base::problem::Severity;
 use crate::base::text::counted;
 use crate::tui::data::context::Context;
+use crate::tui::data::diagnosis::list_affected_objects;
 use crate::tui::keymap::Command;
-use crate::tui::theme;
+use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 
 /// A list of this length has room for the notes.
@@ -50,4 +51,19 @@ fn load(ctx: &Context, shows_codes_and_notes: bool, expands_notes: bool) -> List
         _ => serious.to_string(),
     };
     Listing::new(rows.collect(), "No problem found.").with_summary(summary)
+}
+
+/// All objects of the problem with this index. None while there is no diagnosis.
+pub(crate) fn open_affected(index: usize, ctx: &Context) -> Option<Box<dyn View>> {
+    let code = ctx.diagnosis.as_ref()?.problems.get(index)?.code;
+    let columns = vec![Column::untruncated("object"), Column::text("problem")];
+    Some(ListView::open(code, columns, &[], move |ctx, _, progress| {
+        let affected = list_affected_objects(code, MAX_ROWS, ctx, progress)?;
+        let rows = affected.first_objects.into_iter().map(|object| {
+            ListRow::new(Status::Plain, [object.name, object.description])
+                .with_target(Target::PathOrSelector(object.tree_path))
+        });
+        let listing = Listing::new(rows.collect(), "Nothing has this problem at this moment.");
+        Some(listing.with_total(affected.count).with_command_line("audit -v"))
+    }))
 }

@@ -5,7 +5,6 @@
 //! tabs     1 Overview  2 Timeline  3 Topics              (not on a low screen)
 //! banner   the verdict and the next step                 (if the screen has one)
 //! panels   ╭ Topics ──────────╮╭ Details ──────╮         (details beside or below, as they fit)
-//! fillers  ╭ Related events ───────────────────╮         (where those leave room)
 //! time     2026-01-01 00:00:03 …                         (once another moment was visited)
 //! keys     the prompt, or the keys that work here
 //! ```
@@ -32,6 +31,8 @@ pub(crate) enum DetailPlacement {
     Below,
     /// Below, but only on a tall screen.
     BelowIfTall,
+    /// Only when the user opens them: the view itself describes its selection.
+    OnRequest,
 }
 
 /// What a screen asks of the layout.
@@ -39,8 +40,6 @@ pub(crate) enum DetailPlacement {
 pub(crate) struct LayoutRequest {
     /// The lines of content in each panel.
     pub(crate) panel_lines: Vec<usize>,
-    /// The same for the panels that fill spare room.
-    pub(crate) filler_lines: Vec<usize>,
     /// The same for the details; 0 if there are none.
     pub(crate) detail_lines: usize,
     pub(crate) active_panel: usize,
@@ -63,7 +62,6 @@ pub(crate) struct Layout {
     pub(crate) body: Rect,
     pub(crate) panels: Vec<Rect>,
     pub(crate) detail: Rect,
-    pub(crate) filler_panels: Vec<Rect>,
     pub(crate) time_bar: Rect,
     pub(crate) footer: Rect,
 }
@@ -74,10 +72,6 @@ pub(crate) fn content_area(panel: Rect) -> Rect {
 }
 
 impl Layout {
-    pub(crate) fn panel_slots(&self) -> impl Iterator<Item = Rect> {
-        self.panels.iter().chain(&self.filler_panels).copied()
-    }
-
     /// None if the screen is too small.
     pub(crate) fn new((width, height): (u16, u16), request: &LayoutRequest) -> Option<Self> {
         if width < MIN_WIDTH || height < MIN_HEIGHT {
@@ -99,27 +93,13 @@ impl Layout {
             _ => bordered_height(*lines),
         });
         let wanted: Vec<u16> = wanted.collect();
-        let filler_heights: Vec<u16> =
-            request.filler_lines.iter().copied().map(bordered_height).collect();
-        let (area, detail, spare) =
-            split_body(body, wanted.iter().sum(), filler_heights.iter().sum(), request);
+        let (area, detail) = split_body(body, wanted.iter().sum(), request);
         let panels = if request.is_overview {
             layout_overview(area, &wanted, request.active_panel)
         } else {
             layout_stacked(area, &wanted, request.active_panel)
         };
-        let filler_panels = split_rows(
-            spare,
-            allocate_heights(
-                &filler_heights,
-                0,
-                (0..filler_heights.len()).collect(),
-                0,
-                spare.height,
-            ),
-            &filler_heights,
-        );
-        Some(Self { header, tabs, banner, body, panels, detail, filler_panels, time_bar, footer })
+        Some(Self { header, tabs, banner, body, panels, detail, time_bar, footer })
     }
 }
 
@@ -137,38 +117,23 @@ fn bordered_height(lines: usize) -> u16 {
     if lines == 0 { 0 } else { lines.min(1000) as u16 + 2 }
 }
 
-/// Divides the body into the areas of the panels, the details and the fillers, given the heights
-/// that they want.
-fn split_body(
-    body: Rect,
-    panels_height: u16,
-    fillers_height: u16,
-    request: &LayoutRequest,
-) -> (Rect, Rect, Rect) {
+/// Divides the body into the areas of the panels and the details, given the heights that they want.
+fn split_body(body: Rect, panels_height: u16, request: &LayoutRequest) -> (Rect, Rect) {
     let details = bordered_height(request.detail_lines);
     let is_beside = matches!(
         request.detail_placement,
         DetailPlacement::Beside { min_width, .. } if body.width >= min_width
     );
-    let spare = body.height.saturating_sub(if is_beside {
-        panels_height.max(details)
-    } else {
-        panels_height + details
-    });
-    let spare = if spare < MIN_PANEL_HEIGHT || request.are_details_expanded {
-        0
-    } else {
-        spare.min(fillers_height)
-    };
-    let height = body.height - spare;
-    let [body, spare] = [height, spare].map(take_rows(body));
+    let height = body.height;
     let panels = match request.detail_placement {
         _ if request.is_overview => height * u16::from(!request.are_details_expanded),
+        DetailPlacement::OnRequest if request.are_details_expanded => 0,
+        DetailPlacement::OnRequest => height,
         DetailPlacement::Beside { width_percent, .. } if is_beside => {
             let [panels, detail] =
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(width_percent)])
                     .areas(body);
-            return (panels, detail, spare);
+            return (panels, detail);
         }
         _ if request.are_details_expanded && height < 3 * MIN_PANEL_HEIGHT => 0,
         _ if request.are_details_expanded => panels_height.min((height / 4).max(MIN_PANEL_HEIGHT)),
@@ -183,7 +148,7 @@ fn split_body(
         _ => height,
     };
     let [panels, detail] = [panels, height - panels].map(take_rows(body));
-    (panels, detail, spare)
+    (panels, detail)
 }
 
 /// Splits an area by heights. Lines that are left go to the visible row that wants the most.

@@ -3,21 +3,46 @@
 use super::canvas::Canvas;
 use super::cursor::ListCursor;
 use crate::base::text::display_width;
+use crate::render::columns::COLUMN_GAP;
 use crate::render::{self, Page, Tone};
-use crate::tui::theme;
+use crate::tui::keymap::Command;
+use crate::tui::theme::{self, Status};
+use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::{Paragraph, Widget as _};
+use ratatui::widgets::Widget as _;
+
+/// One column on the left, and two for the sign of a link.
+const MARGINS: usize = 3;
+/// From this height on, sections have empty lines between them.
+const MIN_SPACIOUS_HEIGHT: usize = 28;
+
+/// The part of a line on the screen that is in one column.
+#[derive(Debug)]
+struct ScreenCell {
+    /// Its index in `page_lines`.
+    page_line: usize,
+    text: Line<'static>,
+    /// Where it begins, and its width with the margins.
+    x: usize,
+    width: usize,
+    /// Whether it is the last line of a row with a link.
+    ends_link: bool,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct PageView {
     page: Page,
     width: usize,
-    /// The page at that width. A line with a very long word may still be too wide.
+    is_spacious: bool,
+    /// The page at that width, in reading order. A line with a very long word may be too wide.
     page_lines: Vec<render::StyledLine>,
-    /// The lines on the screen, each with its index in `page_lines`.
-    screen_lines: Vec<(usize, Line<'static>)>,
+    /// Each has one or two cells.
+    screen_lines: Vec<Vec<ScreenCell>>,
     pub(crate) list: ListCursor,
+    prefers_right_column: bool,
+    was_moved_by_user: bool,
+    should_select_first_link: bool,
 }
 
 impl PageView {
@@ -25,51 +50,157 @@ impl PageView {
         Self { page, ..Self::default() }
     }
 
+    /// Shows another version of the page from the next `resize` on, and keeps the user's position.
+    pub(crate) fn set_page(&mut self, page: Page) {
+        self.page = page;
+        self.width = 0;
+        self.should_select_first_link = !self.was_moved_by_user;
+    }
+
     /// Wraps the page to a pane, and keeps the cursor inside.
     pub(crate) fn resize(&mut self, (width, height): (usize, usize)) {
-        if width != self.width {
+        let is_spacious = height >= MIN_SPACIOUS_HEIGHT;
+        if width != self.width || is_spacious != self.is_spacious {
             self.width = width;
-            // One column of margin, and two for the sign of a link.
-            let width = width.saturating_sub(3);
-            self.page_lines = self.page.pane_lines(Some(width));
-            let lines = self.page_lines.iter().enumerate();
-            self.screen_lines = lines
-                .flat_map(|(index, line)| {
-                    wrap_line(line, width).into_iter().map(move |line| (index, line))
-                })
-                .collect();
+            self.is_spacious = is_spacious;
+            self.lay_out();
         }
         self.list.resize(self.screen_lines.len(), height);
     }
 
-    pub(crate) fn link(&self, line: usize) -> Option<&String> {
-        self.page_lines.get(self.screen_lines.get(line)?.0)?.link.as_ref()
+    /// The selected link stays selected, wherever it moves.
+    fn lay_out(&mut self) {
+        let link = self.selected_link().map(str::to_owned);
+        self.page_lines.clear();
+        self.screen_lines.clear();
+        for band in self.page.bands(self.width.saturating_sub(MARGINS), self.is_spacious) {
+            let top = self.screen_lines.len();
+            for (index, lines) in band.columns.into_iter().enumerate() {
+                let x = index * (band.column_width + COLUMN_GAP);
+                self.add_column(lines, (x, top), band.column_width);
+            }
+        }
+
+        let cursor = self.list.cursor();
+        self.list.resize(self.screen_lines.len(), 0);
+        let same =
+            self.link_cells().filter(|(_, cell)| self.page_lines[cell.page_line].link == link);
+        if let Some((y, cell)) = same.min_by_key(|(y, _)| y.abs_diff(cursor)) {
+            self.select(cell.x, y);
+        }
     }
 
-    /// Selects the first link among the first `height` lines, unless the cursor has been moved.
-    pub(crate) fn select_first_link(&mut self, height: usize) {
-        if let Some(line) =
-            (0..height).find(|line| self.list.cursor() == 0 && self.link(*line).is_some())
-        {
-            self.list.select(line);
+    fn add_column(
+        &mut self,
+        lines: Vec<render::StyledLine>,
+        (x, mut y): (usize, usize),
+        width: usize,
+    ) {
+        for (index, line) in lines.iter().enumerate() {
+            let is_continued = lines
+                .get(index + 1)
+                .is_some_and(|next| next.link == line.link && is_continuation(next));
+            let mut parts = wrap_line(line, width).into_iter().peekable();
+            while let Some(text) = parts.next() {
+                if y == self.screen_lines.len() {
+                    self.screen_lines.push(Vec::new());
+                }
+                self.screen_lines[y].push(ScreenCell {
+                    page_line: self.page_lines.len() + index,
+                    text,
+                    x,
+                    width: width + MARGINS,
+                    ends_link: line.link.is_some() && !is_continued && parts.peek().is_none(),
+                });
+                y += 1;
+            }
         }
+        self.page_lines.extend(lines);
+    }
+
+    fn selected_cell(&self) -> Option<&ScreenCell> {
+        let cells = self.screen_lines.get(self.list.cursor())?;
+        if self.prefers_right_column { cells.last() } else { cells.first() }
+    }
+
+    pub(crate) fn selected_link(&self) -> Option<&str> {
+        self.page_lines.get(self.selected_cell()?.page_line)?.link.as_deref()
+    }
+
+    /// The cells that have the sign of a link, each with its line on the screen.
+    fn link_cells(&self) -> impl Iterator<Item = (usize, &ScreenCell)> {
+        let lines = self.screen_lines.iter().enumerate();
+        lines.flat_map(|(y, cells)| cells.iter().filter(|it| it.ends_link).map(move |it| (y, it)))
+    }
+
+    fn select(&mut self, x: usize, y: usize) {
+        self.list.select(y);
+        self.prefers_right_column = x > 0;
+    }
+
+    /// Selects the first link of a new page if it is visible, unless the cursor has been moved.
+    pub(crate) fn select_first_link(&mut self, height: usize) {
+        if !std::mem::take(&mut self.should_select_first_link) || self.list.top() > 0 {
+            return;
+        }
+        let visible = self.link_cells().take_while(|(y, _)| *y < height);
+        if let Some((y, cell)) = visible.min_by_key(|(_, cell)| cell.page_line) {
+            self.select(cell.x, y);
+        }
+    }
+
+    /// Selects the next or previous link in reading order.
+    fn select_adjacent_link(&mut self, forward: bool) {
+        let Some(current) = self.selected_cell().map(|cell| cell.page_line) else { return };
+        let ahead = self.link_cells().filter(|(_, cell)| {
+            if forward { cell.page_line > current } else { cell.page_line < current }
+        });
+        if let Some((y, cell)) = ahead.min_by_key(|(_, cell)| cell.page_line.abs_diff(current)) {
+            self.select(cell.x, y);
+        }
+    }
+
+    /// Returns whether the command moves the cursor. Left and Right do only between two columns.
+    pub(crate) fn try_move(&mut self, command: Command, height: usize) -> bool {
+        let has_columns = self.screen_lines.get(self.list.cursor()).is_some_and(|it| it.len() > 1);
+        match command {
+            Command::NextMatch => self.select_adjacent_link(true),
+            Command::PreviousMatch => self.select_adjacent_link(false),
+            Command::Left if has_columns && self.prefers_right_column => {
+                self.prefers_right_column = false
+            }
+            Command::Right if has_columns && !self.prefers_right_column => {
+                self.prefers_right_column = true
+            }
+            _ if self.list.try_handle_movement(command, height) => {}
+            _ => return false,
+        }
+        self.was_moved_by_user = true;
+        true
+    }
+
+    /// Selects what was clicked, in columns and lines from the top left. Returns false below the
+    /// page.
+    pub(crate) fn try_select_at(&mut self, (x, y): (usize, usize)) -> bool {
+        self.was_moved_by_user = true;
+        self.should_select_first_link = false;
+        self.prefers_right_column = x >= self.width / 2;
+        self.list.try_select_screen_line(y)
     }
 
     /// The whole page, escaped and not wrapped.
     pub(crate) fn text(&self) -> String {
-        let text = |line: &render::StyledLine| {
-            line.spans.iter().map(|(_, text)| text.as_str()).collect::<String>()
-        };
-        self.page.pane_lines(None).iter().map(text).collect::<Vec<_>>().join("\n")
+        self.page
+            .pane_lines(None)
+            .iter()
+            .map(render::StyledLine::text)
+            .collect::<Vec<_>>()
+            .join("\n")
     }
 
     /// The value of the selected row, escaped, joined again if it was wrapped.
     pub(crate) fn selected_value(&self) -> Option<String> {
-        let is_continuation = |line: &render::StyledLine| match &*line.spans {
-            [(_, label), _] => label.trim().is_empty(),
-            _ => false,
-        };
-        let selected = self.screen_lines.get(self.list.cursor())?.0;
+        let selected = self.selected_cell()?.page_line;
         let first = self
             .page_lines
             .get(..=selected)?
@@ -89,19 +220,33 @@ impl PageView {
     }
 
     pub(crate) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let top = self.list.top();
-        let shown = self.screen_lines.iter().enumerate().skip(top).take(canvas.height());
-        let lines = shown.map(|(index, (_, line))| {
-            let mut line = line.clone();
-            line.spans.insert(0, Span::raw(" "));
-            if self.link(index).is_some() && self.link(index + 1) != self.link(index) {
-                line.push_span(Span::styled(" ›", theme::ACCENT));
+        let selected = self.selected_cell();
+        let shown = self.screen_lines.iter().skip(self.list.top());
+        for (cells, row) in shown.zip(canvas.area.rows()) {
+            for cell in cells {
+                let mut line = cell.text.clone();
+                line.spans.insert(0, Span::raw(" "));
+                if cell.ends_link {
+                    line.push_span(Span::styled(" ›", theme::ACCENT));
+                }
+
+                // The screen may have shrunk since the page was wrapped.
+                let x = row.x.saturating_add(cell.x as u16);
+                let area = Rect::new(x, row.y, cell.width as u16, 1).intersection(row);
+                line.render(area, canvas.buffer);
+                if selected.is_some_and(|selected| std::ptr::eq(selected, cell)) {
+                    canvas
+                        .buffer
+                        .set_style(area, theme::selection_style(Status::Plain, canvas.focus));
+                }
             }
-            line
-        });
-        Paragraph::new(lines.collect::<Vec<_>>()).render(canvas.area, canvas.buffer);
-        canvas.highlight_line(self.list.cursor().saturating_sub(top));
+        }
     }
+}
+
+/// Whether a line has the rest of the row above it.
+fn is_continuation(line: &render::StyledLine) -> bool {
+    matches!(&*line.spans, [(_, label), _] if label.trim().is_empty())
 }
 
 pub(crate) fn tone_style(tone: Option<Tone>) -> Style {

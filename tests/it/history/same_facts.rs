@@ -69,8 +69,9 @@ fn check_change(object: &str, first: &Value, event: &Value, browser: &mut Headle
     assert_eq!(change.map(|change| &change["fields"]), Some(&event["fields"]), "{event}");
 
     if event["event"] == "removed" {
-        let ran = kraftlens(["cat", DEMO, object]);
+        let ran = kraftlens(["cat", DEMO, object, "-o", "json"]);
         assert!(ran.status != 0 && ran.err.contains(clock(&event["time"])), "{}", ran.err);
+        assert!(kraftlens(["cat", DEMO, object]).out.contains(clock(&event["time"])), "{object}");
         return;
     }
 
@@ -83,9 +84,13 @@ fn check_change(object: &str, first: &Value, event: &Value, browser: &mut Headle
     }
 
     browser.press(&format!("t:@{at}<Enter>")).wait_for_screen();
-    let screen = browser.press(&format!(":cat {}<Enter>", text(&node["path"]))).wait_for_screen();
-    let shown = format!("{} UTC (offset", clock(&event["time"]));
-    assert!(screen.contains(&shown), "{event}: {screen}");
+    browser.press(&format!(":cat {}<Enter>a", text(&node["path"]))).wait_for_screen();
+    let screen = browser.press("G").wait_for_screen();
+    let is_shown = |line: &str| {
+        let has_label = line.contains("  created  ") || line.contains("  changed  ");
+        has_label && line.contains(clock(&event["time"]))
+    };
+    assert!(screen.lines().any(is_shown), "{event}: {screen}");
 }
 
 /// If the cluster's history has an event for the same record, both begin with the same words.

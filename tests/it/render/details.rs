@@ -2,12 +2,12 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::history::cluster::copy_of_retained_log;
-use crate::support::builder::{ALLOW, DENY, T, U, acl, cluster, state};
+use crate::support::builder::{
+    T, U, acl, broker, cluster, config, partition, remove_acl, topic, write,
+};
 use crate::support::samples;
 use kraftlens::internal::base::ids::Uuid;
-use kraftlens::internal::model::{DerivedState, Id};
-use kraftlens::internal::query::tree::{Secrets, Tree};
-use kraftlens::internal::render::details_page;
+use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -16,44 +16,79 @@ fn fields(path: &Path, object: &str) -> Value {
     serde_json::from_str::<Value>(&ran.out).unwrap()["fields"].take()
 }
 
+/// What `cat` prints after the records of a small cluster and some more. `None` if it fails.
+fn cat(more: &[RecordBuilder], arguments: &[&str]) -> Option<String> {
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &[&cluster(), more].concat());
+    let ran = kraftlens([&["cat", arg(dir.path())], arguments].concat());
+    (ran.status == 0).then_some(ran.out)
+}
+
+#[track_caller]
+fn assert_has(page: &str, present: &[&str], absent: &[&str]) {
+    assert!(present.iter().all(|text| page.contains(text)), "{present:?}:\n{page}");
+    assert!(!absent.iter().any(|text| page.contains(text)), "{absent:?}:\n{page}");
+}
+
 #[test]
-fn topic_links_to_configs_partitions_and_acls() {
-    let everything = Uuid([0x43; 16]);
-    let other = Uuid([0x44; 16]);
+fn topic_has_its_configs_and_access_before_its_partitions() {
     let acls = [
         acl(U, ("t", 4), ("User:carol", "*"), 3, 3),
-        acl(everything, ("*", 3), ("User:dave", "*"), 3, 3),
-        acl(other, ("tt", 4), ("User:erin", "*"), 3, 3),
+        acl(Uuid([0x43; 16]), ("*", 3), ("User:dave", "*"), 3, 3),
+        acl(Uuid([0x44; 16]), ("tt", 4), ("User:erin", "*"), 3, 3),
     ];
-    let state = state(&[cluster(), acls.to_vec()].concat());
-    let tree = Tree::new(&state, Secrets::Masked);
-    let derived = DerivedState::new(&state);
-    let lines = |id: Id, all| {
-        details_page(&tree, &tree.node_for_object(id), &derived, all).pane_lines(None)
-    };
-    let links_to = |id: Id| {
-        let path = Some(tree.path(&tree.node_for_object(id)));
-        lines(Id::Topic(T), false).iter().any(|line| line.link == path)
-    };
-    assert_eq!(
-        [ALLOW, U, everything, DENY, other].map(|id| links_to(Id::Acl(id))),
-        [true, true, true, false, false]
+    let page = cat(&acls, &["t"]).unwrap();
+    assert_has(&page, &["partition 1"], &["bob", "erin", "mirrorName"]);
+    let (top, _) = page.split_once("partition 0").unwrap();
+    assert_has(top, &["86400000", "alice", "carol", "dave"], &[]);
+    assert_has(&cat(&acls, &["t", "-v"]).unwrap(), &["mirrorName"], &[]);
+}
+
+#[test]
+fn broker_masks_its_secrets() {
+    assert_has(&cat(&[], &["broker:1"]).unwrap(), &["ssl.keystore.password"], &["hunter2"]);
+}
+
+#[test]
+fn name_means_the_newest_topic_and_an_id_any() {
+    let delete = |id| record("RemoveTopicRecord", 0).set("TopicId", id);
+    let records = [
+        delete(T),
+        topic("t", U),
+        partition(U, 0, &[1]),
+        config(2, "t", "segment.ms", Some("777")),
+        delete(U),
+    ];
+    assert_has(&cat(&records[..4], &["t"]).unwrap(), &["1 partition ×"], &["was deleted"]);
+    assert_has(
+        &cat(&records, &["t"]).unwrap(),
+        &["was deleted", "1 partition ×", "777"],
+        &["86400000"],
     );
-    assert!(links_to(Id::Partition(T, 0)) && links_to(Id::Partition(T, 1)));
-    let text = |id, all| {
-        lines(id, all)
-            .into_iter()
-            .flat_map(|line| line.spans)
-            .map(|(_, text)| text)
-            .collect::<String>()
-    };
-    assert!(text(Id::Topic(T), false).contains("86400000"));
-    assert_eq!(
-        [false, true].map(|all| text(Id::Topic(T), all).contains("mirrorName")),
-        [false, true]
+
+    let first = cat(&records, &[&format!("topic:{T}")]).unwrap();
+    assert_has(&first, &["was deleted", "2 partitions ×", "86400000"], &["777"]);
+    assert_has(&cat(&records, &["partition:t-0"]).unwrap(), &["was deleted", "broker 1"], &[]);
+    assert_eq!(cat(&records, &["partition:t-1"]), None);
+}
+
+#[test]
+fn former_brokers_and_users_have_pages_but_unknown_ones_do_not() {
+    let records = [
+        broker(4, 3, 33, "basement", &[]),
+        record("UnregisterBrokerRecord", 0).set("BrokerId", 4).set("BrokerEpoch", 10i64),
+        acl(U, ("t", 3), ("User:carol", "*"), 4, 3),
+        remove_acl(U),
+    ];
+    assert_has(
+        &cat(&records, &["broker:4"]).unwrap(),
+        &["unregistered", "basement"],
+        &["If it stops"],
     );
-    let broker = text(Id::Broker(1), false);
-    assert!(broker.contains("ssl.keystore.password") && !broker.contains("hunter2"), "{broker}");
+    assert_has(&cat(&records, &["user:carol"]).unwrap(), &["has no access", "WRITE", "until"], &[]);
+    for unknown in ["broker:5", "user:carl", "controller:5", "topic:u"] {
+        assert_eq!(cat(&records, &[unknown]), None, "{unknown}");
+    }
 }
 
 /// According to kafka-dump-log, the leader of orders-0 was set at 06:04:49. The snapshot that

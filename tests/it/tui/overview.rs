@@ -16,7 +16,7 @@ fn rack_with_a_combining_accent_opens_its_brokers() {
     let mut browser = HeadlessApp::open(dir.path()).unwrap();
     let has_focus = |_: &u8| browser.press("<Tab>").wait_for_screen().contains("┏ Brokers");
     assert!((0..7).find(has_focus).is_some());
-    let screen = browser.press("<Enter>").wait_for_screen();
-    let listed = Vec::from_iter((1..=13).filter(|id| screen.contains(&format!(":{}", 9091 + id))));
-    assert_eq!(listed, [1, 2, 3, 4], "{screen}");
+    // The rack has four cells, so the cursor stops at the fourth.
+    let screen = browser.press("lllll<Enter>").wait_for_screen();
+    assert!(screen.contains("Overview › Broker 4 "), "{screen}");
 }

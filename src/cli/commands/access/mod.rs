@@ -16,7 +16,9 @@ use crate::log::{BaseSnapshot, ServerProperties};
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
-use crate::render::pages::access::{access_notes, describe_answer, rights_table, summarize_rights};
+use crate::render::pages::access::{
+    INCOMPLETE_ACLS_NOTE, access_notes, describe_answer, rights_table, summarize_rights,
+};
 use crate::render::{Page, Tone};
 use clap::{Args, ValueEnum};
 use std::net::IpAddr;
@@ -111,7 +113,7 @@ pub(crate) fn run(
         AccessReview::for_state(&history, &filter, &coverage)
     };
     if is_incomplete(&state) {
-        review.notes.push("Some records could not be read, so ACLs may be missing.".to_owned());
+        review.notes.push(INCOMPLETE_ACLS_NOTE.to_owned());
     }
     review.notes.extend(access_notes(&history, state.image(), &filter));
 

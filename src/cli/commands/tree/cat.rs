@@ -1,17 +1,24 @@
-//! `cat`: the fields of tree entries.
+//! `cat`: the page of an object, or the fields of a tree entry.
 
 use super::entries::{EntryArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note};
-use crate::base::text::escape;
+use crate::base::text::{GlobPattern, Utc, escape};
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::log::ServerProperties;
-use crate::model::{DerivedState, Id};
-use crate::query::tree::Node;
-use crate::render::details_page;
+use crate::model::DerivedState;
+use crate::query::tree::{Node, Secrets, Tree};
+use crate::render::fields_page;
 use crate::render::formats::rows::RowFormat;
+use crate::render::subject::{PageOptions, Subject, subject_page};
 use clap::{Args, ValueEnum};
+use std::io;
 
-/// Show an object, such as a topic with its configs and partitions
+/// For more objects than this, the log is not replayed for each.
+const MAX_COMPLETE_PAGES: usize = 5;
+
+/// Show the page of a topic, broker or user, or any other object
+///
+/// A topic or broker that was deleted is shown as it last was. JSON has the fields of what exists.
 ///
 /// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double
 /// quotes is literal, with the escapes \" \\ and \n.
@@ -21,14 +28,14 @@ use clap::{Args, ValueEnum};
 }))]
 #[command(after_help = "\
 Examples:
-  kraftlens cat /var/lib/kafka topic:orders partition:orders-3
+  kraftlens cat /var/lib/kafka topic:orders broker:3 User:billing
   kraftlens cat /var/lib/kafka '/image/topics/byName/orders/*'
   kraftlens cat /var/lib/kafka '/image/cluster/brokers/*' -o jsonl")]
 pub(crate) struct CatArgs {
     #[command(flatten)]
     pub(super) entries: EntryArgs,
 
-    /// Also show empty and derived fields, and the position of the record
+    /// Also show all rows and fields, and the position of the record
     #[arg(short, long)]
     verbose: bool,
 
@@ -49,6 +56,12 @@ enum CatFormat {
     Kafka,
 }
 
+impl CatArgs {
+    pub(super) fn is_text(&self) -> bool {
+        self.format == CatFormat::Text
+    }
+}
+
 pub(super) fn show(
     args: &CatArgs,
     cwd: WorkingDir<'_>,
@@ -57,10 +70,14 @@ pub(super) fn show(
 ) -> CommandResult {
     let tree = &cwd.tree;
     let derived = DerivedState::with_server_properties(tree.state(), files).with_full_replay();
+    if args.is_text() {
+        return show_text(args, cwd, &derived, console);
+    }
+
     let (nodes, mut has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
     let mut rows = begin_tree_entry_rows(format, console.out)?;
-    let mut separator = "";
+
     for node in &nodes {
         let path = tree.path(node);
         let kafka_text = (args.format == CatFormat::Kafka).then(|| tree.metadata_shell_text(node));
@@ -68,11 +85,7 @@ pub(super) fn show(
             console.writeln_raw_or_escaped(&text)?;
         } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory())
         {
-            let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
-            let _ = writeln!(
-                console.err,
-                "hint: `kraftlens ls` lists what is in it, `tree` shows all below it"
-            );
+            report_directory(&path, console);
             has_failed = true;
         } else if kafka_text.is_some() {
             let _ = writeln!(
@@ -80,23 +93,6 @@ pub(super) fn show(
                 "kraftlens: {path} is not in Kafka's tree, so it has no text in Kafka's format"
             );
             has_failed = true;
-        } else if args.format == CatFormat::Text {
-            writeln!(console.out, "{separator}{}", console.paint.colorize(Tone::Heading, &path))?;
-            separator = "\n";
-            // The fields of topics and nodes say more than their note.
-            let is_described =
-                matches!(node.object_id(), Some(Id::Topic(_) | Id::Broker(_) | Id::Controller(_)));
-            if !is_described && let Some((tone, note)) = listing_note(tree, node) {
-                let reason = tree
-                    .offline_reason(node)
-                    .map_or_else(String::new, |reason| format!(": {reason}"));
-                writeln!(
-                    console.out,
-                    "  {}",
-                    console.paint.colorize(tone, format_args!("{}{reason}", escape(&note)))
-                )?;
-            }
-            console.show(&details_page(tree, node, &derived, args.verbose))?;
         } else {
             let fields = Some(tree.fields(node, &derived));
             rows.write(
@@ -107,6 +103,127 @@ pub(super) fn show(
     }
     rows.end(&(), console.out)?;
     Ok(Outcome::failed_if(has_failed))
+}
+
+fn show_text<'a>(
+    args: &CatArgs,
+    cwd: WorkingDir<'a>,
+    derived: &DerivedState<'a>,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let tree = cwd.tree;
+    let options = PageOptions {
+        secrets: if tree.reveals_secrets() { Secrets::Revealed } else { Secrets::Masked },
+        has_slow_sections: true,
+        lists_all_rows: args.verbose,
+    };
+    let mut printer =
+        TextPrinter { tree, derived, options, is_first: true, has_printed_page: false };
+
+    let mut has_failed = false;
+    for argument in &args.entries.nodes {
+        // Users and deleted objects have a page, but no node.
+        printer.options.has_slow_sections = true;
+        if let Some(subject) = named_subject(argument, cwd)
+            && printer.try_print_page(&subject, console)?
+        {
+            continue;
+        }
+
+        let (nodes, is_missing) =
+            cwd.find_or_report_missing(std::slice::from_ref(argument), ".", console);
+        has_failed |= is_missing;
+        printer.options.has_slow_sections = nodes.len() <= MAX_COMPLETE_PAGES;
+        for node in &nodes {
+            if is_directory_without_fields(node) {
+                report_directory(&tree.path(node), console);
+                has_failed = true;
+            } else {
+                printer.print_node(node, console)?;
+            }
+        }
+    }
+
+    // The times on a page leave out the date of the state.
+    let end = tree.state().image().provenance();
+    if printer.has_printed_page && end.time.0 > 0 {
+        let text = format!("Read up to {} (offset {}).", Utc(end.time), end.offset);
+        writeln!(console.out, "\n{}", console.paint.colorize(Tone::Dim, &text))?;
+    }
+    Ok(Outcome::failed_if(has_failed))
+}
+
+/// What an argument names, unless it is a path or a pattern. A bare name is a topic.
+fn named_subject(argument: &str, cwd: WorkingDir<'_>) -> Option<Subject> {
+    let is_pattern = argument != "User:*" && GlobPattern::new(argument).is_some();
+    if is_pattern
+        || argument.starts_with('/')
+        || !cwd.tree.find(&cwd.absolute_path(argument)).is_empty()
+    {
+        return None;
+    }
+    if argument.contains(':') {
+        Subject::parse(argument)
+    } else {
+        Some(Subject::Topic(argument.into()))
+    }
+}
+
+struct TextPrinter<'p, 'a> {
+    tree: Tree<'a>,
+    derived: &'p DerivedState<'a>,
+    options: PageOptions,
+    is_first: bool,
+    has_printed_page: bool,
+}
+
+impl TextPrinter<'_, '_> {
+    fn print_title(&mut self, title: &str, console: &mut Console<'_>) -> io::Result<()> {
+        if !std::mem::take(&mut self.is_first) {
+            writeln!(console.out)?;
+        }
+        writeln!(console.out, "{}", console.paint.colorize(Tone::Heading, title))
+    }
+
+    /// Returns whether the files have the subject.
+    fn try_print_page(&mut self, subject: &Subject, console: &mut Console<'_>) -> io::Result<bool> {
+        let Some(mut page) = subject_page(subject, self.derived, self.options, &()) else {
+            return Ok(false);
+        };
+        if self.options.lists_all_rows
+            && let Some(node) = subject.node(&self.tree)
+        {
+            page.section("All fields", fields_page(&self.tree, &node, self.derived, true));
+        }
+
+        self.print_title(&escape(&subject.title()), console)?;
+        console.show(&page)?;
+        self.has_printed_page = true;
+        Ok(true)
+    }
+
+    fn print_node(&mut self, node: &Node, console: &mut Console<'_>) -> io::Result<()> {
+        let tree = self.tree;
+        if let Some(subject) = Subject::from_node(node, tree.state().image())
+            && self.try_print_page(&subject, console)?
+        {
+            return Ok(());
+        }
+
+        self.print_title(&tree.path(node), console)?;
+        if let Some((tone, note)) = listing_note(&tree, node) {
+            writeln!(console.out, "  {}", console.paint.colorize(tone, escape(&note)))?;
+        }
+        console.show(&fields_page(&tree, node, self.derived, self.options.lists_all_rows))
+    }
+}
+
+fn report_directory(path: &str, console: &mut Console<'_>) {
+    let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
+    let _ = writeln!(
+        console.err,
+        "hint: `kraftlens ls` lists what is in it, `tree` shows all below it"
+    );
 }
 
 /// A directory without fields of its own.

@@ -48,8 +48,15 @@ impl TreeCommand {
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         let state = global.leak_if_exiting(global.read_state(&self.entry_args().path)?);
-        let outcome =
-            self.show(WorkingDir::root(Tree::new(&state, global.secrets_mode())), global, console)?;
+        let root = WorkingDir::root(Tree::new(&state, global.secrets_mode()));
+        let outcome = match self {
+            // As in the browser, a page also knows the files beside the log directories.
+            Self::Cat(args) if args.is_text() => {
+                let files = super::access::server_properties(&args.entries.path, global);
+                cat::show(args, root, &files, console)?
+            }
+            _ => self.show(root, global, console)?,
+        };
         Ok(Outcome { defects: state.defects().clone(), ..outcome })
     }
 

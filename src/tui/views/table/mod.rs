@@ -141,18 +141,10 @@ impl TableView {
         self.grid = Grid::new(self.column_fields.iter().enumerate().map(column).collect());
     }
 
-    /// What the selected row contains.
+    /// The page of the selected row, or else its details.
     fn open_selected(&self, ctx: &Context) -> Response {
-        Response::Go(match self.node_at_line(self.list.cursor(), ctx) {
-            Some(node @ Node::Topic(..)) => Target::Node(node),
-            Some(Node::Object(Id::Broker(id))) => Target::Table {
-                kind: Kind::Partition,
-                title: format!("On broker {id}"),
-                condition: format!("{id} in replicas"),
-            },
-            Some(_) => Target::Details,
-            None => return Response::Handled,
-        })
+        let Some(selection) = self.selected(ctx) else { return Response::Handled };
+        Response::Go(selection.subject(ctx).map_or(Target::Details, Target::Page))
     }
 
     /// The cells of the rows on the screen.
@@ -253,9 +245,12 @@ fn column_title(field: &Field) -> String {
 impl View for TableView {
     fn own_commands(&self) -> &'static [Command] {
         match self.kind {
-            Kind::Topic | Kind::Broker => {
-                &[Command::Details, Command::ShowConfigs, Command::Sort, Command::ToggleShowAll]
-            }
+            Kind::Topic | Kind::Broker => &[
+                Command::ShowPartitions,
+                Command::ShowConfigs,
+                Command::Sort,
+                Command::ToggleShowAll,
+            ],
             _ => &[Command::Sort, Command::ToggleShowAll],
         }
     }

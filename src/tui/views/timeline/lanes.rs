@@ -12,8 +12,9 @@
 //! ```
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{DAY_MS, UtcNoSuffix, wall_clock};
-use crate::history::{BrokerPhase, Interval, IntervalKind, PointInTime};
+use crate::base::text::UtcNoSuffix;
+use crate::history::{BrokerPhase, Interval, IntervalKind};
+pub(super) use crate::render::time_axis::{LABEL_WIDTH, TimeWindow};
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
@@ -24,65 +25,8 @@ use ratatui::widgets::{Sparkline, Widget as _};
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-/// Columns for the names of the lanes.
-pub(super) const LABEL_WIDTH: usize = 15;
 /// The lines besides those of brokers: axis, leader, out of sync, offline, changes and cursor.
 pub(super) const NON_BROKER_LINES: usize = 6;
-
-/// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be
-/// anything.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct TimeWindow {
-    start_ms: i64,
-    /// At least 1.
-    pub(super) length_ms: i64,
-    /// At least 1.
-    column_count: usize,
-}
-
-impl TimeWindow {
-    /// The range, halved `zoom_level` times and placed around `center_ms`, in a pane `width` wide.
-    pub(super) fn new(
-        (first, last): (PointInTime, PointInTime),
-        zoom_level: u32,
-        center_ms: i64,
-        width: usize,
-    ) -> Self {
-        let full_length = last.millis_since(first).max(1);
-        let length_ms = (full_length >> zoom_level).max(1);
-        let latest = first.time.0.saturating_add(full_length - length_ms);
-        let start_ms = center_ms.saturating_sub(length_ms / 2).clamp(first.time.0, latest);
-        Self { start_ms, length_ms, column_count: width.saturating_sub(LABEL_WIDTH + 1).max(1) }
-    }
-
-    pub(super) fn contains(self, time: i64) -> bool {
-        (0..=self.length_ms).contains(&time.saturating_sub(self.start_ms))
-    }
-
-    pub(super) fn column_at(self, time: i64) -> usize {
-        let passed = i128::from(time.saturating_sub(self.start_ms).max(0));
-        (passed * self.column_count as i128 / i128::from(self.length_ms))
-            .min(self.column_count as i128 - 1) as usize
-    }
-
-    /// The last millisecond of a column, which may be outside the window.
-    pub(super) fn column_end_time(self, column: isize) -> i64 {
-        let next = column as i128 + 1;
-        let columns = self.column_count as i128;
-        let passed = (next * i128::from(self.length_ms) + columns - 1).div_euclid(columns)
-            - i128::from(next != columns);
-        self.start_ms.saturating_add(passed.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
-    }
-
-    /// The columns that a stretch of time touches, so that even the shortest outage gets one.
-    fn column_range(self, start: PointInTime, end: PointInTime) -> Option<RangeInclusive<usize>> {
-        let start = start.time.0;
-        let end = end.time.0.max(start);
-        let is_visible =
-            end >= self.start_ms && start.saturating_sub(self.start_ms) <= self.length_ms;
-        is_visible.then(|| self.column_at(start)..=self.column_at(end))
-    }
-}
 
 /// What one column of a lane shows. Where intervals share a column, the greater one wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -358,61 +302,13 @@ fn draw_counts(
     }
 }
 
-/// Labels at round times, as many as fit.
 fn draw_axis(window: TimeWindow, line: usize, canvas: &mut Canvas<'_>) {
-    const TICK_STEPS_SECONDS: [i64; 18] = [
-        1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200,
-        86_400,
-    ];
-    let min_step = (window.length_ms / window.column_count as i64).saturating_mul(10);
-    let step =
-        TICK_STEPS_SECONDS.into_iter().map(|seconds| seconds * 1000).find(|step| *step >= min_step);
-    let step = step.unwrap_or((min_step / DAY_MS).saturating_add(1).saturating_mul(DAY_MS));
-    let start = UtcNoSuffix(Timestamp(window.start_ms)).to_string();
-    canvas
-        .line_writer(line)
-        .write(&format!(" {}", start.get(..10).unwrap_or_default()), theme::DIM);
-    let past_tick = wall_clock(Timestamp(window.start_ms)).0.rem_euclid(step);
-    let first = window.start_ms.saturating_add((step - past_tick) % step);
-    let ticks = std::iter::successors(Some(first), |time| time.checked_add(step));
-    for time in ticks.take_while(|time| window.contains(*time)) {
-        // `2026-03-02 17:45:10`
-        let part = if wall_clock(Timestamp(time)).0 % DAY_MS == 0 && step >= 60_000 {
-            5..10
-        } else if step >= 60_000 {
-            11..16
-        } else {
-            11..19
-        };
-        let label =
-            format!("╷{}", UtcNoSuffix(Timestamp(time)).to_string().get(part).unwrap_or_default());
+    canvas.line_writer(line).write(&format!(" {}", window.start_date()), theme::DIM);
+    for (column, label) in window.ticks() {
         let mut writer = canvas.line_writer(line);
-        writer.skip(LABEL_WIDTH + window.column_at(time));
+        writer.skip(LABEL_WIDTH + column);
         if label.chars().count() <= writer.remaining_width() {
             writer.write(&label, theme::DIM);
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::base::ids::Offset;
-
-    #[test]
-    fn columns_and_times_round_trip_for_any_range() {
-        let point = |time| PointInTime { offset: Offset(0), time: Timestamp(time) };
-        for (first, last) in [(0, 1000), (17, 1_000_003), (i64::MIN, i64::MAX), (0, i64::MAX)] {
-            for zoom in [0, 3] {
-                let window = TimeWindow::new((point(first), point(last)), zoom, 500, 100);
-                assert!(
-                    (0..84).all(|column| window.column_at(window.column_end_time(column))
-                        == column as usize),
-                    "{window:?}"
-                );
-            }
-        }
-        let backwards = TimeWindow::new((point(9), point(3)), 0, 0, 0);
-        assert_eq!((backwards.column_at(i64::MIN), backwards.column_at(i64::MAX)), (0, 0));
     }
 }

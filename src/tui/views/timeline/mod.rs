@@ -10,6 +10,7 @@ use super::records::record_at;
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape, zone_label};
+use crate::render::time_axis::short_time;
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
@@ -73,16 +74,6 @@ fn empty_message(ctx: &Context) -> &'static str {
         }
         Some(_) => "No event in this log.",
     }
-}
-
-/// The time of day, with as much of the date as differs from `reference_time`.
-pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> String {
-    let text = UtcNoSuffix(time).to_string();
-    let today = reference_time.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default();
-    let shared = ["2026-03-02 ".len(), "2026-".len()]
-        .into_iter()
-        .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));
-    text[shared.unwrap_or(0)..].to_owned()
 }
 
 impl TimelineView {

@@ -1,9 +1,7 @@
-//! The latest events and the lanes as small panels, for the overview and for spare room. Both lead
-//! to the timeline.
+//! The latest events and the lanes as small panels, for the overview. Both lead to the timeline.
 
 use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
 use super::{empty_message, short_time};
-use crate::model::Kind;
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
 use crate::tui::theme;
@@ -15,31 +13,30 @@ use crate::tui::widgets::grid::{Column, Grid};
 
 const MAX_EVENTS: usize = 100;
 
-/// The events up to the moment being shown, newest first: those about some kinds of object, or all
-/// if none is named.
-pub(crate) fn open_latest_events(kinds: &'static [Kind]) -> Box<dyn View> {
-    let title = if kinds.is_empty() { "Latest events" } else { "Related events" };
-    ListView::open(title, vec![Column::number(""), Column::text("")], &[], move |ctx, _, _| {
-        let events = ctx.event_history.iter().flat_map(|log| log.top_level_events().rev());
-        let events = events.filter(|event| {
-            kinds.is_empty()
-                || event.object_kind.is_some_and(|object_kind| kinds.contains(&object_kind))
-        });
-        let rows = events
-            .filter(|event| event.start.offset <= ctx.log_position.offset)
-            .take(MAX_EVENTS)
-            .map(|event| {
-                let row = ListRow::new(
-                    event.status,
-                    [&short_time(event.start.time, ctx.log_position.time), &event.folded_text],
-                );
-                row.with_cell_style(0, theme::DIM)
-                    .with_target(Target::TimelineEvent(event.start.offset))
-            });
-        // Without rows or a message the panel is hidden.
-        let empty = if kinds.is_empty() && ctx.has_log_history() { empty_message(ctx) } else { "" };
-        Some(Listing::new(rows.collect(), empty).with_summary(""))
-    })
+/// The events up to the moment being shown, newest first.
+pub(crate) fn open_latest_events() -> Box<dyn View> {
+    ListView::open(
+        "Latest events",
+        vec![Column::number(""), Column::text("")],
+        &[],
+        move |ctx, _, _| {
+            let events = ctx.event_history.iter().flat_map(|log| log.top_level_events().rev());
+            let rows = events
+                .filter(|event| event.start.offset <= ctx.log_position.offset)
+                .take(MAX_EVENTS)
+                .map(|event| {
+                    let row = ListRow::new(
+                        event.status,
+                        [&short_time(event.start.time, ctx.log_position.time), &event.folded_text],
+                    );
+                    row.with_cell_style(0, theme::DIM)
+                        .with_target(Target::TimelineEvent(event.start.offset))
+                });
+            // Without rows or a message the panel is hidden.
+            let empty = if ctx.has_log_history() { empty_message(ctx) } else { "" };
+            Some(Listing::new(rows.collect(), empty).with_summary(""))
+        },
+    )
 }
 
 #[derive(Debug, Default)]

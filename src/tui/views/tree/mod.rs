@@ -8,6 +8,7 @@
 //!     ▾ controllers  ⊘ 3, 1 decommissioned
 //! ```
 
+pub(crate) mod find_results;
 mod rows;
 
 use super::{Response, Selection, Target, View};

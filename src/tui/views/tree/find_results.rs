@@ -1,12 +1,12 @@
 //! The nodes that `find`, or a pattern, leads to.
 
-use super::list_view::{ListRow, ListView, Listing};
-use super::{Target, View};
 use crate::base::text::Thousands;
 use crate::query::tree::{Node, Tree};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme;
+use crate::tui::views::list_view::{ListRow, ListView, Listing};
+use crate::tui::views::{Target, View};
 use crate::tui::widgets::grid::Column;
 
 /// The tree of a large cluster has millions of nodes.

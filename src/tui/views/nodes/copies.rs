@@ -1,16 +1,16 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
-use super::list_view::{ListRow, ListView, Listing};
-use super::{Target, View, render_bar};
 use crate::base::text::{HumanDuration, Thousands, Utc, UtcNoSuffix, counted};
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::LogCopy;
 use crate::tui::keymap::Command;
 use crate::tui::theme::{self, Status};
+use crate::tui::views::list_view::{ListRow, ListView, Listing};
+use crate::tui::views::{Target, View, render_bar};
 use crate::tui::widgets::grid::Column;
 
-pub(super) fn open() -> Box<dyn View> {
+pub(crate) fn open() -> Box<dyn View> {
     let mut columns =
         vec![Column::untruncated("directory"), Column::number("node"), Column::number("offset")];
     columns.extend([Column::untruncated("lag"), Column::bar(), Column::text("last record")]);

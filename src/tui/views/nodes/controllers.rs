@@ -1,20 +1,18 @@
 //! Present and former controllers: their role, since when, and which upgrades their registration
 //! blocks.
 
-use super::list_view::{ListRow, ListView, Listing};
-use super::timeline::short_time;
-use super::{Target, View};
 use crate::base::text::Thousands;
-use crate::model::Id;
-use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime};
-use crate::query::tree::Node;
-use crate::render::{self, Page, Tone};
+use crate::model::nodes::{ControllerLifecycle, ControllerState};
+use crate::render::subject::Subject;
+use crate::render::time_axis::short_event_time;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
+use crate::tui::views::View;
+use crate::tui::views::list_view::{ListRow, ListView, Listing};
 use crate::tui::widgets::grid::Column;
 
-/// The brief list is for the overview: it has fewer columns, and Enter leads to the full one.
+/// The brief list is for the overview, and has fewer columns.
 pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
     let mut columns =
         vec![Column::untruncated("id"), Column::untruncated("state"), Column::text("since")];
@@ -23,20 +21,6 @@ pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
     ListView::open("Controllers", columns, &[], move |ctx, _, progress| {
         load(is_overview_panel, ctx, progress)
     })
-}
-
-/// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.
-pub(super) fn describe_event_time(since: EventTime, ctx: &Context) -> String {
-    describe_time_with_prefix(since, "before", ctx)
-}
-
-fn describe_time_with_prefix(since: EventTime, inexact_prefix: &str, ctx: &Context) -> String {
-    if since.time.0 < 0 {
-        return "unknown".to_owned();
-    }
-
-    let time = short_time(since.time, ctx.log_position.time);
-    if since.is_exact { time } else { format!("{inexact_prefix} {time}") }
 }
 
 fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
@@ -54,10 +38,12 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
             ControllerState::Decommissioned => Status::Decommissioned,
             ControllerState::Unregistered => Status::Inactive,
         };
-        let before = if is_overview_panel { "<" } else { "before" };
-        let since = lifecycle
+        let mut since = lifecycle
             .state_since
-            .map_or("-".to_owned(), |since| describe_time_with_prefix(since, before, ctx));
+            .map_or("-".to_owned(), |since| short_event_time(since, ctx.log_position.time));
+        if is_overview_panel {
+            since = since.replace("before", "<");
+        }
         let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
         if is_overview_panel {
             cells.extend(describe_lag(lifecycle.id, ctx));
@@ -67,15 +53,7 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
                 lifecycle.describe_blocked_upgrades().unwrap_or_default(),
             ]);
         }
-        let node = Node::Object(if lifecycle.feature_range_rewrite.is_some() {
-            Id::Controller(lifecycle.id)
-        } else {
-            Id::Voter(lifecycle.id)
-        });
-        let title = format!("Controller {}", lifecycle.id);
-        let details = lifecycle_page(lifecycle, &node, ctx);
-        let row = ListRow::new(status, cells).with_details(title, details, Some((&node, ctx)));
-        if is_overview_panel { row.with_target(Target::Node(node)) } else { row }
+        ListRow::new(status, cells).with_page(Subject::Controller(lifecycle.id), ctx)
     });
     Some(
         Listing::new(rows.collect(), "These files name no controller.")
@@ -98,37 +76,4 @@ fn describe_lag(id: i32, ctx: &Context) -> Option<String> {
     let is_behind =
         records > 0 && ctx.log_position.is_end && node_copy.cluster_id == newest.cluster_id;
     is_behind.then(|| format!("{} behind", Thousands(records.unsigned_abs())))
-}
-
-fn lifecycle_page(lifecycle: &ControllerLifecycle, node: &Node, ctx: &Context) -> Page {
-    let mut page = Page::default();
-    let steps: Vec<String> = lifecycle
-        .events
-        .iter()
-        .map(|(event, since)| format!("{event} {}", describe_event_time(*since, ctx)))
-        .collect();
-    if !steps.is_empty() {
-        page.line(steps.join(" → "), Tone::Heading);
-    }
-    let object = ctx.tree().object(node);
-    let field =
-        |name| Some(object.as_ref()?.get(name).filter(|value| !value.is_empty())?.to_line());
-    let facts = [
-        ("upgrades", lifecycle.describe_blocked_upgrades()),
-        ("next", lifecycle.cleanup_advice().map(str::to_owned)),
-        ("records", describe_lag(lifecycle.id, ctx)),
-        ("release", lifecycle.inferred_release().map(|release| release.to_string())),
-        ("endpoints", field("endpoints")),
-    ];
-    let mut rows: Vec<render::Row> = facts
-        .into_iter()
-        .filter_map(|(label, text)| Some(render::Row::new(label, text?)))
-        .collect();
-    let records = lifecycle.events.iter().filter(|(_, since)| since.is_exact);
-    rows.extend(records.map(|(event, since)| {
-        render::Row::new(event.name(), format!("offset {}", since.offset))
-            .with_link(format!("@{}", since.offset))
-    }));
-    page.rows(rows);
-    page
 }

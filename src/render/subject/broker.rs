@@ -1,0 +1,291 @@
+//! The page of a broker: in what it differs from the others, and what stopping it would do.
+
+use super::{PageBuilder, Subject, address_rows, field_rows};
+use crate::base::text::{Thousands, join_and, join_with_noun};
+use crate::diff::format_setting_value;
+use crate::evidence::IncompleteState;
+use crate::history::shutdown::stopped_voters_if_no_quorum;
+use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
+use crate::image::{Broker, BrokerState, ConfigResource, Image};
+use crate::kafka::codes::ConfigResourceType;
+use crate::log::ServerProperties;
+use crate::model::effective_configs::{
+    ConfigAgreement, ConfigSource, ConfigValue, EffectiveConfigs, KeyComparison,
+};
+use crate::model::{DerivedState, Id, Object, ObjectData, Value};
+use crate::predict::outage::{Component, FailedComponents, Outage};
+use crate::render::lanes::{Lane, LaneState};
+use crate::render::pages::whatif::{describe_impact, outage_summary_rows};
+use crate::render::{Link, Page, Row, Tone, stopped_cluster_note};
+use crate::source::RecordRef;
+use itertools::Itertools as _;
+
+const BAR_WIDTH: u64 = 12;
+
+/// How many partitions the brokers that are up lead.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct LeaderBalance {
+    pub(crate) median: u64,
+    pub(crate) max: u64,
+}
+
+impl LeaderBalance {
+    pub(crate) fn new(derived: &DerivedState<'_>) -> Self {
+        let brokers = derived.state().image().cluster().brokers().values();
+        let up = brokers.filter(|broker| broker.state() == BrokerState::Active);
+        let counts: Vec<u64> = up.map(|it| derived.broker_load(it.id).leader_count).collect();
+        Self { max: counts.iter().copied().max().unwrap_or(0), median: median(counts) }
+    }
+
+    /// Whether a count is off by more than half. A few partitions cannot be spread evenly.
+    pub(crate) fn is_outlier(self, leader_count: u64) -> bool {
+        const MIN_DIFFERENCE: u64 = 5;
+        leader_count.abs_diff(self.median) > (self.median / 2).max(MIN_DIFFERENCE)
+    }
+}
+
+fn median(mut counts: Vec<u64>) -> u64 {
+    counts.sort_unstable();
+    counts.get(counts.len().saturating_sub(1) / 2).copied().unwrap_or(0)
+}
+
+/// The cluster without a broker's process, as `whatif ID` has it. `None` if there is no such node.
+pub(crate) fn simulate_stop<'a>(
+    broker: i32,
+    image: &'a Image,
+    files: &'a [ServerProperties],
+) -> Option<Outage<'a>> {
+    let brokers = image.cluster().brokers();
+    let file = files.iter().find(|file| file.node_id().is_some_and(|id| brokers.contains_key(&id)));
+    let failed = FailedComponents::resolve(image, &[Component::Node(broker)]).ok()?;
+    Some(Outage::simulate(EffectiveConfigs::new(image, file.or(files.first())), failed))
+}
+
+impl<'a> PageBuilder<'_, 'a> {
+    pub(super) fn broker_page(&self, broker: &Broker) -> Option<Page> {
+        let id = broker.id;
+        let object = self.derived.object(Id::Broker(id))?;
+        let history = self.read_history();
+
+        let mut page = Page::default();
+        let since = self.since(self.derived.time_of_record(&object, state_record));
+        let (state, tone) = match (broker.state(), history.as_ref().and_then(last_phase)) {
+            (BrokerState::Active, _) => ("● Up", Tone::Added),
+            (BrokerState::ShuttingDown, _) => ("! Shutting down", Tone::Warning),
+            (_, Some(BrokerPhase::Starting)) => ("! Starting", Tone::Warning),
+            (_, Some(BrokerPhase::StoppedCleanly)) => ("! Shut down", Tone::Warning),
+            _ => ("✗ Down", Tone::Error),
+        };
+        page.line(format!("{state}{since}."), tone);
+        self.add_stopped_cluster_note(&mut page);
+
+        let differences = self.config_difference_rows(id);
+        if !differences.is_empty() {
+            page.wide_section("Configs that differ", differences.into());
+        }
+        if self.options.has_slow_sections && !self.is_removed {
+            let title = if broker.fenced { "If its disk is lost" } else { "If it stops" };
+            page.section(title, self.stop_prediction(id));
+        }
+        page.section("Load", self.load_rows(broker).into());
+        page.section("Node", self.node_rows(id, &object).into());
+        let configs = self.dynamic_config_rows(ConfigResourceType::BROKER, &id.to_string());
+        page.section("Dynamic configs", configs.into());
+
+        if let Some(history) = history {
+            self.add_history(&history, vec![uptime_lane(&history)], &mut page);
+        }
+        Some(page)
+    }
+
+    fn config_difference_rows(&self, broker: i32) -> Vec<Row> {
+        let keys = self.derived.differing_broker_configs().iter();
+        let mut rows: Vec<Row> = keys.filter_map(|key| self.difference_row(broker, key)).collect();
+        let omitted = rows.len().saturating_sub(self.row_limit());
+        rows.truncate(self.row_limit());
+        if let Some(more) = Row::and_n_more(omitted as u64) {
+            rows.push(self.link_unless_removed(more, "/image/configs"));
+        }
+        rows
+    }
+
+    /// `None` if the broker has the most common value, or if its value is unknown.
+    fn difference_row(&self, broker: i32, comparison: &KeyComparison) -> Option<Row> {
+        let key = &comparison.key;
+        let is_in_force = comparison.agreement == ConfigAgreement::Differs;
+        let groups =
+            if is_in_force { &comparison.effective_groups } else { &comparison.static_groups };
+        let group = groups.iter().find(|group| group.brokers.contains(&broker))?;
+        let others = groups.iter().find(|others| others.value != group.value)?;
+        if group.brokers.len() > others.brokers.len() || group.value == ConfigValue::Unknown {
+            return None;
+        }
+
+        let source =
+            self.derived.broker_configs().effective_setting(broker, key).map(|it| it.source);
+        let dynamic_resource = match source {
+            Some(ConfigSource::Broker) if is_in_force => Some(broker.to_string().into()),
+            Some(ConfigSource::ClusterDefault) if is_in_force => Some("".into()),
+            _ => None,
+        };
+        let id = if let Some(name) = dynamic_resource {
+            let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name };
+            Id::Config(resource, key.clone())
+        } else {
+            Id::StaticConfig(broker, key.clone())
+        };
+
+        let show = |value: &ConfigValue| format_setting_value(key, &Value::Text(value.to_string()));
+        let kind = if matches!(id, Id::Config(..)) { "dynamic" } else { "static" };
+        let since = self.since(self.last_change(id.clone()));
+        let mut text = format!("{}{since} ({kind})", show(&group.value));
+        let brokers = join_with_noun("broker", &others.brokers);
+        text += &format!("; {} on {brokers}", show(&others.value));
+        let row = if is_in_force {
+            Row::new(&**key, text).with_tone(Tone::Warning)
+        } else {
+            Row::new(&**key, text + "; overridden").with_tone(Tone::Dim)
+        };
+
+        // A value from a file has no place in the tree.
+        let is_in_log = self.derived.object(id.clone()).is_some();
+        Some(if is_in_log { self.link_to_object(row, id) } else { row })
+    }
+
+    fn stop_prediction(&self, broker: i32) -> Page {
+        let mut body = Page::default();
+        if let Some(reason) = self.obstacle_to_prediction() {
+            body.note(format!("This is unknown, because {reason}."));
+            return body;
+        }
+        let Some(outage) = simulate_stop(broker, self.image(), self.derived.server_properties())
+        else {
+            return body;
+        };
+
+        let mut effect = Row::new("effect", describe_impact(&outage));
+        if outage.is_harmful() {
+            effect = effect.with_tone(Tone::Warning);
+        }
+        let mut rows = Vec::new();
+        if outage.affected_partitions.is_empty() {
+            rows.push(effect);
+        } else {
+            rows.push(effect.with_link(Link::Outage(broker)));
+            rows.push(Row::new("topics", describe_topics(&outage)));
+        }
+        rows.extend(outage_summary_rows(&outage));
+        rows.into()
+    }
+
+    /// The simulation needs all partitions, and a controller that elects their leaders.
+    fn obstacle_to_prediction(&self) -> Option<&'static str> {
+        let state = self.derived.state();
+        let log = self.image().log();
+        let lacks_start = log.snapshot().is_none() && log.first_applied_offset().0 > 0;
+
+        if lacks_start
+            || state.defects().has_damage_errors()
+            || IncompleteState::from_state(state).is_some()
+        {
+            Some("some records are missing or cannot be read")
+        } else if stopped_cluster_note(self.image()).is_some() {
+            Some("no broker is up")
+        } else if stopped_voters_if_no_quorum(self.image()).is_some() {
+            Some("most voters are down")
+        } else {
+            None
+        }
+    }
+
+    fn load_rows(&self, broker: &Broker) -> Vec<Row> {
+        let id = broker.id;
+        let load = self.derived.broker_load(id);
+        let balance = LeaderBalance::new(self.derived);
+        let share = describe_share(load.leader_count, balance.median, balance.max);
+        let mut leaders = Row::new("leaders", share);
+        if broker.state() == BrokerState::Active && balance.is_outlier(load.leader_count) {
+            leaders = leaders.with_tone(Tone::Warning);
+        }
+
+        let ids = self.image().cluster().brokers().keys();
+        let counts: Vec<u64> = ids.map(|id| self.derived.broker_load(*id).replica_count).collect();
+        let max = counts.iter().copied().max().unwrap_or(0);
+        let replicas =
+            Row::new("replicas", describe_share(load.replica_count, median(counts), max));
+
+        vec![
+            self.link_unless_removed(leaders, Link::Partitions(&format!("leader = {id}"))),
+            self.link_unless_removed(replicas, Link::Partitions(&format!("{id} in replicas"))),
+        ]
+    }
+
+    fn node_rows(&self, id: i32, object: &Object<'a>) -> Vec<Row> {
+        let mut rows = address_rows(object);
+        let fields = [
+            ("rack", "rack"),
+            ("release", "release"),
+            ("directories", "logDirs"),
+            ("cordoned", "cordonedLogDirs"),
+        ];
+        rows.extend(field_rows(object, &fields));
+
+        if self.image().cluster().controllers().contains_key(&id) {
+            let controller = Subject::Controller(id);
+            rows.push(Row::new("also", controller.title()).with_link(controller.to_string()));
+        }
+        if !self.derived.broker_configs().knows_static_configs(id) {
+            let text = "its static configs: add --server-properties";
+            rows.push(Row::new("not seen", text).with_tone(Tone::Dim));
+        }
+        rows
+    }
+}
+
+/// The topics that are hit worst, and how many others are hit.
+fn describe_topics(outage: &Outage<'_>) -> String {
+    const MAX_NAMED: usize = 3;
+    let mut topics = outage.affected_partitions.iter().map(|it| it.topic.name()).unique();
+    let mut parts: Vec<String> = topics.by_ref().take(MAX_NAMED).map(ToString::to_string).collect();
+    if let more @ 1.. = topics.count() {
+        parts.push(format!("{} more", Thousands(more as u64)));
+    }
+    join_and(parts)
+}
+
+/// The record that put a broker into its state.
+fn state_record(object: &Object<'_>) -> Option<RecordRef> {
+    let ObjectData::Broker(broker) = object.data() else { return None };
+    Some(match broker.state() {
+        BrokerState::ShuttingDown => broker.shutdown_change_record,
+        _ => broker.fenced_change_record,
+    })
+}
+
+/// `■■■■········ 4,000; the median is 4,000`.
+fn describe_share(count: u64, median: u64, max: u64) -> String {
+    let filled = (count * BAR_WIDTH).div_ceil(max.max(1)).min(BAR_WIDTH);
+    let bar = "■".repeat(filled as usize) + &"·".repeat((BAR_WIDTH - filled) as usize);
+    format!("{bar} {}; the median is {}", Thousands(count), Thousands(median))
+}
+
+fn last_phase(history: &ClusterHistory) -> Option<BrokerPhase> {
+    history.intervals.iter().rev().find_map(|interval| match interval.kind {
+        IntervalKind::Broker { state, .. } => Some(state),
+        _ => None,
+    })
+}
+
+fn uptime_lane(history: &ClusterHistory) -> Lane {
+    let mut lane = Lane::with_share("up");
+    for interval in &history.intervals {
+        let state = match interval.kind {
+            IntervalKind::Broker { state: BrokerPhase::Up, .. } => LaneState::Up,
+            IntervalKind::Broker { state: BrokerPhase::Down, .. } => LaneState::Down,
+            IntervalKind::Broker { .. } => LaneState::Degraded,
+            _ => continue,
+        };
+        lane.add(state, interval.start, interval.end);
+    }
+    lane
+}

@@ -1,0 +1,95 @@
+//! The page of a present or former controller: its life, and the upgrades that it blocks.
+
+use super::history::add_period;
+use super::{PageBuilder, Subject, address_rows};
+use crate::base::text::capitalize;
+use crate::history::{ClusterHistory, IntervalKind};
+use crate::model::Id;
+use crate::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState};
+use crate::render::lanes::{Lane, LaneState};
+use crate::render::{Link, Page, Row, Tone};
+
+impl PageBuilder<'_, '_> {
+    pub(super) fn controller_page(&self, controller: &ControllerLifecycle) -> Page {
+        let (symbol, tone) = match controller.state {
+            ControllerState::Leader => ("★", Tone::Added),
+            ControllerState::Voter | ControllerState::RoleUnknown => ("●", Tone::Added),
+            ControllerState::NotAVoter => ("!", Tone::Warning),
+            ControllerState::DecommissionedVoter => ("✗", Tone::Error),
+            ControllerState::Decommissioned | ControllerState::Unregistered => ("⊘", Tone::Heading),
+        };
+        let state = capitalize(controller.state.name());
+        let mut page = Page::default();
+        page.line(format!("{symbol} {state}{}.", self.since(controller.state_since)), tone);
+        page.section("Life", self.life_rows(controller).into());
+
+        let mut upgrades = Vec::new();
+        if let Some(blocked) = controller.describe_blocked_upgrades() {
+            upgrades.push(Row::new("effect", blocked).with_link("/image/features"));
+        }
+        if let Some(advice) = controller.cleanup_advice() {
+            upgrades.push(Row::new("next", advice));
+        }
+        page.section("Upgrades", upgrades.into());
+        page.section("Node", self.controller_node_rows(controller).into());
+
+        if let Some(history) = self.read_history() {
+            let lanes = vec![voter_lane(controller, &history), leader_lane(controller, &history)];
+            self.add_history(&history, lanes, &mut page);
+        }
+        page
+    }
+
+    /// Newest first, like all events.
+    fn life_rows(&self, controller: &ControllerLifecycle) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for (event, time) in controller.events.iter().rev() {
+            let row = Row::new(self.time(*time), event.name());
+            rows.push(if time.is_exact { row.with_link(Link::Record(time.offset)) } else { row });
+        }
+        rows
+    }
+
+    fn controller_node_rows(&self, controller: &ControllerLifecycle) -> Vec<Row> {
+        let mut rows = Vec::new();
+        if let Some(object) = self.derived.object(Id::Controller(controller.id)) {
+            rows = address_rows(&object);
+        }
+        if let Some(release) = controller.inferred_release() {
+            rows.push(Row::new("release", release.to_string()));
+        }
+        if self.image().cluster().brokers().contains_key(&controller.id) {
+            let broker = Subject::Broker(controller.id);
+            rows.push(Row::new("also", broker.title()).with_link(broker.to_string()));
+        }
+        rows
+    }
+}
+
+fn voter_lane(controller: &ControllerLifecycle, history: &ClusterHistory) -> Lane {
+    let mut lane = Lane::new("voter");
+    let mut since = None;
+    for &(event, time) in &controller.events {
+        if event == ControllerEvent::AddedAsVoter {
+            since = Some(time);
+        } else if event == ControllerEvent::RemovedAsVoter && since.is_some() {
+            add_period(&mut lane, since.take(), Some(time), history);
+        }
+    }
+    if since.is_some() {
+        add_period(&mut lane, since, None, history);
+    }
+    lane
+}
+
+fn leader_lane(controller: &ControllerLifecycle, history: &ClusterHistory) -> Lane {
+    let mut lane = Lane::new("leader");
+    for interval in &history.intervals {
+        if let IntervalKind::QuorumLeader { id: Some(id), .. } = interval.kind
+            && id.0 == controller.id
+        {
+            lane.add(LaneState::Up, interval.start, interval.end);
+        }
+    }
+    lane
+}

@@ -1,0 +1,146 @@
+//! The lanes and events of one subject.
+
+use super::name::find_topic;
+use super::{PageBuilder, Subject};
+use crate::diff::{Selection, SelectionTerm};
+use crate::history::{
+    ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, IntervalKind, PointInTime,
+};
+use crate::kafka::codes::AclResourceType;
+use crate::model::nodes::EventTime;
+use crate::model::{Kind, Object, Selector};
+use crate::query::tree::Secrets;
+use crate::render::lanes::{Lane, LaneState, Lanes};
+use crate::render::time_axis::short_time;
+use crate::render::{Link, Page, Row, Tone};
+
+const MAX_EVENTS: usize = 50;
+
+impl<'a> PageBuilder<'_, 'a> {
+    /// Replays the log for the subject alone. `None` if that is not wanted, or was canceled.
+    pub(super) fn read_history(&self) -> Option<ClusterHistory> {
+        if !self.options.has_slow_sections {
+            return None;
+        }
+
+        let only = self.selectors()?.into_iter().map(SelectionTerm::Objects).collect();
+        let options = HistoryOptions {
+            selection: Selection { only, ..Selection::default() },
+            reveals_secrets: self.options.secrets == Secrets::Revealed,
+            ..HistoryOptions::default()
+        };
+        ClusterHistory::replay_from_earliest(self.image().log(), &options, self.progress)
+    }
+
+    /// A topic is selected by its id, since an earlier one may have had its name.
+    fn selectors(&self) -> Option<Vec<Selector>> {
+        Some(match self.subject {
+            Subject::Topic(name) => {
+                let topic = find_topic(self.image(), name)?;
+                vec![
+                    Selector::Named(Kind::Topic, topic.id().to_string().into()),
+                    Selector::Named(Kind::Config, format!("TOPIC:{}", topic.name()).into()),
+                    Selector::AclsForResource(AclResourceType::TOPIC, (**topic.name()).into()),
+                ]
+            }
+            Subject::Partition(name, number) => {
+                let topic = find_topic(self.image(), name)?;
+                vec![Selector::Partition(topic.id().to_string().into(), *number)]
+            }
+            Subject::Broker(id) => vec![Selector::Named(Kind::Broker, id.to_string().into())],
+            Subject::Controller(id) => {
+                vec![Selector::Named(Kind::Controller, id.to_string().into())]
+            }
+            Subject::User(name) => vec![Selector::User(name.strip_prefix("User:")?.into())],
+        })
+    }
+
+    /// Adds the lanes that have anything to show, and the events, newest first.
+    pub(super) fn add_history(
+        &self,
+        history: &ClusterHistory,
+        mut lanes: Vec<Lane>,
+        page: &mut Page,
+    ) {
+        let mut body = Page::default();
+        let Some(range) = history.replayed_range else {
+            body.note("These files have no log, so there is no history.");
+            return page.wide_section("History", body);
+        };
+
+        lanes.retain(|lane| !lane.is_empty());
+        for interval in &history.intervals {
+            if interval.kind == IntervalKind::ClusterStateUnknown {
+                for lane in &mut lanes {
+                    lane.add(LaneState::Unknown, interval.start, interval.end);
+                }
+            }
+        }
+        if !lanes.is_empty() {
+            body.lanes(Lanes { range, lanes });
+        }
+
+        let newest = history.events.iter().rev().take(self.row_limit().max(MAX_EVENTS));
+        let mut rows: Vec<Row> = newest.map(|event| self.event_row(event)).collect();
+        rows.extend(Row::and_n_more((history.events.len() - rows.len()) as u64));
+        if rows.is_empty() {
+            body.note("The log has no event about it.");
+        }
+        body.rows(rows);
+        for gap in history.coverage.gaps(HistoryBounds::default()).iter().take(self.row_limit()) {
+            body.note(gap.to_string());
+        }
+        page.wide_section("History", body);
+    }
+
+    fn event_row(&self, event: &ClusterEvent) -> Row {
+        let mut text = event.summary();
+        // The replay ended at the moment of the page, but the log continues.
+        if self.image().log().cutoff_offset().is_some() {
+            text = text.replace("until the log ends", "up to this moment");
+        }
+
+        Row::new(short_time(event.start.time, Some(self.image().provenance().time)), text)
+            .with_tone(event.severity().and_then(Tone::from_severity))
+            .with_link(Link::Event(event.start.offset))
+    }
+
+    /// Adds the history of a topic or a partition.
+    pub(super) fn add_availability_history(&self, object: &Object<'a>, page: &mut Page) {
+        let Some(history) = self.read_history() else { return };
+        let created = self.derived.lifetime(object).map(|lifetime| lifetime.created);
+
+        let mut writable = Lane::with_share("writable");
+        let mut in_sync = Lane::with_share("all in sync");
+        add_period(&mut writable, created, None, &history);
+        add_period(&mut in_sync, created, None, &history);
+        for interval in &history.intervals {
+            match interval.kind {
+                IntervalKind::PartitionsOffline(_) => {
+                    writable.add(LaneState::Down, interval.start, interval.end);
+                    in_sync.add(LaneState::Down, interval.start, interval.end);
+                }
+                IntervalKind::WritesRefused(_) => {
+                    writable.add(LaneState::Down, interval.start, interval.end);
+                }
+                IntervalKind::OutOfSync { .. } => {
+                    in_sync.add(LaneState::Degraded, interval.start, interval.end);
+                }
+                _ => {}
+            }
+        }
+        self.add_history(&history, vec![writable, in_sync], page);
+    }
+}
+
+/// Marks a lane as up between two times. They default to the ends of the history.
+pub(super) fn add_period(
+    lane: &mut Lane,
+    since: Option<EventTime>,
+    until: Option<EventTime>,
+    history: &ClusterHistory,
+) {
+    let Some((first, last)) = history.replayed_range else { return };
+    let point = |time: EventTime| PointInTime { offset: time.offset, time: time.time }.max(first);
+    lane.add(LaneState::Up, since.map_or(first, point), until.map_or(last, point));
+}

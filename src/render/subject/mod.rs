@@ -1,0 +1,203 @@
+//! The page of a topic, partition, broker, controller or user, for `cat` and the browser.
+//!
+//! A page begins with the state of its subject in a sentence, and has the most telling sections
+//! first, because the pane beside a list shows only its top.
+
+mod broker;
+mod controller;
+mod history;
+mod name;
+mod partition;
+mod topic;
+mod user;
+
+pub(crate) use broker::{LeaderBalance, simulate_stop};
+pub(crate) use name::Subject;
+
+use super::time_axis::short_event_time;
+use super::{Link, Page, Row, Tone, stopped_cluster_note};
+use crate::base::text::to_sentence;
+use crate::history::{BrokerChange, ClusterEventKind};
+use crate::image::{Image, Progress, State};
+use crate::kafka::codes::SecurityProtocol;
+use crate::log::BaseSnapshot;
+use crate::model::nodes::EventTime;
+use crate::model::{DerivedState, Id, Object};
+use crate::query::tree::{Secrets, Tree};
+use std::sync::Arc;
+
+/// How many partitions, rights or configs a section lists.
+const MAX_ROWS: usize = 12;
+
+/// What a page includes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PageOptions {
+    pub(crate) secrets: Secrets,
+    /// Whether it has what costs a pass for each page: its events, its lanes, and what stopping a
+    /// broker would do.
+    pub(crate) has_slow_sections: bool,
+    pub(crate) lists_all_rows: bool,
+}
+
+/// The page of a subject, without a title. Something that was deleted is shown as it last was.
+///
+/// Exact times and deleted topics need `DerivedState::with_full_replay`. Returns `None` if the
+/// files have no such subject. If `progress` cancels, the result is incomplete.
+pub(crate) fn subject_page(
+    subject: &Subject,
+    derived: &DerivedState<'_>,
+    options: PageOptions,
+    progress: &dyn Progress,
+) -> Option<Page> {
+    let builder = PageBuilder { subject, derived, options, progress, is_removed: false };
+    builder.build().or_else(|| builder.build_as_it_last_was())
+}
+
+struct PageBuilder<'b, 'a> {
+    subject: &'b Subject,
+    derived: &'b DerivedState<'a>,
+    options: PageOptions,
+    progress: &'b dyn Progress,
+    /// Whether the state is the one before the subject's removal, and not the reader's.
+    is_removed: bool,
+}
+
+impl<'a> PageBuilder<'_, 'a> {
+    fn build(&self) -> Option<Page> {
+        let image = self.image();
+        match self.subject {
+            Subject::Topic(name) => self.topic_page(name::find_topic(image, name)?),
+            Subject::Partition(name, number) => {
+                let topic = name::find_topic(image, name)?;
+                self.partition_page(topic, topic.partition(*number)?)
+            }
+            Subject::Broker(id) => self.broker_page(image.cluster().brokers().get(id)?),
+            Subject::Controller(id) => {
+                Some(self.controller_page(self.derived.controller_lifecycle(*id)?))
+            }
+            Subject::User(principal) => self.user_page(principal),
+        }
+    }
+
+    fn build_as_it_last_was(&self) -> Option<Page> {
+        let (what, time) = self.find_removal()?;
+        let mut page = Page::default();
+        page.line(format!("{what} {time}."), Tone::Warning);
+
+        let before = time.offset.plus(-1);
+        let Ok(log) = self.image().log().reopen(Some(before), BaseSnapshot::Newest) else {
+            page.line("The state before that cannot be read.", Tone::Dim);
+            return Some(page);
+        };
+        let text = format!("This page shows it as it last was, at offset {before}");
+        page.spans(vec![(Some(Tone::Dim), text)], Some(Link::Moment(before).into()));
+
+        let state = State::read(Arc::new(log));
+        let files = self.derived.server_properties();
+        let derived = DerivedState::with_server_properties(&state, files).with_full_replay();
+        let builder = PageBuilder {
+            subject: self.subject,
+            derived: &derived,
+            options: self.options,
+            progress: self.progress,
+            is_removed: true,
+        };
+        page.append(builder.build()?);
+        Some(page)
+    }
+
+    /// How the subject last went, as the start of a sentence, and when.
+    fn find_removal(&self) -> Option<(String, EventTime)> {
+        match self.subject {
+            Subject::Topic(name) | Subject::Partition(name, _) => {
+                let deletions = self.derived.deleted_topics().filter_map(|(id, topic)| {
+                    let time = EventTime::from(topic.deletion_origin.as_ref()?);
+                    (topic.name == *name || name.parse() == Ok(*id)).then_some((topic, time))
+                });
+                let (topic, time) = deletions.max_by_key(|(_, time)| time.offset)?;
+                Some((format!("Topic {} was deleted", topic.name), time))
+            }
+            Subject::Broker(id) => {
+                let history = self.read_history()?;
+                let removal = ClusterEventKind::Broker(*id, BrokerChange::Unregistered);
+                let start = history.expanded_events().iter().rfind(|it| it.kind == removal)?.start;
+                let time = EventTime {
+                    offset: start.offset,
+                    time: start.time,
+                    is_exact: true,
+                    after: None,
+                };
+                Some((format!("Broker {id} was unregistered"), time))
+            }
+            // These go in steps, all of which their pages show.
+            Subject::Controller(_) | Subject::User(_) => None,
+        }
+    }
+
+    fn image(&self) -> &'a Image {
+        self.derived.state().image()
+    }
+
+    fn tree(&self) -> Tree<'a> {
+        Tree::new(self.derived.state(), self.options.secrets)
+    }
+
+    fn row_limit(&self) -> usize {
+        if self.options.lists_all_rows { usize::MAX } else { MAX_ROWS }
+    }
+
+    /// `10:52:40` or `before 09:00:00`, with as much of the date as differs from that of the state.
+    fn time(&self, time: EventTime) -> String {
+        short_event_time(time, Some(self.image().provenance().time))
+    }
+
+    /// ` since 10:52:40`, or nothing if the time is unknown.
+    fn since(&self, time: Option<EventTime>) -> String {
+        match time {
+            Some(time) if time.time.0 >= 0 => format!(" since {}", self.time(time)),
+            _ => String::new(),
+        }
+    }
+
+    fn last_change(&self, id: Id) -> Option<EventTime> {
+        Some(self.derived.lifetime(&self.derived.object(id)?)?.changed)
+    }
+
+    /// Links a row to something that exists only as long as the subject does.
+    fn link_unless_removed(&self, row: Row, link: impl Into<String>) -> Row {
+        if self.is_removed { row } else { row.with_link(link) }
+    }
+
+    fn link_to_object(&self, row: Row, id: Id) -> Row {
+        self.link_unless_removed(row, self.tree().path(&self.tree().node_for_object(id)))
+    }
+
+    /// Explains why everything is offline, if no broker is up.
+    fn add_stopped_cluster_note(&self, page: &mut Page) {
+        if let Some(note) = stopped_cluster_note(self.image()) {
+            page.line(to_sentence(&note), None);
+        }
+    }
+}
+
+/// A row for each of these fields that has a value. Each is given by its label and its name.
+fn field_rows(object: &Object<'_>, fields: &[(&str, &str)]) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for (label, name) in fields {
+        if let Some(value) = object.get(name).filter(|value| !value.is_empty()) {
+            rows.push(Row::new(*label, value.to_line()));
+        }
+    }
+    rows
+}
+
+/// A row for each listener of a broker or controller.
+fn address_rows(node: &Object<'_>) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for (listener, host, port, protocol) in node.endpoints() {
+        let protocol = SecurityProtocol(protocol);
+        let text = format!("{}:{port} {protocol}", host.to_str());
+        rows.push(Row::new(listener.to_str(), text));
+    }
+    rows
+}

@@ -1,0 +1,206 @@
+//! The page of a partition: who leads it, and what each replica does.
+
+use super::{PageBuilder, Subject, field_rows};
+use crate::base::text::{capitalize, join_with_noun};
+use crate::image::{Partition, Topic};
+use crate::model::Id;
+use crate::model::availability::{OfflineCause, ReplicaSet};
+use crate::render::{Page, Row, Tone};
+
+/// The state of a partition, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Health {
+    Offline,
+    LeaderDown,
+    UnderMinIsr,
+    OutOfSync,
+    InSync,
+}
+
+impl Health {
+    /// Completes "it is".
+    pub(super) fn describe(self, lagging_brokers: &[i32]) -> String {
+        match self {
+            Self::Offline => "offline".to_owned(),
+            Self::LeaderDown => "led by a broker that is down".to_owned(),
+            Self::UnderMinIsr => "below min.insync.replicas: writes with acks=all fail".to_owned(),
+            Self::OutOfSync if lagging_brokers.is_empty() => "out of sync".to_owned(),
+            Self::OutOfSync => {
+                format!("out of sync on {}", join_with_noun("broker", lagging_brokers))
+            }
+            Self::InSync => "online and in sync".to_owned(),
+        }
+    }
+
+    pub(super) fn symbol(self) -> &'static str {
+        match self {
+            Self::Offline | Self::LeaderDown | Self::UnderMinIsr => "✗",
+            Self::OutOfSync => "!",
+            Self::InSync => "●",
+        }
+    }
+
+    pub(super) fn tone(self) -> Tone {
+        match self {
+            Self::Offline | Self::LeaderDown | Self::UnderMinIsr => Tone::Error,
+            Self::OutOfSync => Tone::Warning,
+            Self::InSync => Tone::Added,
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum ReplicaState {
+    Leader,
+    InSync,
+    BeingAdded,
+    OutOfSync,
+    BrokerDown,
+}
+
+impl ReplicaState {
+    pub(super) fn symbol(self) -> &'static str {
+        match self {
+            Self::Leader => "★",
+            Self::InSync => "●",
+            Self::BeingAdded => "+",
+            Self::OutOfSync => "!",
+            Self::BrokerDown => "✗",
+        }
+    }
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Leader => "leader",
+            Self::InSync => "in sync",
+            Self::BeingAdded => "being added",
+            Self::OutOfSync => "out of sync",
+            Self::BrokerDown => "broker down",
+        }
+    }
+
+    pub(super) fn tone(self) -> Tone {
+        match self {
+            Self::Leader | Self::InSync => Tone::Added,
+            Self::BeingAdded => Tone::Dim,
+            Self::OutOfSync => Tone::Warning,
+            Self::BrokerDown => Tone::Error,
+        }
+    }
+}
+
+impl<'a> PageBuilder<'_, 'a> {
+    pub(super) fn partition_page(
+        &self,
+        topic: &'a Topic,
+        partition: &'a Partition,
+    ) -> Option<Page> {
+        let object = self.derived.object(Id::Partition(topic.id(), partition.id()))?;
+        let elected =
+            self.derived.time_of_record(&object, |it| Some(it.partition()?.leader_record()));
+        let since = self.since(elected);
+
+        let mut page = Page::default();
+        if let Some(cause) = OfflineCause::find(partition, self.image()) {
+            page.line(format!("✗ Offline{since}: {cause}."), Tone::Error);
+        } else {
+            let health = self.health(topic, partition);
+            let state = capitalize(&health.describe(&self.lagging_brokers(partition)));
+            page.line(format!("{} {state}.", health.symbol()), health.tone());
+            page.line(format!("Broker {} is the leader{since}.", partition.leader()), None);
+        }
+        if partition.is_recovering() {
+            page.line("! It is recovering from an unclean leader election.", Tone::Warning);
+        }
+        self.add_stopped_cluster_note(&mut page);
+        page.section("Replicas", self.replica_rows(partition).into());
+
+        let mut rows = Vec::new();
+        if let Subject::Partition(name, _) = self.subject {
+            let link = Subject::Topic(name.clone()).to_string();
+            rows.push(Row::new("topic", &**topic.name()).with_link(link));
+        }
+        let (min_isr, source) = self.derived.min_isr().for_partition(topic, partition);
+        rows.push(Row::new("min ISR", format!("{min_isr}, from {}", source.label())));
+        let fields = [("leader epoch", "leaderEpoch"), ("directories", "directories")];
+        rows.extend(field_rows(&object, &fields));
+        page.section("Partition", rows.into());
+
+        self.add_availability_history(&object, &mut page);
+        Some(page)
+    }
+
+    fn replica_rows(&self, partition: &'a Partition) -> Vec<Row> {
+        let view = self.image().partition_view(partition);
+        let replicas = self.replica_states(partition);
+        let in_sync = ReplicaSet::new(view.isr);
+        let roles = [
+            (ReplicaSet::new(view.elr), "eligible to lead (ELR)"),
+            (ReplicaSet::new(view.last_known_elr), "last known ELR"),
+            (ReplicaSet::new(view.removing), "being removed"),
+        ];
+
+        let mut rows = Vec::new();
+        for &(id, state) in replicas.iter().take(self.row_limit()) {
+            let is_registered = self.image().cluster().brokers().contains_key(&id);
+            let mut parts = vec![if is_registered { state.label() } else { "not registered" }];
+            if state == ReplicaState::BrokerDown && in_sync.contains(id) {
+                parts.push("still in the ISR");
+            }
+            parts.extend(roles.iter().filter(|(ids, _)| ids.contains(id)).map(|(_, role)| *role));
+            if rows.is_empty() && replicas.len() > 1 {
+                parts.push("preferred");
+            }
+
+            let text = format!("{} {}", state.symbol(), parts.join(", "));
+            let row = Row::new(format!("broker {id}"), text).with_tone(state.tone());
+            rows.push(row.with_link(Subject::Broker(id).to_string()));
+        }
+        rows.extend(Row::and_n_more((replicas.len() - rows.len()) as u64));
+        rows
+    }
+
+    pub(super) fn health(&self, topic: &Topic, partition: &Partition) -> Health {
+        let (min_isr, _) = self.derived.min_isr().for_partition(topic, partition);
+        if partition.is_offline() {
+            Health::Offline
+        } else if !self.derived.is_broker_unfenced(partition.leader().0) {
+            Health::LeaderDown
+        } else if partition.isr_count() < usize::try_from(min_isr).unwrap_or(0) {
+            Health::UnderMinIsr
+        } else if partition.is_under_replicated() {
+            Health::OutOfSync
+        } else {
+            Health::InSync
+        }
+    }
+
+    /// By broker id, the preferred leader first.
+    pub(super) fn replica_states(&self, partition: &'a Partition) -> Vec<(i32, ReplicaState)> {
+        let view = self.image().partition_view(partition);
+        let in_sync = ReplicaSet::new(view.isr);
+        let adding = ReplicaSet::new(view.adding);
+
+        let mut states = Vec::new();
+        for id in view.replicas.iter() {
+            let state = if !self.derived.is_broker_unfenced(id) {
+                ReplicaState::BrokerDown
+            } else if id == partition.leader().0 {
+                ReplicaState::Leader
+            } else if in_sync.contains(id) {
+                ReplicaState::InSync
+            } else if adding.contains(id) {
+                ReplicaState::BeingAdded
+            } else {
+                ReplicaState::OutOfSync
+            };
+            states.push((id, state));
+        }
+        states
+    }
+
+    pub(super) fn lagging_brokers(&self, partition: &'a Partition) -> Vec<i32> {
+        let states = self.replica_states(partition).into_iter();
+        states.filter(|(_, state)| *state >= ReplicaState::OutOfSync).map(|(id, _)| id).collect()
+    }
+}

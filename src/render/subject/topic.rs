@@ -1,0 +1,216 @@
+//! The page of a topic: its health, configs, access and replicas.
+
+use super::partition::{Health, ReplicaState};
+use super::{PageBuilder, Subject};
+use crate::base::sort::sorted_by_key;
+use crate::base::text::{Thousands, counted, join_and, join_with_noun};
+use crate::diff::format_setting_value;
+use crate::image::{ConfigResource, Partition, Topic};
+use crate::kafka::codes::{ConfigResourceType, NO_LEADER};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use crate::model::{Id, NamedValue, Value};
+use crate::query::tree::Node;
+use crate::render::{Link, Page, Row, Tone};
+use itertools::{Itertools as _, MinMaxResult};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What people ask about every topic, whether or not it sets them.
+const MAIN_CONFIGS: [&str; 3] = ["cleanup.policy", "min.insync.replicas", "retention.ms"];
+/// Up to this many brokers have a column each.
+const MAX_BROKER_COLUMNS: usize = 6;
+
+impl<'a> PageBuilder<'_, 'a> {
+    pub(super) fn topic_page(&self, topic: &'a Topic) -> Option<Page> {
+        let object = self.derived.object(Id::Topic(topic.id()))?;
+        let mut page = Page::default();
+        self.add_topic_health(topic, &mut page);
+        self.add_stopped_cluster_note(&mut page);
+
+        let mut facts = vec![describe_size(topic)];
+        if let Some(lifetime) = self.derived.lifetime(&object) {
+            facts.push(format!("created {}", self.time(lifetime.created)));
+        }
+        facts.push(format!("id {}", topic.id()));
+        page.line(facts.join(", "), None);
+
+        page.section("Configs in force", self.topic_configs(topic).into());
+        page.section("Access", self.current_rights(&Subject::Topic(topic.name().clone())));
+        page.section("Replicas", self.replica_map(topic));
+        self.add_availability_history(&object, &mut page);
+        Some(page)
+    }
+
+    /// A line for each kind of trouble, the worst first.
+    fn add_topic_health(&self, topic: &'a Topic, page: &mut Page) {
+        let mut counts = BTreeMap::<Health, u64>::new();
+        let mut lagging_brokers = BTreeSet::new();
+        for partition in topic.partitions() {
+            let health = self.health(topic, partition);
+            if health != Health::InSync {
+                *counts.entry(health).or_default() += 1;
+            }
+            if health == Health::OutOfSync {
+                lagging_brokers.extend(self.lagging_brokers(partition));
+            }
+        }
+
+        if topic.partitions().is_empty() {
+            page.line("! It has no partitions.", Tone::Warning);
+        } else if counts.is_empty() {
+            page.line("● All partitions are online and in sync.", Tone::Added);
+        }
+
+        let lagging_brokers = Vec::from_iter(lagging_brokers);
+        for (health, count) in counts {
+            let subject = counted(Thousands(count), "partition is", "partitions are");
+            let state = health.describe(&lagging_brokers);
+            page.line(format!("{} {subject} {state}.", health.symbol()), health.tone());
+        }
+    }
+
+    fn topic_configs(&self, topic: &'a Topic) -> Vec<Row> {
+        let mut rows = self.dynamic_config_rows(ConfigResourceType::TOPIC, topic.name());
+
+        // A partition has the defaults of the broker that leads it.
+        let mut brokers = BTreeSet::new();
+        for partition in topic.partitions() {
+            brokers.extend(self.image().partition_view(partition).replicas.iter());
+        }
+        if brokers.is_empty() {
+            brokers.insert(NO_LEADER);
+        }
+
+        for key in MAIN_CONFIGS {
+            if rows.iter().all(|row| row.label != key) {
+                rows.push(Row::new(key, self.describe_inherited_config(key, &brokers)));
+            }
+        }
+        rows
+    }
+
+    /// The configs that are set on a topic or a broker.
+    pub(super) fn dynamic_config_rows(&self, kind: ConfigResourceType, name: &str) -> Vec<Row> {
+        let resource = ConfigResource { kind: kind.0, name: name.into() };
+        let configs = self.tree().fields(&Node::ConfigResource(resource.clone()), self.derived);
+
+        let mut rows = Vec::new();
+        for NamedValue { name: key, value } in configs {
+            let id = Id::Config(resource.clone(), key.as_ref().into());
+            let since = self.since(self.last_change(id.clone()).filter(|time| time.is_exact));
+            let text = format!("{} · set here{since}", format_setting_value(&key, &value));
+            rows.push(self.link_to_object(Row::new(&*key, text), id));
+        }
+        rows
+    }
+
+    fn describe_inherited_config(&self, key: &str, brokers: &BTreeSet<i32>) -> String {
+        let mut brokers_by_value = BTreeMap::<String, Vec<i32>>::new();
+        let mut sources = BTreeSet::new();
+        for &broker in brokers {
+            let mut files = self.derived.server_properties().iter();
+            let file = files.find(|file| file.node_id() == Some(broker));
+            let configs = EffectiveConfigs::new(self.image(), file);
+            let settings = configs.inherited_topic_settings(broker, key);
+            let Some(setting) = settings.first() else { continue };
+
+            let value = self.derived.broker_configs().display_value(setting).to_string();
+            let value = format_setting_value(key, &Value::Text(value));
+            brokers_by_value.entry(value).or_default().push(broker);
+            sources.insert(match setting.source {
+                ConfigSource::Topic | ConfigSource::Broker => "per broker",
+                ConfigSource::ClusterDefault => "cluster default",
+                ConfigSource::BrokerStatic | ConfigSource::File => "static",
+                ConfigSource::Default if configs.knows_static_configs(broker) => "default",
+                ConfigSource::Default => "assumed default",
+            });
+        }
+
+        if let Ok(value) = brokers_by_value.keys().exactly_one() {
+            return format!("{value} · {}", join_and(sources));
+        }
+        let groups = brokers_by_value.iter();
+        join_and(groups.map(|(value, ids)| format!("{value} on {}", join_with_noun("broker", ids))))
+    }
+
+    /// A line for each partition, the worst first.
+    fn replica_map(&self, topic: &'a Topic) -> Page {
+        let mut body = Page::default();
+        let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
+        if listed.is_empty() {
+            return body;
+        }
+        listed.sort_by_cached_key(|partition| self.health(topic, partition));
+        listed.truncate(self.row_limit());
+
+        let replicas: Vec<_> = listed.iter().map(|it| self.replica_states(it)).collect();
+        let brokers =
+            sorted_by_key(replicas.iter().flatten().map(|(id, _)| *id).unique(), |id| *id);
+        let id_width = brokers.iter().map(|id| id.to_string().len()).max().unwrap_or(0);
+        let has_columns = brokers.len() <= MAX_BROKER_COLUMNS;
+        if has_columns {
+            let ids = brokers.iter().map(|id| format!("{id:<id_width$}")).join("   ");
+            body.spans(vec![(Some(Tone::Dim), format!("  {:16}{ids}", "on broker"))], None);
+        }
+
+        for (partition, replicas) in listed.iter().zip(&replicas) {
+            let mut spans = vec![(Some(Tone::Dim), format!("  partition {:<6}", partition.id()))];
+            if has_columns {
+                for broker in &brokers {
+                    let state = replicas.iter().find(|(id, _)| id == broker).map(|(_, it)| *it);
+                    let symbol = state.map_or(" ", ReplicaState::symbol);
+                    spans.push((state.map(ReplicaState::tone), format!("{symbol:id_width$}   ")));
+                }
+            } else {
+                for (id, state) in replicas.iter().take(self.row_limit()) {
+                    let text = format!("{} {id:<id_width$}  ", state.symbol());
+                    spans.push((Some(state.tone()), text));
+                }
+            }
+            spans.extend(self.partition_remark(topic, partition));
+            body.spans(spans, self.partition_link(partition));
+        }
+
+        if let Some(more) = Row::and_n_more((topic.partitions().len() - listed.len()) as u64) {
+            let condition = format!("topicId = {}", topic.id());
+            body.rows(vec![self.link_unless_removed(more, Link::Partitions(&condition))]);
+        }
+        let states: BTreeSet<_> = replicas.iter().flatten().map(|(_, state)| *state).collect();
+        body.note(states.iter().map(|it| format!("{} {}", it.symbol(), it.label())).join("  "));
+        body
+    }
+
+    /// What the symbols of its replicas do not show.
+    fn partition_remark(
+        &self,
+        topic: &Topic,
+        partition: &Partition,
+    ) -> Option<(Option<Tone>, String)> {
+        let (tone, text) = match self.health(topic, partition) {
+            Health::Offline => (Some(Tone::Error), "offline"),
+            Health::LeaderDown => (Some(Tone::Error), "leader down"),
+            Health::UnderMinIsr => (Some(Tone::Error), "too few in sync"),
+            _ if partition.is_reassigning() => (None, "reassigning"),
+            _ => return None,
+        };
+        Some((tone, text.to_owned()))
+    }
+
+    fn partition_link(&self, partition: &Partition) -> Option<String> {
+        let Subject::Topic(name) = self.subject else { return None };
+        Some(Subject::Partition(name.clone(), partition.id()).to_string())
+    }
+}
+
+/// `12 partitions × 3 replicas`.
+fn describe_size(topic: &Topic) -> String {
+    let partitions = counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
+    match topic.partitions().iter().map(Partition::replica_count).minmax() {
+        MinMaxResult::NoElements => partitions,
+        MinMaxResult::MinMax(min, max) if min < max => {
+            format!("{partitions} × {min} to {max} replicas")
+        }
+        MinMaxResult::OneElement(count) | MinMaxResult::MinMax(count, _) => {
+            format!("{partitions} × {}", counted(count, "replica", "replicas"))
+        }
+    }
+}

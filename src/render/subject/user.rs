@@ -1,0 +1,207 @@
+//! The page of a user: what it may do, how it logs in, and its quotas.
+
+use super::history::add_period;
+use super::{PageBuilder, Subject};
+use crate::base::sort::sort_by_key;
+use crate::base::text::{Utc, join_and};
+use crate::diff::format_setting_value;
+use crate::evidence::IncompleteState;
+use crate::history::{ClusterEventKind, ClusterHistory};
+use crate::kafka::codes::{AclOperation, AclResourceType, ScramMechanism};
+use crate::model::access::{Hosts, Principal, Reason, Right, User};
+use crate::model::{Id, Value};
+use crate::render::lanes::Lane;
+use crate::render::pages::access::{
+    INCOMPLETE_ACLS_NOTE, access_notes, describe_resources, describe_rule, summarize_rights,
+};
+use crate::render::{Link, Page, Row, Tone};
+use std::cmp::Reverse;
+
+impl PageBuilder<'_, '_> {
+    /// `None` if neither the state nor its history names the principal.
+    pub(super) fn user_page(&self, principal: &str) -> Option<Page> {
+        let user = self.derived.users().get(principal);
+        let history = self.read_history();
+        let rights = self.rights(self.subject);
+
+        let mut page = Page::default();
+        if let Some(user) = user {
+            page.line(Self::describe_login(principal, user), None);
+        } else if Principal::new(principal) != Principal::Everyone {
+            let events = history.as_ref()?.expanded_events();
+            let last =
+                events.iter().rfind(|it| matches!(it.kind, ClusterEventKind::OtherObject(_)));
+            let time = Utc(last?.end.time);
+            let text = format!("Its last credential, ACL or quota was removed at {time}.");
+            page.line(text, Tone::Warning);
+        }
+        page.wide_section("Access", self.current_rights(self.subject));
+
+        let mut ended: Vec<_> = rights.iter().filter(|it| !it.period.is_current()).collect();
+        sort_by_key(&mut ended, |right| Reverse(right.period.until.map(|until| until.offset)));
+        if !ended.is_empty() {
+            page.wide_section(
+                "Access that has ended",
+                self.right_rows(&ended, self.subject).into(),
+            );
+        }
+        page.section("Credentials", self.credential_rows(principal).into());
+        page.section("Quotas", self.quota_rows(principal).into());
+
+        if let Some(history) = history {
+            let lanes = vec![
+                topic_access_lane("may read", AclOperation::READ, &rights, &history),
+                topic_access_lane("may write", AclOperation::WRITE, &rights, &history),
+            ];
+            self.add_history(&history, lanes, &mut page);
+        }
+        Some(page)
+    }
+
+    fn describe_login(principal: &str, user: &User) -> String {
+        if Principal::new(principal) == Principal::Everyone {
+            "These rights and quotas apply to everyone.".to_owned()
+        } else if user.logins.is_empty() {
+            "The metadata has no credential for it. It may log in another way.".to_owned()
+        } else {
+            format!("It logs in with {}.", join_and(&user.logins))
+        }
+    }
+
+    /// All rights that a user, or anybody on a topic, has ever had.
+    fn rights(&self, subject: &Subject) -> Vec<Right<'_>> {
+        let filter = subject.access_filter();
+        let mut rights = self.derived.access_history().rights(&filter);
+        // As a filter, `User:*` selects the rights of all principals.
+        if matches!(subject, Subject::User(_)) {
+            rights.retain(|right| right.scope.principal == filter.scope.principal);
+        }
+        rights
+    }
+
+    /// The rights of a user, or those on a topic, and what had to be assumed.
+    pub(super) fn current_rights(&self, subject: &Subject) -> Page {
+        let filter = subject.access_filter();
+        let rights = self.rights(subject);
+        let mut current: Vec<_> = rights.iter().filter(|it| it.period.is_current()).collect();
+        // A list that is cut must keep what overrides the rest.
+        current.sort_by_key(|right| matches!(right.reason, Reason::Acl(acl) if acl.is_allow()));
+
+        let mut body = Page::from(self.right_rows(&current, subject));
+        let state = self.derived.state();
+        if state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some() {
+            body.note(INCOMPLETE_ACLS_NOTE);
+        }
+
+        if current.is_empty() {
+            // Most such clusters have no authorizer, so "nobody has access" would be a bad guess.
+            let assumed = &self.derived.authorizer().settings.assumed;
+            if self.image().acls().is_empty() && assumed.contains(&"authorizer.class.name") {
+                body.note("There are no ACLs. Unless an authorizer is on, everyone has access.");
+                return body;
+            }
+            body.note(summarize_rights(&[], &filter, None));
+        }
+        for note in access_notes(self.derived.access_history(), self.image(), &filter) {
+            body.note(note);
+        }
+        body
+    }
+
+    fn right_rows(&self, rights: &[&Right<'_>], subject: &Subject) -> Vec<Row> {
+        let listed = rights.iter().take(self.row_limit());
+        let mut rows: Vec<Row> = listed.map(|right| self.right_row(right, subject)).collect();
+        if let Some(more) = Row::and_n_more((rights.len() - rows.len()) as u64) {
+            rows.push(more.with_link(Link::Rights(&subject.to_string())));
+        }
+        rows
+    }
+
+    /// Names the other side of a right, and leads to it.
+    fn right_row(&self, right: &Right<'_>, subject: &Subject) -> Row {
+        let mut text = right.describe_operations();
+        if !right.reason.is_allow() {
+            text.insert_str(0, "denied: ");
+        }
+        text += &self.since(right.period.since);
+        if let Some(until) = right.period.until {
+            text += &format!(" until {}", self.time(until));
+        }
+        match right.reason {
+            Reason::Acl(acl) if acl.scope.resources != right.scope.resources => {
+                text += &format!(" · on {}", acl.scope.resources);
+            }
+            Reason::Acl(acl) if acl.scope == right.scope => {}
+            _ => text += &format!(" · {}", describe_rule(right)),
+        }
+
+        let scope = &right.scope;
+        if !matches!(subject, Subject::User(_)) {
+            if scope.hosts != Hosts::Any {
+                text += &format!(" · from {}", scope.hosts);
+            }
+            let user = Subject::User(scope.principal.to_string().into());
+            return Row::new(scope.principal.describe(), text).with_link(user.to_string());
+        }
+
+        let row = Row::new(describe_resources(right), text);
+        if scope.resources.resource_type == AclResourceType::TOPIC && scope.resources.is_single {
+            return row.with_link(Subject::Topic(scope.resources.name.clone()).to_string());
+        }
+        match right.reason {
+            Reason::Acl(acl) if acl.period.is_current() => {
+                self.link_to_object(row, Id::Acl(acl.id))
+            }
+            _ => row,
+        }
+    }
+
+    fn credential_rows(&self, principal: &str) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for (mechanism, name) in self.image().scram().keys() {
+            if principal.strip_prefix("User:") == Some(name) {
+                let id = Id::Scram(*mechanism, name.clone());
+                let text = format!("the same password{}", self.since(self.last_change(id.clone())));
+                let row = Row::new(ScramMechanism(*mechanism).display_name(), text);
+                rows.push(self.link_to_object(row, id));
+            }
+        }
+        rows
+    }
+
+    /// Those that are set for it, and those of the default user for the other keys.
+    fn quota_rows(&self, principal: &str) -> Vec<Row> {
+        let mut rows: Vec<Row> = Vec::new();
+        for (owner, source) in [(principal, ""), ("User:*", " · default for all users")] {
+            let Some(user) = self.derived.users().get(owner) else { continue };
+            let overrides = rows.len();
+            for (key, value) in &user.quotas {
+                if rows[..overrides].iter().all(|row| row.label != *key) {
+                    // The client id follows the key in brackets.
+                    let name = key.split('[').next().unwrap_or(key);
+                    let value = format_setting_value(name, &Value::Text(value.to_string()));
+                    rows.push(Row::new(key, value + source));
+                }
+            }
+        }
+        rows
+    }
+}
+
+/// When it had an operation on any topic.
+fn topic_access_lane(
+    name: &'static str,
+    operation: AclOperation,
+    rights: &[Right<'_>],
+    history: &ClusterHistory,
+) -> Lane {
+    let mut lane = Lane::new(name);
+    for right in rights {
+        let resource_type = right.scope.resources.resource_type;
+        let has_topics = [AclResourceType::TOPIC, AclResourceType::ANY].contains(&resource_type);
+        if has_topics && right.reason.is_allow() && right.operations.contains(&operation) {
+            add_period(&mut lane, right.period.since, right.period.until, history);
+        }
+    }
+    lane
+}

@@ -1,0 +1,249 @@
+//! Pages, the grid of brokers, the access view, and the lists behind counts. What happened in the
+//! demo is in its README.
+
+use super::{
+    DEMO, DYNAMIC, breadcrumbs, browser, click_on, keys, line_with, open_overview, selection,
+    summary, text,
+};
+use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use crate::log::writer::{BatchWriter, segment_name};
+use crate::record::{RecordBuilder, record};
+use crate::tui::app::{Action, Model};
+use tempfile::TempDir;
+
+const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
+const TOPIC: Uuid = Uuid([7; 16]);
+
+fn open_page(name: &str, size: (u16, u16)) -> Model {
+    let mut model = open_overview(DEMO, size);
+    keys(&mut model, &format!(":{name}<Enter>"));
+    model
+}
+
+fn row_count(model: &Model) -> usize {
+    browser(model).active_view().list_cursor().len()
+}
+
+/// Opens a log that begins at midnight, with an hour between its batches.
+fn open_log(batches: &[Vec<RecordBuilder>], size: (u16, u16)) -> (Model, TempDir) {
+    let level = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
+    let first = vec![level.set("FeatureLevel", 14i16)];
+
+    let mut bytes = Vec::new();
+    let mut offset = 0;
+    for (hour, records) in (0..).zip(std::iter::once(&first).chain(batches)) {
+        let time = Timestamp(1_767_225_600_000 + hour * 3_600_000);
+        let mut batch = BatchWriter::new(Offset(offset), Epoch(1), time);
+        for record in records {
+            batch = batch.record(None, Some(&record.to_bytes().unwrap()));
+            offset += 1;
+        }
+        batch.write(&mut bytes);
+    }
+
+    let dir = tempfile::tempdir().unwrap();
+    std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
+    (open_overview(dir.path().to_str().unwrap(), size), dir)
+}
+
+/// Brokers in three racks, each the first replica of 20 partitions that the next two follow. The
+/// first `down_count` are down, so that the one after them takes over.
+fn busy_cluster(broker_count: i32, down_count: i32) -> Vec<RecordBuilder> {
+    let mut records = Vec::new();
+    for id in 1..=broker_count {
+        let broker = record("RegisterBrokerRecord", 0).set("BrokerId", id);
+        let rack = format!("rack-{}", id % 3);
+        records.push(broker.set("Rack", rack.as_str()).set("Fenced", id <= down_count));
+    }
+
+    records.push(record("TopicRecord", 0).set("Name", "events").set("TopicId", TOPIC));
+    for number in 0..broker_count * 20 {
+        let replicas: Vec<i32> = (0..3).map(|n| (number + n) % broker_count + 1).collect();
+        let mut isr: Vec<i32> = replicas.iter().copied().filter(|id| *id > down_count).collect();
+        let leader = isr.first().copied().unwrap_or(-1);
+        if isr.is_empty() {
+            isr.push(replicas[2]);
+        }
+        let partition = record("PartitionRecord", 0).set("TopicId", TOPIC).set("Leader", leader);
+        records
+            .push(partition.set("PartitionId", number).set("Replicas", replicas).set("Isr", isr));
+    }
+    records
+}
+
+#[test]
+fn broker_page_leads_with_the_config_in_which_it_differs() {
+    for size in SIZES {
+        let model = open_page("broker:3", size);
+        let (state, _) = line_with(&model, &["Up since 13:08:58"]);
+        let (config, _) =
+            line_with(&model, &["num.io.threads", "2 since 13:08:56", "8 on brokers"]);
+        let (next, _) = line_with(&model, &["If it stops"]);
+        assert!(state < config && config < next, "{}", text(&model));
+        assert!(!text(&open_page("broker:1", size)).contains("num.io.threads"));
+    }
+}
+
+#[test]
+fn controller_page_has_its_life_and_what_it_blocks() {
+    for size in SIZES {
+        let model = open_page("controller:3000", size);
+        line_with(&model, &["before 09:00:00", "registered"]);
+        line_with(&model, &["10:40:15", "removed from the voters"]);
+        line_with(&model, &["10:52:40", "decommissioned"]);
+        line_with(&model, &["blocks 4.1-IV0"]);
+    }
+}
+
+#[test]
+fn what_billing_may_write_and_since_when() {
+    for size in SIZES {
+        let mut model = open_page("User:billing", size);
+        line_with(&model, &["topic invoices.v2", "WRITE", "since 15:21:30"]);
+        line_with(&model, &["topics payments*", "WRITE", "before 09:00:00"]);
+        assert!(!line_with(&model, &["topic orders"]).1.contains("WRITE"));
+
+        keys(&mut model, ":15:21:29<Enter>");
+        line_with(&model, &["topics payments*"]);
+        assert!(!text(&model).contains("invoices.v2"));
+    }
+}
+
+/// Broker 2 is down, so each partition on broker 1 would have one replica left, and needs two.
+#[test]
+fn what_happens_without_broker_1() {
+    for size in SIZES {
+        let mut model = open_page("broker:1", size);
+        keys(&mut model, "p");
+        let replicas = row_count(&model);
+        keys(&mut model, "<Esc>");
+        line_with(&model, &[&format!("{replicas} partitions refuse writes")]);
+
+        click_on(&mut model, "refuse writes", true);
+        assert_eq!(row_count(&model), replicas);
+        line_with(&model, &["broker 3 leads, with 1 in sync"]);
+    }
+}
+
+#[test]
+fn what_invoices_was_like_before_it_was_deleted() {
+    for size in SIZES {
+        let mut model = open_page("invoices", size);
+        line_with(&model, &["deleted", "15:36:19"]);
+        line_with(&model, &["12 partitions × 3 replicas"]);
+        // Broker 2 went down later.
+        assert!(!line_with(&model, &["partition 0", "★"]).1.contains('✗'));
+
+        keys(&mut model, "<Enter>");
+        assert!(browser(&model).ctx.state.image().topics().by_name("invoices").is_some());
+    }
+}
+
+#[test]
+fn which_broker_of_a_busy_cluster_leads_too_much() {
+    for size in SIZES {
+        let (mut model, _dir) = open_log(&[busy_cluster(50, 3)], size);
+        line_with(&model, &["✗ 1, 2 and 3", "down"]);
+        line_with(&model, &["! 4 ", "leads 60; median 20"]);
+        assert_eq!(line_with(&model, &["rack-1", "✗", "█"]).1.matches('▃').count(), 15);
+
+        click_on(&mut model, "█", true);
+        assert_eq!(breadcrumbs(&model), "overview › broker 4");
+        keys(&mut model, "<Esc>l<Enter>");
+        assert_eq!(breadcrumbs(&model), "overview › broker 7");
+        keys(&mut model, "<Esc>g<Enter>");
+        assert_eq!(row_count(&model), 3);
+    }
+}
+
+#[test]
+fn even_cluster_has_no_outlier_and_a_cell_for_each_broker() {
+    let (mut model, _dir) = open_log(&[busy_cluster(200, 0)], (120, 40));
+    let screen = text(&model);
+    let racks = screen.lines().filter(|line| line.contains("rack-"));
+    assert_eq!(racks.map(|line| line.matches('▄').count()).sum::<usize>(), 200, "{screen}");
+    assert!(!screen.contains("median"), "{screen}");
+
+    keys(&mut model, "444Gl");
+    model.update(Action::Resize(40, 10));
+    line_with(&model, &["◆"]);
+}
+
+/// 20 partitions have all their replicas on the three brokers, and 80 have some.
+#[test]
+fn counts_in_a_problem_open_their_lists() {
+    let idle = vec![record("NoOpRecord", 0)];
+    for (label, count) in [("20 partitions, the first", 20), ("80 partitions", 80), ("all 3 ", 3)] {
+        let (mut model, _dir) = open_log(&[busy_cluster(50, 3), idle.clone()], (120, 40));
+        keys(&mut model, "9/broker-down<Enter>d");
+        click_on(&mut model, label, true);
+        assert_eq!(row_count(&model), count, "{}", text(&model));
+    }
+}
+
+#[test]
+fn pane_has_the_events_of_its_selection_only() {
+    let mut model = open_overview(DEMO, (200, 50));
+    keys(&mut model, "3/^audit<Enter>");
+    line_with(&model, &["writable", "×"]);
+    assert!(!text(&model).contains("broker 1 "), "{}", text(&model));
+
+    keys(&mut model, "/<C-u>^payments$<Enter>");
+    assert!(!line_with(&model, &["writable", "100.0%"]).1.contains('×'));
+    assert!(!text(&model).contains("audit-0"));
+    click_on(&mut model, "16:57:02  ", true);
+    assert_eq!((&*breadcrumbs(&model), selection(&model).0), ("timeline", "broker:2"));
+}
+
+#[test]
+fn links_lead_from_a_topic_to_its_partitions_brokers_and_users() {
+    for size in SIZES {
+        let mut model = open_page("topic:audit", size);
+        click_on(&mut model, "User:checkout", true);
+        keys(&mut model, "<Esc>");
+        model.update(Action::Resize(130, 30));
+        keys(&mut model, "<Enter>");
+        assert_eq!(selection(&model).0, "User:checkout");
+        keys(&mut model, "<Esc>");
+        click_on(&mut model, "partition 0", true);
+        assert_eq!(selection(&model).0, "/image/topics/byName/audit/0");
+        keys(&mut model, "nN<Enter>");
+        assert_eq!(selection(&model).0, "/image/cluster/brokers/2");
+    }
+}
+
+#[test]
+fn page_reports_a_subject_that_does_not_exist_yet() {
+    let mut model = open_overview(DYNAMIC, (80, 24));
+    keys(&mut model, ":topic:orders<Enter>:start<Enter>");
+    line_with(&model, &["does not exist"]);
+    keys(&mut model, "E");
+    line_with(&model, &["6 partitions ×"]);
+}
+
+#[test]
+fn access_is_listed_by_principal_resource_or_time_at_any_moment() {
+    let grant = |id: u8, principal: &str, topic: &str| {
+        let acl = record("AccessControlEntryRecord", 0).set("Id", Uuid([id; 16]));
+        let acl = acl.set("ResourceType", 2i8).set("ResourceName", topic).set("PatternType", 3i8);
+        let acl = acl.set("Principal", principal).set("Host", "*");
+        vec![acl.set("Operation", 4i8).set("PermissionType", 3i8)]
+    };
+    let revoke = vec![record("RemoveAccessControlEntryRecord", 0).set("Id", Uuid([1; 16]))];
+    let log =
+        [grant(1, "User:bob", "b"), grant(2, "User:al", "c"), grant(3, "User:cy", "a"), revoke];
+    let (mut model, _dir) = open_log(&log, (120, 40));
+
+    for (typed, first) in
+        [(":access<Enter>", "User:al"), ("sj<Enter>", "User:cy"), ("sj<Enter>", "User:bob")]
+    {
+        keys(&mut model, &format!("{typed}<Enter>"));
+        assert_eq!(selection(&model).0, first);
+        keys(&mut model, "<Esc>");
+    }
+    line_with(&model, &["⊘ User:bob", "01:00:00", "04:00:00"]);
+
+    keys(&mut model, ":02:30<Enter>");
+    assert_eq!(summary(&model), "2 rules");
+    assert!(!line_with(&model, &["User:bob", "01:00:00"]).1.contains("04:00:00"));
+}

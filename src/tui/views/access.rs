@@ -1,0 +1,148 @@
+//! Who may do what at the moment shown, and the rights that had ended by then.
+//!
+//! ```text
+//!   principal     resource           access           since            until
+//!   User:billing  topic invoices.v2  WRITE, DESCRIBE  15:21:30
+//! ⊘ User:billing  topic invoices     WRITE, DESCRIBE  before 09:00:00  15:36:20
+//! ```
+
+use super::list_view::{ListRow, ListView, Listing, SortOrder};
+use super::{Target, View};
+use crate::base::sort::sorted_by_key;
+use crate::base::text::{Thousands, counted};
+use crate::evidence::IncompleteState;
+use crate::kafka::codes::AclResourceType;
+use crate::model::Id;
+use crate::model::access::{AccessHistory, Reason, Right};
+use crate::model::nodes::EventTime;
+use crate::query::tree::Node;
+use crate::render::pages::access::{
+    INCOMPLETE_ACLS_NOTE, access_notes, describe_resources, describe_rule, summarize_rights,
+};
+use crate::render::subject::Subject;
+use crate::render::time_axis::short_event_time;
+use crate::render::{Link, Page, Row};
+use crate::tui::data::context::Context;
+use crate::tui::keymap::Command;
+use crate::tui::task::TaskProgress;
+use crate::tui::theme::Status;
+use crate::tui::widgets::grid::Column;
+use std::cmp::Reverse;
+
+/// All rights, or those of one user or on one topic.
+pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
+    let mut columns = vec![Column::untruncated("principal"), Column::untruncated("resource")];
+    columns.extend(["access", "since", "until", "through"].map(Column::text));
+    ListView::open("Access", columns, &[Command::Sort], move |ctx, _, progress| {
+        let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
+        load(subject.as_ref(), history, ctx, progress)
+    })
+}
+
+fn load(
+    subject: Option<&Subject>,
+    history: &AccessHistory,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Listing> {
+    let filter = subject.map(Subject::access_filter).unwrap_or_default();
+    let rights = history.rights(&filter);
+    let mut notes = access_notes(history, ctx.state.image(), &filter);
+    if ctx.state.defects().has_damage_errors() || IncompleteState::from_state(&ctx.state).is_some()
+    {
+        notes.insert(0, INCOMPLETE_ACLS_NOTE.to_owned());
+    }
+
+    let mut rows = Vec::new();
+    for right in &rights {
+        progress.continue_unless_canceled()?;
+        rows.push(right_row(right, &notes, ctx));
+    }
+
+    let empty = format!("{} {}", summarize_rights(&[], &filter, None), notes.join(" "));
+    let mut listing =
+        Listing::new(rows, empty).with_summary(count_rights(&rights)).with_command_line("access");
+    listing.command_line.extend(subject.map(Subject::to_string));
+    listing.sort_orders = sort_orders(&rights);
+    Some(listing)
+}
+
+fn count_rights(rights: &[Right<'_>]) -> String {
+    let (current, ended): (Vec<_>, Vec<_>) = rights.iter().partition(|it| it.period.is_current());
+    let mut text = counted(Thousands(current.len() as u64), "rule", "rules");
+    if !ended.is_empty() {
+        text += &format!(", and {} that ended", Thousands(ended.len() as u64));
+    }
+    if current.iter().any(|right| right.reason == Reason::NoAuthorizer) {
+        text += "; no authorizer is on";
+    }
+    text
+}
+
+fn sort_orders(rights: &[Right<'_>]) -> Vec<SortOrder> {
+    let indexes = 0..rights.len();
+    let by_resource = sorted_by_key(indexes.clone(), |index| &rights[*index].scope);
+    let by_change = sorted_by_key(indexes.clone(), |index| {
+        let period = rights[*index].period;
+        Reverse(period.until.or(period.since).map(|time| time.offset))
+    });
+    vec![
+        SortOrder { name: "principal", rows: indexes.collect() },
+        SortOrder { name: "resource", rows: by_resource },
+        SortOrder { name: "latest grant or revocation", rows: by_change },
+    ]
+}
+
+fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
+    let status = if !right.period.is_current() {
+        Status::Decommissioned
+    } else if right.reason == Reason::NoAuthorizer {
+        Status::Warning
+    } else {
+        Status::Plain
+    };
+    let denial = if right.reason.is_allow() { "" } else { "denied: " };
+    let show = |time| short_event_time(time, ctx.log_position.time);
+    let cells = [
+        right.scope.principal.to_string(),
+        describe_resources(right),
+        format!("{denial}{}", right.describe_operations()),
+        right.period.since.map_or("unknown".to_owned(), show),
+        right.period.until.map_or("-".to_owned(), show),
+        describe_rule(right),
+    ];
+
+    let acl = match right.reason {
+        Reason::Acl(acl) if acl.period.is_current() => Some(Node::Object(Id::Acl(acl.id))),
+        _ => None,
+    };
+    let user = Subject::User(right.scope.principal.to_string().into());
+    let details = right_details(right, &user, notes);
+    ListRow::new(status, &cells)
+        .with_details(&cells[2], details, acl.as_ref().map(|node| (node, ctx)))
+        .with_target(Target::Page(user))
+}
+
+fn right_details(right: &Right<'_>, user: &Subject, notes: &[String]) -> Page {
+    let resources = &right.scope.resources;
+    let mut resource = Row::new("resource", describe_resources(right));
+    if resources.resource_type == AclResourceType::TOPIC && resources.is_single {
+        resource = resource.with_link(Subject::Topic(resources.name.clone()).to_string());
+    }
+
+    let mut rows = vec![resource, Row::new("principal", user.title()).with_link(user.to_string())];
+    rows.extend(right.period.since.map(|time| time_row("began", time)));
+    rows.extend(right.period.until.map(|time| time_row("ended", time)));
+    rows.push(Row::new("through", describe_rule(right)));
+
+    let mut page = Page::from(rows);
+    for note in notes {
+        page.note(note);
+    }
+    page
+}
+
+fn time_row(label: &str, time: EventTime) -> Row {
+    let row = Row::new(label, time.to_string());
+    if time.is_exact { row.with_link(Link::Record(time.offset)) } else { row }
+}

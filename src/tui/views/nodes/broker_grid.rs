@@ -1,0 +1,345 @@
+//! Many brokers, a cell each. Its height is the broker's share of the leaders. Those that are not
+//! like the others are named above the grid.
+//!
+//! ```text
+//!  ✗ 1, 2 and 3  down 1h
+//!  ! 4  leads 12,000; median 4,000
+//!  rack-0  ✗ ▃ ▃ ▃ ▃ ▃ ▃ ▃
+//!  rack-1  ✗ █ ▃ ▃ ▃ ▃ ▃ ▃
+//! ```
+
+use crate::base::sort::sort_by_key;
+use crate::base::text::{Thousands, display_width, escape, join_and};
+use crate::model::{DerivedState, Kind};
+use crate::render::subject::{LeaderBalance, Subject};
+use crate::tui::data::context::Context;
+use crate::tui::keymap::Command;
+use crate::tui::task::{Task, take_if_finished};
+use crate::tui::theme::{self, PaneFocus, Status};
+use crate::tui::views::overview::describe_broker_state;
+use crate::tui::views::{Response, Selection, Target, View, split_args};
+use crate::tui::widgets::canvas::{Canvas, LineWriter};
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::grid::Grid;
+use itertools::Itertools as _;
+use ratatui::style::Modifier;
+use std::cmp::Reverse;
+use std::ops::Range;
+
+/// Up to this many brokers have a line each, and no grid.
+const MAX_LISTED_BROKERS: usize = 12;
+/// With more racks than this, they do not get lines of their own.
+const MAX_RACKS: usize = 8;
+const MAX_RACK_WIDTH: usize = 16;
+const BARS: [&str; 9] = ["_", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
+
+struct BrokerCell {
+    id: i32,
+    /// Escaped; empty if the grid is not grouped.
+    rack: String,
+    status: Status,
+    state: String,
+    leader_count: u64,
+}
+
+/// Brokers that differ from the others in the same way.
+struct Outliers {
+    status: Status,
+    /// Never empty.
+    ids: Vec<i32>,
+    text: String,
+}
+
+#[derive(Default)]
+struct Brokers {
+    /// By rack and id.
+    cells: Vec<BrokerCell>,
+    outliers: Vec<Outliers>,
+    balance: LeaderBalance,
+}
+
+impl Brokers {
+    fn load(ctx: &Context) -> Self {
+        let image = ctx.state.image();
+        let derived = DerivedState::new(&ctx.state);
+        let mut cells = Vec::new();
+        for broker in image.cluster().brokers().values() {
+            let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
+            let rack = rack.map(|rack| escape(&rack.to_str()).into_owned()).unwrap_or_default();
+            let (status, state) = describe_broker_state(broker, ctx);
+            let leader_count = derived.broker_load(broker.id).leader_count;
+            cells.push(BrokerCell { id: broker.id, rack, status, state, leader_count });
+        }
+
+        let balance = LeaderBalance::new(&derived);
+        let mut outliers = state_outliers(&cells);
+        outliers.extend(load_outliers(&cells, balance));
+
+        if cells.iter().map(|cell| &cell.rack).unique().count() > MAX_RACKS {
+            for cell in &mut cells {
+                cell.rack.clear();
+            }
+        }
+        cells.sort_by(|a, b| a.rack.cmp(&b.rack));
+        Self { cells, outliers, balance }
+    }
+}
+
+/// The brokers that are down, and those that are starting or stopping.
+fn state_outliers(cells: &[BrokerCell]) -> Vec<Outliers> {
+    let mut outliers = Vec::new();
+    for (status, fallback) in [(Status::Error, "down"), (Status::Warning, "starting or stopping")] {
+        let members = cells.iter().filter(|cell| cell.status == status);
+        let ids: Vec<i32> = members.clone().map(|cell| cell.id).collect();
+        let state = members.map(|cell| cell.state.as_str()).all_equal_value().unwrap_or(fallback);
+        if !ids.is_empty() {
+            outliers.push(Outliers { status, ids, text: state.to_owned() });
+        }
+    }
+    outliers
+}
+
+/// The brokers that lead too much, and those that lead too little, each with the extreme first.
+fn load_outliers(cells: &[BrokerCell], balance: LeaderBalance) -> Vec<Outliers> {
+    let mut uneven: Vec<&BrokerCell> = cells.iter().collect();
+    uneven.retain(|cell| cell.status == Status::Good && balance.is_outlier(cell.leader_count));
+    sort_by_key(&mut uneven, |cell| Reverse(cell.leader_count.abs_diff(balance.median)));
+    let (busy, idle): (Vec<_>, Vec<_>) =
+        uneven.into_iter().partition(|cell| cell.leader_count > balance.median);
+
+    let mut outliers = Vec::new();
+    for (members, verb_for_many) in [(busy, "lead up to"), (idle, "lead as few as")] {
+        let Some(extreme) = members.first() else { continue };
+        let verb = if members.len() == 1 { "leads" } else { verb_for_many };
+        let count = Thousands(extreme.leader_count);
+        outliers.push(Outliers {
+            status: Status::Warning,
+            ids: members.iter().map(|cell| cell.id).collect(),
+            text: format!("{verb} {count}; median {}", Thousands(balance.median)),
+        });
+    }
+    outliers
+}
+
+#[derive(Default)]
+struct BrokerGrid {
+    title: &'static str,
+    brokers: Brokers,
+    task: Option<Task<Brokers>>,
+    /// The revision of the context that the last task was started for.
+    requested_revision: Option<usize>,
+    is_loaded: bool,
+    /// The cells of each line below the outliers.
+    lines: Vec<Range<usize>>,
+    width: usize,
+    label_width: usize,
+    cell_width: usize,
+    list: ListCursor,
+    /// The selected cell within its line.
+    column: usize,
+}
+
+/// None if there are so few brokers that a list says more.
+pub(crate) fn open_if_many(title: &'static str, ctx: &Context) -> Option<Box<dyn View>> {
+    if ctx.state.image().cluster().brokers().len() <= MAX_LISTED_BROKERS {
+        return None;
+    }
+    Some(Box::new(BrokerGrid { title, ..BrokerGrid::default() }))
+}
+
+impl BrokerGrid {
+    /// Breaks the racks into lines. Cells have a space between them if each rack still fits.
+    fn lay_out(&mut self) {
+        let cells = &self.brokers.cells;
+        let racks: Vec<_> = cells.chunk_by(|a, b| a.rack == b.rack).collect();
+        let widest = racks.iter().map(|rack| display_width(&rack[0].rack)).max().unwrap_or(0);
+        self.label_width = widest.min(MAX_RACK_WIDTH) + 3;
+        let room = self.width.saturating_sub(self.label_width + 1).max(1);
+        self.cell_width = if racks.iter().all(|rack| 2 * rack.len() <= room) { 2 } else { 1 };
+
+        self.lines.clear();
+        let mut start = 0;
+        for line in racks.iter().flat_map(|rack| rack.chunks(room)) {
+            self.lines.push(start..start + line.len());
+            start += line.len();
+        }
+    }
+
+    /// Empty for a line of outliers.
+    fn cells_on_line(&self, line: usize) -> &[BrokerCell] {
+        let index = line.checked_sub(self.brokers.outliers.len());
+        match index.and_then(|index| self.lines.get(index)) {
+            Some(range) => &self.brokers.cells[range.clone()],
+            None => &[],
+        }
+    }
+
+    fn selected_cell(&self) -> Option<&BrokerCell> {
+        self.cells_on_line(self.list.cursor()).get(self.column)
+    }
+
+    fn selected_ids(&self) -> &[i32] {
+        match (self.brokers.outliers.get(self.list.cursor()), self.selected_cell()) {
+            (Some(outliers), _) => &outliers.ids,
+            (None, Some(cell)) => std::slice::from_ref(&cell.id),
+            (None, None) => &[],
+        }
+    }
+
+    fn open_selected(&self) -> Response {
+        match self.selected_ids() {
+            [] => Response::Handled,
+            [id] => Response::Go(Target::Page(Subject::Broker(*id))),
+            ids => Response::Go(Target::Table {
+                kind: Kind::Broker,
+                title: format!("Brokers {}", join_and(ids)),
+                condition: format!("id in ({})", ids.iter().join(", ")),
+            }),
+        }
+    }
+
+    fn draw_cells(
+        &self,
+        cells: &[BrokerCell],
+        selected: Option<usize>,
+        writer: &mut LineWriter<'_>,
+    ) {
+        let Some(first) = cells.first() else { return };
+        writer.skip(1);
+        writer.write_cell(&first.rack, self.label_width - 3, theme::DIM);
+        writer.skip(2);
+
+        let balance = self.brokers.balance;
+        // An even cluster is drawn at half height, which keeps the lines apart.
+        let scale = balance.max.max(2 * balance.median).max(1);
+        for (column, cell) in cells.iter().enumerate() {
+            let bar = BARS[(cell.leader_count * 8).div_ceil(scale).min(8) as usize];
+            let (glyph, style) = match cell.status {
+                _ if selected == Some(column) => {
+                    ("◆", theme::ACCENT.add_modifier(Modifier::REVERSED))
+                }
+                Status::Good if balance.is_outlier(cell.leader_count) => (bar, theme::WARNING),
+                Status::Good => (bar, theme::GOOD),
+                Status::Inactive => ("·", theme::DIM),
+                status => (status.symbol(), status.symbol_style()),
+            };
+            writer.write_cell(glyph, self.cell_width, style);
+        }
+    }
+}
+
+impl View for BrokerGrid {
+    fn title(&self) -> String {
+        self.title.to_owned()
+    }
+
+    fn summary(&self, _: &Context) -> Option<String> {
+        if !self.is_loaded {
+            return None;
+        }
+
+        let cells = &self.brokers.cells;
+        let up = cells.iter().filter(|cell| cell.status == Status::Good).count();
+        let mut text = format!("{up} of {} up", cells.len());
+        if let Some(cell) = self.selected_cell() {
+            text += &format!(" · {} leads {}", cell.id, Thousands(cell.leader_count));
+        }
+        Some(text)
+    }
+
+    fn unfiltered_height(&self) -> usize {
+        self.list.len().max(1)
+    }
+
+    fn selected(&self, ctx: &Context) -> Option<Selection> {
+        Some(Selection::from_subject(Subject::Broker(*self.selected_ids().first()?), ctx))
+    }
+
+    fn handle(&mut self, command: Command, _: &Context, height: usize) -> Response {
+        match command {
+            Command::Open => return self.open_selected(),
+            Command::Left => self.column = self.column.saturating_sub(1),
+            Command::Right => self.column += 1,
+            _ => {
+                self.list.try_handle_movement(command, height);
+            }
+        }
+        Response::Handled
+    }
+
+    fn click(&mut self, (x, line): (usize, usize), double: bool, _: &Context) -> Response {
+        if !self.list.try_select_screen_line(line) {
+            return Response::Handled;
+        }
+        self.column = x.saturating_sub(self.label_width) / self.cell_width.max(1);
+        if double { self.open_selected() } else { Response::Handled }
+    }
+
+    fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
+        if self.requested_revision.replace(ctx.results_revision) != Some(ctx.results_revision) {
+            self.task = ctx.spawn(|ctx, _| Some(Brokers::load(ctx)));
+        }
+        if let Some(brokers) = take_if_finished(&mut self.task) {
+            self.brokers = brokers;
+            self.is_loaded = true;
+        }
+
+        // A hidden panel has no width.
+        if width > 0 {
+            self.width = width;
+        }
+        self.lay_out();
+        self.list.resize(self.brokers.outliers.len() + self.lines.len(), height);
+        let cells = self.cells_on_line(self.list.cursor());
+        self.column = self.column.min(cells.len().saturating_sub(1));
+    }
+
+    fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
+        if self.brokers.cells.is_empty() {
+            let text = if self.is_loaded { "No broker is registered." } else { "reading …" };
+            return Grid::draw_empty(text, canvas);
+        }
+
+        for (row, line) in (self.list.top()..self.list.len()).take(canvas.height()).enumerate() {
+            let is_selected = line == self.list.cursor() && canvas.focus != PaneFocus::Unfocused;
+            let mut writer = canvas.line_writer(row);
+            let Some(Outliers { status, ids, text }) = self.brokers.outliers.get(line) else {
+                let selected = is_selected.then_some(self.column);
+                self.draw_cells(self.cells_on_line(line), selected, &mut writer);
+                continue;
+            };
+
+            writer.write(&format!(" {} {}", status.symbol(), join_and(ids)), status.symbol_style());
+            writer.write(&format!("  {text}"), theme::TEXT);
+            if is_selected {
+                canvas.highlight_line(row);
+            }
+        }
+    }
+
+    fn on_state_changed(&mut self, _: &Context) {
+        self.task = None;
+        self.requested_revision = None;
+        self.is_loaded = false;
+    }
+
+    fn command_line(&self, _: &Context) -> Vec<String> {
+        split_args("list brokers --sort -leads")
+    }
+
+    fn list_cursor(&self) -> &ListCursor {
+        &self.list
+    }
+
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
+        &mut self.list
+    }
+
+    fn is_loaded(&self) -> bool {
+        self.is_loaded
+    }
+
+    fn progress_percent(&self) -> Option<usize> {
+        self.task.as_ref().map(Task::percent)
+    }
+}

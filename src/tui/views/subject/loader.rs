@@ -1,0 +1,105 @@
+//! Builds a page in the background, in two steps.
+
+use crate::base::ids::Offset;
+use crate::model::DerivedState;
+use crate::query::tree::Node;
+use crate::render::subject::{PageOptions, Subject, subject_page};
+use crate::render::{Page, Tone};
+use crate::tui::data::context::Context;
+use crate::tui::task::{Task, TaskProgress, take_if_finished};
+
+/// A page, and the offset that last set its object if the log has that.
+pub(crate) struct LoadedPage {
+    pub(crate) page: Page,
+    pub(crate) origin_offset: Option<Offset>,
+}
+
+/// Delivers first what the state alone shows, and then the page for which the log is replayed.
+/// Dropping it cancels the work.
+#[derive(Default)]
+pub(crate) struct PageLoader {
+    preview_task: Option<Task<Option<Page>>>,
+    final_task: Option<Task<LoadedPage>>,
+    has_delivered: bool,
+}
+
+impl PageLoader {
+    /// A page that is made in one step.
+    pub(crate) fn for_page(
+        ctx: &Context,
+        build: impl FnOnce(&Context, &TaskProgress) -> Option<Page> + Send + 'static,
+    ) -> Self {
+        let final_task = ctx.spawn(|ctx, progress| {
+            Some(LoadedPage { page: build(ctx, progress)?, origin_offset: None })
+        });
+        Self { final_task, ..Self::default() }
+    }
+
+    pub(crate) fn for_subject(subject: Subject, ctx: &Context) -> Self {
+        Self::for_object(subject.node(&ctx.tree()), ctx, move |derived, ctx, progress| {
+            let is_final = derived.reads_log_again();
+            // All that is known of a controller comes from a replay.
+            if !is_final && matches!(subject, Subject::Controller(_)) {
+                return None;
+            }
+
+            let secrets = ctx.secrets;
+            let options =
+                PageOptions { secrets, has_slow_sections: is_final, lists_all_rows: false };
+            subject_page(&subject, derived, options, progress)
+        })
+    }
+
+    /// `build` runs once for each step, and returns None if it does not find the object.
+    pub(crate) fn for_object<F>(node: Option<Node>, ctx: &Context, build: F) -> Self
+    where
+        F: Fn(&DerivedState<'_>, &Context, &TaskProgress) -> Option<Page> + Clone + Send + 'static,
+    {
+        let build_preview = build.clone();
+        let preview_task = ctx.spawn(move |ctx, progress| {
+            let files = &ctx.input.server_properties;
+            let derived = DerivedState::with_server_properties(&ctx.state, files);
+            Some(build_preview(&derived, ctx, progress))
+        });
+        let final_task = ctx.spawn(move |ctx, progress| {
+            ctx.with_derived_state(progress, |derived| LoadedPage {
+                page: build(derived, ctx, progress).unwrap_or_else(missing_page),
+                origin_offset: node.and_then(|node| origin_offset(&node, derived)),
+            })
+        });
+        Self { preview_task, final_task, has_delivered: false }
+    }
+
+    /// A newer page than the last call gave, if there is one.
+    pub(crate) fn poll(&mut self) -> Option<LoadedPage> {
+        let loaded = if let Some(loaded) = take_if_finished(&mut self.final_task) {
+            self.preview_task = None;
+            loaded
+        } else {
+            LoadedPage { page: take_if_finished(&mut self.preview_task)??, origin_offset: None }
+        };
+        self.has_delivered = true;
+        Some(loaded)
+    }
+
+    pub(crate) fn awaits_first_page(&self) -> bool {
+        self.final_task.is_some() && !self.has_delivered
+    }
+
+    /// None once it is done.
+    pub(crate) fn progress_percent(&self) -> Option<usize> {
+        self.final_task.as_ref().map(Task::percent)
+    }
+}
+
+fn origin_offset(node: &Node, derived: &DerivedState<'_>) -> Option<Offset> {
+    let object = derived.object(node.object_id()?)?;
+    let time = derived.time_of_record(&object, |object| object.origin_record())?;
+    time.is_exact.then_some(time.offset)
+}
+
+fn missing_page() -> Page {
+    let mut page = Page::default();
+    page.line("It does not exist at this moment, and these files show no deletion.", Tone::Dim);
+    page
+}
