@@ -38,17 +38,17 @@ pub(super) fn report_outliers(
     let Some((count, common)) = counts.max() else { return };
     for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
         let detail = format!(
-            "it is {}, but {} {common}",
+            "it is {}, but on {} it is {common}",
             value.as_deref().unwrap_or("not set"),
-            format_others_have(count)
+            other_brokers(count)
         );
         violations.add(Id::Broker(*broker), context.broker_registration(*broker), detail);
     }
 }
 
-/// The subject of "... have this value".
-pub(super) fn format_others_have(count: usize) -> String {
-    if count == 1 { "another broker uses".to_owned() } else { format!("{count} other brokers use") }
+/// `another broker`, or `2 other brokers`.
+pub(super) fn other_brokers(count: usize) -> String {
+    if count == 1 { "another broker".to_owned() } else { format!("{count} other brokers") }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -1,5 +1,5 @@
 use super::client_push_policy::{
-    CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, format_others_have,
+    CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, other_brokers,
 };
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::framework::*;
@@ -87,8 +87,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value)))
             {
                 let detail = format!(
-                    "it is {value}, but {} {}",
-                    format_others_have(common.brokers.len()),
+                    "it is {value}, but on {} it is {}",
+                    other_brokers(common.brokers.len()),
                     common.value
                 );
                 violations.add(

@@ -43,12 +43,12 @@ pub(super) fn examples() -> Vec<Example> {
             violating: brokers(
                 33,
                 [
-                    &[("a", None), ("b", Some("x"))],
-                    &[("a", Some("")), ("b", Some("x"))],
+                    &[("a", None), ("b", Some("7"))],
+                    &[("a", Some("")), ("b", Some("7"))],
                     &[("a", None)],
                 ],
             ),
-            expected: &["static config a of broker 2: empty 2", "static config b of broker 3: 2 x"],
+            expected: &["static config a of broker 2: empty 2", "static config b of broker 3: 2 7"],
             // A dynamic config overrides the value on the broker that differs.
             near_miss: concat(
                 brokers(33, [eight, four, eight]),
