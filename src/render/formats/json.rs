@@ -38,6 +38,8 @@ pub(crate) struct OriginJson {
     origin_offset: Offset,
     origin_epoch: Epoch,
     origin_time: Timestamp,
+    /// If true, the time is that of the snapshot, and the change was made then or earlier.
+    origin_in_snapshot: bool,
     /// The leader of that epoch; null for a snapshot.
     origin_leader: Option<NodeId>,
 }
@@ -50,6 +52,7 @@ impl OriginJson {
             origin_offset: origin.offset,
             origin_epoch: origin.epoch,
             origin_time: origin.time,
+            origin_in_snapshot: origin.in_snapshot,
             origin_leader,
         }
     }

@@ -43,6 +43,12 @@ fn only_a_period_without_any_record_fails() {
 fn every_format_has_the_gap() {
     assert_eq!(run_json(&["history", DEMO])["gaps"][0]["lastOffset"], json!(482_184));
 
+    for format in ["jsonl", "csv", "markdown"] {
+        let ran =
+            kraftlens(["diff", DEMO, "--from", "2026-12-01", "--only", "tokens", "-o", format]);
+        assert!(ran.out.contains("after offset 482184"), "{format}: {}", ran.out);
+    }
+
     for format in ["text", "jsonl", "csv", "markdown"] {
         for question in ["--only=acls", "--intervals", "topic:returns"] {
             for (from, has_gap) in [("2026-12-01", true), ("09:10", false)] {

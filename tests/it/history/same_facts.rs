@@ -76,7 +76,7 @@ fn check_change(object: &str, first: &Value, event: &Value, browser: &mut Headle
     }
 
     let cat = run_json(&["cat", DEMO, object, "--at", &at]);
-    let list = run_json(&["list", object, DEMO, "--at", &at]);
+    let list = run_json(&["list", DEMO, object, "--at", &at]);
     let node = &cat["nodes"][0];
     for fields in [&node["fields"], &list["rows"][0]] {
         assert_eq!(fields["created"], first["time"], "{event}");
@@ -147,7 +147,7 @@ fn an_outage_has_one_cause_and_one_severity() {
     }
 
     // Broker 2 has shut down, is starting again, and has crashed.
-    for at in ["12:50", "12:51:31", "17:30"] {
+    for at in ["12:45:22", "12:50", "12:51:31", "17:30"] {
         let list = run_json(&["list", "partition:audit-0", DEMO, "--at", at]);
         let reason = text(&list["rows"][0]["offlineReason"]);
         assert!(reason.starts_with("broker 2 "), "{reason}");

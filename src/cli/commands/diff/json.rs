@@ -138,6 +138,22 @@ impl<'a> Change<'a> {
     }
 }
 
+/// A gap in the formats that have only rows.
+#[derive(Serialize)]
+pub(super) struct GapRow {
+    action: &'static str,
+    /// The sentence, in the column that CSV has for it.
+    object: String,
+    #[serde(flatten)]
+    gap: Gap,
+}
+
+impl From<&Gap> for GapRow {
+    fn from(gap: &Gap) -> Self {
+        Self { action: "gap", object: gap.to_string(), gap: *gap }
+    }
+}
+
 pub(super) const CSV_HEADER: &str = "action,risk,riskCode,kind,object,topic,partition,node,\
                                      resourceType,resource,name,field,before,after";
 

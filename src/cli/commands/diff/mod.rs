@@ -228,6 +228,11 @@ fn print(
                 "",
                 console.out,
             )?;
+            if format == RowFormat::Jsonl {
+                for gap in &inputs.coverage_gaps {
+                    rows.write(&json::GapRow::from(gap), console.out)?;
+                }
+            }
             let totals = for_each_change(&mut |change| {
                 rows.write(&json::Change::new(inputs, &change, reveal), console.out)
             })?;
@@ -236,6 +241,9 @@ fn print(
         }
         DiffFormat::Csv => {
             let csv = CsvWriter::new(json::CSV_HEADER, console.out)?;
+            for gap in &inputs.coverage_gaps {
+                csv.write_row(&json::GapRow::from(gap), console.out)?;
+            }
             for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))
         }
         DiffFormat::Markdown => markdown::write(args, inputs, comparison, reveal, console.out),
