@@ -426,6 +426,8 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
             return path.into_iter().collect();
         }
         Selector::Named(kind, _) => &[*kind],
+        // There is only one of each, so the kind is its name.
+        Selector::Kind(kind @ (Kind::ProducerIds | Kind::ZkMigration)) => &[*kind],
         Selector::Partition(..) => &[Kind::Partition],
         Selector::AclsForResource(..) => &[Kind::Acl],
         Selector::User(_) | Selector::Client(_) => {

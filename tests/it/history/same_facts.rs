@@ -32,16 +32,12 @@ fn every_object_of_the_demo_has_one_story() {
     let mut browser = HeadlessApp::open(Path::new(DEMO)).unwrap();
     let story = run_json(&["history", DEMO]);
 
-    let mut partition_count = 0;
     let mut kinds = Vec::new();
 
     for (object, events) in changes_by_object() {
         // Partitions are many and alike. Only audit-0 goes offline, and the next test has all.
         if events[0]["kind"] == "partition" && object != "partition:audit-0" {
-            partition_count += 1;
-            if partition_count % 64 != 0 {
-                continue;
-            }
+            continue;
         }
 
         for event in events.iter().filter(|event| event["event"] != "held") {

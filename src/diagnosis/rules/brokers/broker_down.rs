@@ -133,7 +133,10 @@ fn downtime_verb_and_phrase(
     let has_registered = context.image().records().broker_record(fenced_by).is_some()
         && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
 
-    if starting {
+    if starting && fenced_by != broker.registration {
+        let registered = context.format_since(broker.registration);
+        ("is ", format!("down {}, and starting {registered}", context.format_since(fenced_by)))
+    } else if starting {
         ("is ", format!("starting {}", context.format_since(fenced_by)))
     } else if has_registered {
         ("", format!("has not come up since it registered {}", context.format_at(fenced_by)))
