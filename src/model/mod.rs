@@ -6,7 +6,6 @@
 
 pub mod access;
 pub mod availability;
-mod changed_objects;
 mod derived;
 pub mod effective_configs;
 mod fields;
@@ -20,7 +19,6 @@ mod selector;
 mod side_file;
 mod value;
 
-pub(crate) use changed_objects::{ObjectChange, for_each_changed_object};
 pub use derived::DerivedState;
 pub use fields::diff::FieldChange;
 pub(crate) use fields::diff::diff_fields;
@@ -37,6 +35,7 @@ pub use lookup::ids;
 pub(crate) use lookup::{find_data_in_image, ids_in_image, static_config_ids};
 pub use object::Object;
 pub(crate) use object::ObjectData;
+pub(crate) use object::changes::{ObjectChange, for_each_changed_object};
 pub use selector::Selector;
 pub(crate) use selector::subject::{ObjectKey, RecordSubject, TopicNames};
 pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggest_selectors};

@@ -1,6 +1,8 @@
 //! A view of one object: its data in the image, and its records, which are decoded once on first
 //! use.
 
+pub(super) mod changes;
+
 use super::Id;
 use crate::base::problem::{Defect, Problem};
 use crate::image::{

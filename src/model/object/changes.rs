@@ -1,10 +1,10 @@
 //! The objects that a record changes.
 
-use super::{Id, ObjectData, TopicNames};
 use crate::image::{
     Broker, Change, ConfigResource, KRAFT_VERSION, Quota, RecordResolver, VoterSet,
 };
 use crate::kafka::codes::ConfigResourceType;
+use crate::model::{Id, ObjectData, TopicNames};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
