@@ -94,7 +94,7 @@ pub fn diagnose(
             causes.push(Cause::new(problem, Scope::State, []));
         }
     }
-    if causes.iter().all(|cause| cause.problem.code != Code::FAILED_ELECTIONS) {
+    if !causes.iter().any(|cause| rule_runner::means_no_quorum_leader(cause.problem.code)) {
         causes.extend(find_isolated_voter(cluster, options));
     }
     let misaddressed = cross_node::voter_addresses::check_voter_addresses(cluster, &causes);

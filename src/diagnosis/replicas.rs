@@ -221,6 +221,11 @@ impl Group<'_> {
         } else if sentences.is_empty() {
             sentences.push("No complete replica is left".to_owned());
         }
+
+        let mut losing = self.entries.iter().filter(|entry| entry.lost_count() > 0);
+        if losing.any(|entry| entry.partition.topic == "__consumer_offsets") {
+            sentences.push("That includes group offsets".to_owned());
+        }
         sentences.join(". ")
     }
 

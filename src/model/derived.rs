@@ -5,7 +5,9 @@ use crate::image::State;
 use crate::log::ServerProperties;
 use crate::model::access::{AccessHistory, Authorizer, User, find_users};
 use crate::model::availability::MinIsrResolver;
-use crate::model::effective_configs::{BrokerConfigs, ConfigAgreement, KeyComparison};
+use crate::model::effective_configs::{
+    BrokerConfigs, ConfigAgreement, EffectiveConfigs, KeyComparison,
+};
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
@@ -170,7 +172,10 @@ impl<'a> DerivedState<'a> {
     }
 
     pub(crate) fn min_isr(&self) -> &MinIsrResolver<'a> {
-        self.min_isr.get_or_init(|| MinIsrResolver::new(self.state.image()))
+        self.min_isr.get_or_init(|| {
+            let file = ServerProperties::choose_for_brokers(self.server_properties);
+            MinIsrResolver::from_configs(EffectiveConfigs::new(self.state.image(), file))
+        })
     }
 
     /// Whether a broker is registered and not fenced.

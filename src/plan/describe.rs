@@ -247,14 +247,13 @@ impl Plan {
             _ => None,
         })?;
         // What a fix by hand does to a node's messages is not predicted.
-        let is_manual =
-            |step: &Step| matches!(&step.action, Action::Fix { nodes, .. } if !nodes.is_empty());
+        let is_manual = |step: &Step| matches!(&step.action, Action::Fix { nodes, fix, .. } if !nodes.is_empty() && fix.when.is_none());
         Some(match self.safety {
             Safety::DoNotStart if self.loss.is_empty() => {
                 format!("Do not start {stopped}: no safe plan was found.")
             }
             Safety::DoNotStart => format!("Do not start {stopped}: a start loses data."),
-            Safety::DependsOnAbsentVoters => {
+            Safety::Unknown => {
                 format!(
                     "Do not start {stopped} yet: what is safe depends on nodes that are not here."
                 )
@@ -264,6 +263,10 @@ impl Plan {
                     "Do not start {stopped} yet. With these steps, in this order, nothing is lost."
                 )
             }
+            Safety::Safe if self.loss.is_empty() && !self.steps.iter().any(is_manual) => format!(
+                "Do not start {stopped} yet. These steps, in this order, keep all that is still \
+                 on the disks."
+            ),
             Safety::Safe => {
                 format!(
                     "Do not start {stopped} yet. These steps, in this order, keep all of the \

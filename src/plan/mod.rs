@@ -50,8 +50,7 @@ pub enum Safety {
     #[default]
     Safe,
     /// It depends on what the files do not show, such as voters that are not here.
-    #[serde(rename = "unknown")]
-    DependsOnAbsentVoters,
+    Unknown,
     /// No start is safe. Steps that accept the loss carry a condition.
     DoNotStart,
 }

@@ -58,11 +58,20 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
         return Some(FileEdit::ChangeOwner { path, uid: node.kafka_user()?.uid });
     }
 
+    if problem.code == Code::UnexpectedDirectory && is_litter(path, node) {
+        return Some(FileEdit::MoveAway { paths: vec![path.into()] });
+    }
+
     let is_in_partition = path.parent() != node.log.dir() && path.parent() != disk;
     if is_in_partition || !problem.fixes.is_empty() || !is_dispensable(path, problem, node) {
         return None;
     }
     Some(FileEdit::MoveAway { paths: vec![path.into()] })
+}
+
+/// Whether a foreign directory is of no use to Kafka. A renamed partition may be its only copy.
+fn is_litter(path: &Path, node: &Node) -> bool {
+    path.ends_with("lost+found") || node.find_partition_dir(&path.with_extension("")).is_some()
 }
 
 /// Whether a node may do better without the file that has a problem.

@@ -1,8 +1,11 @@
 //! Flags for facts that are not in the metadata log.
 
+use super::global::GlobalArgs;
 use crate::base::error::{Error, Result};
+use crate::evidence::collect;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
+use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, ReadDepth, discover};
 use crate::log::{ServerProperties, parse_voter_ids};
 use std::path::{Path, PathBuf};
 
@@ -53,4 +56,44 @@ pub(crate) fn read_all_server_properties(paths: &[PathBuf]) -> Result<Vec<Server
         files.push(file);
     }
     Ok(files)
+}
+
+impl GlobalArgs {
+    /// The files of `--server-properties`, and those beside the log directories of other nodes at
+    /// `path`.
+    pub(crate) fn find_server_properties(&self, path: &Path) -> Vec<ServerProperties> {
+        let mut files = self.server_properties.clone();
+        let options =
+            LogOptions { at: None, partition_depth: ReadDepth::Listing, ..self.log_options() };
+        if !may_have_server_properties(path, &options) {
+            return files;
+        }
+
+        let evidence = collect(&[path.to_owned()], &[], &options);
+        let cluster = evidence.clusters.iter().find(|cluster| cluster.best_node().has_records());
+        for found in cluster.map(|cluster| cluster.server_properties(&[])).unwrap_or_default() {
+            if files.iter().all(|given| given.node_id() != found.node_id()) {
+                files.push(found);
+            }
+        }
+        files
+    }
+}
+
+/// A quick test, since finding out whose file it is opens every log again.
+fn may_have_server_properties(path: &Path, options: &LogOptions) -> bool {
+    let Ok(storage) = options.open_storage(path) else { return false };
+    let Ok(found) = discover(&storage, path) else { return false };
+    if !(found.server_properties_files.is_empty()
+        && found.manifests.is_empty()
+        && found.archives.is_empty())
+    {
+        return true;
+    }
+
+    // The path may be a log directory, or the metadata directory in it.
+    let names = ["server.properties", "config/server.properties", BUNDLED_SERVER_PROPERTIES];
+    let mut around =
+        std::iter::successors(Some(path.to_owned()), |dir| storage.parent(dir)).take(3);
+    around.any(|dir| names.iter().any(|name| storage.is_file(&dir.join(name))))
 }

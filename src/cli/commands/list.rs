@@ -103,15 +103,16 @@ pub(crate) fn run(
     }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
-    let files = match kind {
-        Kind::User => super::access::server_properties(args.operands.path(), global),
-        _ => global.server_properties.clone(),
-    };
     let (state, unlisted) = match kind {
-        Kind::Problem => super::check::read_diagnosed_state(args.operands.path(), &files, global)?,
+        Kind::Problem => super::check::read_diagnosed_state(
+            args.operands.path(),
+            &global.server_properties,
+            global,
+        )?,
         _ => (global.read_state(args.operands.path())?, 0),
     };
     let state = global.leak_if_exiting(state);
+    let files = global.find_server_properties(args.operands.path());
     let derived = DerivedState::with_server_properties(&state, &files).with_full_replay();
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;

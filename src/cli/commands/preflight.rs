@@ -1,5 +1,6 @@
 //! `preflight`: would an upgrade or the retirement of a controller work, and what blocks it.
 
+use super::check::premises::Premises;
 use crate::base::error::Result;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
@@ -27,7 +28,7 @@ use std::path::PathBuf;
 /// Predicts Kafka's answer. Every registered broker and controller counts, running or not. If
 /// patched Kafka, which ignores decommissioned controllers, would answer differently, both answers
 /// are shown. Static configs are checked against the target release. If `audit PATH` finds an
-/// error, a warning comes before the answer.
+/// error, a warning comes before the answer; if it forbids a start, the answer is no.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -91,6 +92,8 @@ struct Document<'a> {
     copy: CopyIdentity,
     #[serde(flatten)]
     preflight: &'a Preflight,
+    #[serde(flatten)]
+    premises: &'a Premises,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -136,32 +139,42 @@ pub(crate) fn run(
         None if args.decommission.is_empty() => &[KafkaVariant::Stock, KafkaVariant::Patched],
         Some(KafkaVariantArg::Patched) | None => &[KafkaVariant::Patched],
     };
-    let files = global.server_properties.clone();
+
     let state = global.read_state(&args.path)?;
-    super::check::audit_before_prediction(
-        &args.path,
-        |diagnosis| !diagnosis.situation.has_cluster_state(),
-        global,
-    )?;
+    let premises =
+        Premises::check(&args.path, |diagnosis| !diagnosis.situation.has_cluster_state(), global)?;
+    let files = &premises.server_properties;
     let static_voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
-        None => static_voters(state.image(), &files)?,
+        None => static_voters(state.image(), files)?,
     };
     let overrides = ClusterOverrides {
         active_controller_release: args.release,
         static_voters,
         is_past_state: global.at.is_some(),
     };
-    let preflight = preflight(&state, &request, &overrides, variants, &files);
+    let mut preflight = preflight(&state, &request, &overrides, variants, files);
+    preflight.keeps_nodes_running &= premises.unsafe_because.is_none();
+
     match args.format {
         RowFormat::Json => {
             json::print(
-                &Document { copy: CopyIdentity::new(&state, &args.path), preflight: &preflight },
+                &Document {
+                    copy: CopyIdentity::new(&state, &args.path),
+                    preflight: &preflight,
+                    premises: &premises,
+                },
                 console.out,
             )?;
         }
-        RowFormat::Text => console.show(&render::preflight_page(&preflight, args.verbose))?,
+        RowFormat::Text => {
+            let page = premises
+                .refusal_page()
+                .unwrap_or_else(|| render::preflight_page(&preflight, args.verbose));
+            console.show(&page)?;
+        }
         RowFormat::Jsonl | RowFormat::Csv => {
+            premises.note_if_unsafe(global);
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             let mut blockers =
                 preflight.variant_verdicts.iter().flat_map(|answer| &answer.blockers);

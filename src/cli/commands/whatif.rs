@@ -1,5 +1,6 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
+use super::check::premises::Premises;
 use crate::base::problem::Code;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
@@ -73,6 +74,8 @@ struct Document<'a> {
     shutdown: Option<PointInTime>,
     /// One for each broker, or one for the parts that were named.
     answers: Vec<OutageEntry<'a>>,
+    #[serde(flatten)]
+    premises: &'a Premises,
 }
 
 #[derive(Serialize)]
@@ -152,13 +155,11 @@ fn prevents_answer(diagnosis: &Diagnosis) -> bool {
 }
 
 /// The simulation takes one file for the static configs of all brokers, so a broker's is best.
-fn choose_server_properties(global: &GlobalArgs) -> Option<&ServerProperties> {
-    let files = &global.server_properties;
-    let is_of_broker = |file: &&ServerProperties| {
-        file.get_list("process.roles").is_some_and(|roles| roles.contains(&"broker"))
-    };
-    let chosen = files.iter().find(is_of_broker).or(files.first())?;
-
+fn choose_server_properties<'a>(
+    files: &'a [ServerProperties],
+    global: &GlobalArgs,
+) -> Option<&'a ServerProperties> {
+    let chosen = ServerProperties::choose_for_brokers(files)?;
     if files.len() > 1 {
         let path = chosen.path.display();
         global.queue_note(format!("all brokers are assumed to have the static configs of {path}"));
@@ -166,25 +167,36 @@ fn choose_server_properties(global: &GlobalArgs) -> Option<&ServerProperties> {
     Some(chosen)
 }
 
+fn apply_diagnosis(outage: &mut Outage<'_>, premises: &Premises) {
+    if let Some(assessment) = &premises.assessment {
+        outage.quorum.apply_outcome(&assessment.cluster, &assessment.diagnosis.outcome);
+    }
+}
+
 pub(crate) fn run(
     args: &WhatifArgs,
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let properties = choose_server_properties(global);
     let audit = rule_runner::audit_without_rules(&global.open_log(&args.path)?);
     global.warnings.warn_if_incomplete(&audit.state);
-    super::check::audit_before_prediction(&args.path, prevents_answer, global)?;
+    let premises = Premises::check(&args.path, prevents_answer, global)?;
+    let properties = choose_server_properties(&premises.server_properties, global);
+
     let state = audit.audited_state();
     let configs = EffectiveConfigs::new(state.image(), properties);
     let (outages, mut page, is_harmful) = if let Some(Components(parts)) = &args.parts {
         let failed = FailedComponents::resolve(state.image(), parts).map_err(usage_error)?;
-        let outage = Outage::simulate(configs, failed);
+        let mut outage = Outage::simulate(configs, failed);
+        apply_diagnosis(&mut outage, &premises);
         let page = outage_page(&outage);
         let is_harmful = outage.is_harmful();
         (vec![outage], page, is_harmful)
     } else {
-        let all = Outage::simulate_each_broker(configs);
+        let mut all = Outage::simulate_each_broker(configs);
+        for outage in all.values_mut() {
+            apply_diagnosis(outage, &premises);
+        }
         let path = args.path.to_string_lossy();
         let page = outage_per_broker_page(&all, |id| {
             global.suggested_command(&["whatif", &path, &id.to_string()])
@@ -195,23 +207,33 @@ pub(crate) fn run(
     match args.format {
         RowFormat::Text => {
             add_shutdown_note(&mut page, &audit);
-            console.show(&page)?;
+            premises.add_not_seen(&mut page);
+            console.show(&premises.refusal_page().unwrap_or(page))?;
         }
         RowFormat::Json => {
             let shutdown = audit.shutdown_and_prior_state.as_ref().map(|(end, _)| end.last_event);
             let answers =
                 outages.iter().map(|outage| OutageEntry { outage, partitions: outage }).collect();
             json::print(
-                &Document { copy: CopyIdentity::new(state, &args.path), shutdown, answers },
+                &Document {
+                    copy: CopyIdentity::new(state, &args.path),
+                    shutdown,
+                    answers,
+                    premises: &premises,
+                },
                 console.out,
             )?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
+            premises.note_if_unsafe(global);
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             outages.iter().flat_map(rows).try_for_each(|row| writer.write(&row, console.out))?;
         }
     }
-    Ok(Outcome::from_verdict(audit.state.defects(), is_harmful))
+    Ok(Outcome::from_verdict(
+        audit.state.defects(),
+        is_harmful || premises.unsafe_because.is_some(),
+    ))
 }
 
 #[cfg(test)]

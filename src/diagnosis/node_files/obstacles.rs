@@ -29,6 +29,7 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node, image: Option<&Ima
         )),
         (Code::BadSideFile, _) if path.ends_with("leader-epoch-checkpoint") => problem
             .fix(Fix::new("move each malformed leader-epoch-checkpoint out of the log directory")),
+        (Code::BadSideFile, _) if path.ends_with("meta.properties") => defect.clone().into(),
         (Code::MissingReplica, _) => problem.fix(Fix::new(
             "mount the disk that the link points to; if this is a copy, copy the link's target",
         )),

@@ -6,7 +6,7 @@ use super::dir_name::DirName;
 use super::ownership::find_kafka_user;
 use super::partition_dir::PartitionDir;
 use crate::base::error::{Error, Result};
-use crate::base::ids::Uuid;
+use crate::base::ids::{Offset, Uuid};
 use crate::log::{
     BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, LogOptions, MetaProperties, ReadDepth,
     SideFileError, file_name,
@@ -114,7 +114,7 @@ impl LogDir {
         };
         dir.read_partitions(&mut entries, options)?;
         dir.add_other_dirs(&entries);
-        dir.detect_missing_segments();
+        dir.is_copy_without_segments = dir.has_only_small_files();
         Ok(dir)
     }
 
@@ -181,18 +181,16 @@ impl LogDir {
         self.recovery_backup_dirs.sort();
     }
 
-    fn detect_missing_segments(&mut self) {
-        let has_segments =
-            self.partitions.iter().any(|dir| dir.newest_base_and_has_bytes.is_some());
-        for dir in &mut self.partitions {
-            let (base, has_bytes) = dir.newest_base_and_has_bytes.unwrap_or_default();
-            let reached = self.checkpoints.get(dir.topic(), dir.partition).reached();
-            let is_in_use = dir.suffix.is_none() && dir.valid_topic_id().is_some();
-            if is_in_use && !has_bytes && reached > Some(base) {
-                dir.has_lost_newest_segment = has_segments;
-                self.is_copy_without_segments = !has_segments;
-            }
+    fn has_only_small_files(&self) -> bool {
+        if self.partitions.iter().any(|dir| dir.newest_base_and_has_bytes.is_some()) {
+            return false;
         }
+        let mut in_use = self
+            .partitions
+            .iter()
+            .filter(|dir| dir.suffix.is_none() && dir.valid_topic_id().is_some());
+        in_use
+            .any(|dir| self.checkpoints.get(dir.topic(), dir.partition).reached() > Some(Offset(0)))
     }
 
     /// The directories with the name of a partition, whatever their suffix and topic id.

@@ -60,9 +60,6 @@ pub struct PartitionDir {
     pub misnamed_file: Option<Box<str>>,
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
     pub(super) newest_base_and_has_bytes: Option<(Offset, bool)>,
-    /// Whether its newest segment is empty, and begins before an offset that was checkpointed.
-    #[serde(skip)]
-    pub has_lost_newest_segment: bool,
     /// What its segments show, if they were read. A bundle also records why that failed.
     #[serde(rename = "bundledLog")]
     pub summary: Option<Box<std::result::Result<PartitionSummary, String>>>,

@@ -54,6 +54,9 @@ pub struct PartitionSummary {
     /// The byte of the newest segment at which that batch begins.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offset_jump_position: Option<u64>,
+    /// An offset before its first segment that the name of an index has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_start: Option<Offset>,
     /// An offset beyond its end that the name of an index or a producer snapshot has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_end: Option<Offset>,
@@ -86,10 +89,9 @@ impl PartitionSummary {
     // Checked with Kafka 4.4.0: retention and DeleteRecords cut the list of epochs along with the
     // log.
     pub(crate) fn lost_prefix(&self) -> Option<Range<Offset>> {
-        self.epochs
-            .first()
-            .map(|(_, start)| *start..self.start_offset)
-            .filter(|lost| !lost.is_empty())
+        let listed = self.epochs.first().map(|(_, start)| *start);
+        let start = listed.or(self.former_start)?;
+        (start < self.start_offset).then_some(start..self.start_offset)
     }
 
     /// The gaps that a log cleaner which got up to `compacted_below` does not explain, newest
@@ -135,6 +137,7 @@ impl PartitionSummary {
         summary.gaps.reverse();
 
         let end = summary.end_after_corrupt_batch.unwrap_or(summary.end_offset);
+        summary.former_start = files.indexes.first().copied().filter(|base| *base < start_offset);
         summary.former_end = files.highest_named_offset().filter(|named| *named > end);
         summary.max_producer_id = summary.max_producer_id.max(files.max_producer_id(storage)?);
         summary.epochs = match LeaderEpochs::load(storage, dir) {

@@ -12,7 +12,7 @@ impl ReplicaCopy<'_> {
         // last.
         let is_expired = self.last_epoch.is_none()
             && self.summary.start_offset > Offset(0)
-            && !self.dir.has_lost_newest_segment;
+            && self.former_end == self.end;
         let epoch = if is_expired { self.epoch_at(self.end) } else { self.last_epoch };
         (epoch, self.end)
     }

@@ -73,6 +73,15 @@ impl ServerProperties {
         dirs
     }
 
+    /// The file to take for the static configs of all brokers: the first that is not of a mere
+    /// controller.
+    pub(crate) fn choose_for_brokers(files: &[Self]) -> Option<&Self> {
+        let of_broker = files.iter().find(|file| {
+            file.get_list("process.roles").is_none_or(|roles| roles.contains(&"broker"))
+        });
+        of_broker.or(files.first())
+    }
+
     /// Its keys and values, in order.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (&str, &str)> {
         self.properties.iter().map(|(key, value)| (key.as_str(), value.as_str()))

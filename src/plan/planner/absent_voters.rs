@@ -90,7 +90,7 @@ impl Planner<'_> {
 
     /// Makes the rest of the plan depend on the voters that are not here.
     pub(super) fn require_audit_of_absent_voters(&mut self) {
-        self.plan.safety = Safety::DependsOnAbsentVoters;
+        self.plan.safety = Safety::Unknown;
         self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
     }
 

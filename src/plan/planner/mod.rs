@@ -92,7 +92,13 @@ impl Planner<'_> {
                 cause.nodes.iter().any(|&node| !self.cluster.nodes[node].has_records())
             }
             Scope::Node => {
-                matches!(code, Code::MissingLogEnd | Code::NoMetaProperties | Code::BadSideFile)
+                matches!(
+                    code,
+                    Code::MissingLogEnd
+                        | Code::NoMetaProperties
+                        | Code::BadSideFile
+                        | Code::UnexpectedDirectory
+                )
             }
             Scope::State => false,
         }

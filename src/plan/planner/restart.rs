@@ -177,7 +177,9 @@ impl Planner<'_> {
         let mut to_save: Vec<NodeIndex> = self.cluster.node_indexes().collect();
         if !stops_all && !self.diagnosis.has_code(Code::RecordsAtRisk) {
             to_save.retain(|node| {
-                self.diagnosis.actionable_causes().any(|cause| cause.nodes.contains(node))
+                self.diagnosis
+                    .actionable_causes()
+                    .any(|cause| cause.nodes.contains(node) && cause.lost_messages.is_none())
             });
         }
         self.push_backup(&to_save);
@@ -198,9 +200,7 @@ impl Planner<'_> {
 
         let condition = match self.plan.safety {
             Safety::Safe => None,
-            Safety::DependsOnAbsentVoters => {
-                Some(Condition::VotersLost { voters: self.cluster.absent_voters() })
-            }
+            Safety::Unknown => Some(Condition::VotersLost { voters: self.cluster.absent_voters() }),
             Safety::DoNotStart => Some(Condition::LossAccepted),
         };
         self.push_edits(&order.to_refetch, condition.as_ref());

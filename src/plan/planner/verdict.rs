@@ -121,7 +121,7 @@ impl Planner<'_> {
         if self.plan.safety == Safety::Safe
             && (rests_on_assumption || may_lack_records || self.cluster.is_series())
         {
-            self.plan.safety = Safety::DependsOnAbsentVoters;
+            self.plan.safety = Safety::Unknown;
         }
     }
 }

@@ -162,11 +162,10 @@ pub(super) fn alter_configs_step(
         .then(|| format_properties(to_set));
     let change = ConfigChange {
         entity: target.to_vec(),
-        set: to_set
-            .iter()
-            .filter(|_| file.is_none())
-            .map(|(key, value)| (key.to_string(), value.clone()))
-            .collect(),
+        set: match file {
+            Some(_) => Vec::new(),
+            None => to_set.iter().map(|(key, value)| (key.to_string(), value.clone())).collect(),
+        },
         add_config_file: file.as_ref().map(|_| TEMP_FILE_VARIABLE.to_owned()),
         delete: to_delete.iter().map(ToString::to_string).collect(),
         is_sent_to_controllers: false,

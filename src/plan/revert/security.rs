@@ -133,8 +133,9 @@ fn supported_operation_name(kind: AclResourceType, operation: AclOperation) -> O
         R::USER => &[O::CREATE_TOKENS, O::DESCRIBE_TOKENS],
         _ => &[],
     };
-    let name = operation
-        .name()
-        .filter(|_| operation == O::ALL_OPERATIONS || supported.contains(&operation))?;
+    if operation != O::ALL_OPERATIONS && !supported.contains(&operation) {
+        return None;
+    }
+    let name = operation.name()?;
     Some(name.to_lowercase().split('_').map(capitalize).collect())
 }

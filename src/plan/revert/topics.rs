@@ -67,7 +67,9 @@ impl TopicChanges {
                 change.moved_partitions.extend(
                     differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number),
                 );
-                change.partitions_with_new_leader.extend(differs(&["leader"]).then_some(number));
+                if differs(&["leader"]) {
+                    change.partitions_with_new_leader.insert(number);
+                }
             }
         }
     }

@@ -104,17 +104,14 @@ impl Adviser<'_> {
             let levels: Vec<_> = levels
                 .map(|FeatureChange { feature, level, .. }| (feature.clone(), *level))
                 .collect();
-            let command = match self
-                .request
-                .release_as_typed
-                .clone()
-                .filter(|_| changes == self.request.changes)
-            {
-                _ if levels.is_empty() => return None,
-                Some(version) => {
+            if levels.is_empty() {
+                return None;
+            }
+            let command = match self.request.release_as_typed.clone() {
+                Some(version) if changes == self.request.changes => {
                     AdminCommand::UpdateFeaturesToRelease { update, version, only_metadata_version }
                 }
-                None => AdminCommand::UpdateFeatures(update, levels),
+                _ => AdminCommand::UpdateFeatures(update, levels),
             };
             Some(command.command(self.endpoints))
         };
@@ -305,11 +302,13 @@ impl Adviser<'_> {
             let edit = format!(
                 "take controller {id} out of controller.quorum.voters on every node, and stop it"
             );
-            steps.extend(self.cluster.static_voters.ids.contains(&id).then(|| Fix::new(edit)));
+            if self.cluster.static_voters.ids.contains(&id) {
+                steps.push(Fix::new(edit));
+            }
         }
-        steps.extend(
-            (outcome != RetirementOutcome::Unchanged).then(|| self.retirement_fix(kind, id)),
-        );
+        if outcome != RetirementOutcome::Unchanged {
+            steps.push(self.retirement_fix(kind, id));
+        }
         steps
     }
 

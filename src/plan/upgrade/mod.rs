@@ -4,6 +4,7 @@
 
 mod advice;
 mod remedy;
+mod side_effects;
 #[cfg(test)]
 mod tests;
 
@@ -30,7 +31,8 @@ pub(crate) struct Preflight {
     /// Whether Kafka carries out the whole request, by the first of `variants`; null if records
     /// that could not be applied may change a yes.
     pub accepted: Option<bool>,
-    /// False if a voter would be retired, or a node would not start on the target release.
+    /// False if a voter would be retired, a node would not start on the target release, the request
+    /// breaks something, or the cluster must not be started at all.
     #[serde(rename = "safe")]
     pub keeps_nodes_running: bool,
     #[serde(skip)]
@@ -42,6 +44,8 @@ pub(crate) struct Preflight {
     #[serde(rename = "variants")]
     pub variant_verdicts: Vec<VariantVerdict>,
     pub configs: StaticConfigCheck,
+    /// What stops working although Kafka accepts the request, each as a clause.
+    pub breaks: Vec<String>,
     /// One per downgraded feature.
     pub losses: Vec<DowngradeLoss>,
     /// Notes for the operator that do not affect the decision.
@@ -108,8 +112,8 @@ impl Preflight {
             |fix: &&Fix| self.variant_verdicts.iter().all(|answer| answer.fixes.contains(fix));
         steps.extend(first.fixes.iter().filter(is_shared).cloned());
         for answer in &self.variant_verdicts {
-            let own = answer.fixes.iter().filter(|fix| !is_shared(fix));
-            steps.extend(own.map(|fix| fix.clone().when(answer.variant.label())));
+            let specific = answer.fixes.iter().filter(|fix| !is_shared(fix));
+            steps.extend(specific.map(|fix| fix.clone().when(answer.variant.label())));
         }
         if self.accepted.is_some() {
             steps.extend(
@@ -164,12 +168,18 @@ pub(crate) fn preflight(
         retirements,
         variant_verdicts: variants,
         configs,
+        breaks: Vec::new(),
         losses,
         notes,
         steps,
     };
     let accepted = accepted && !preflight.is_kraft_version_ignored();
     preflight.accepted = (!accepted || state.newer_kafka_records().count == 0).then_some(accepted);
+    for effect in side_effects::find_side_effects(image, &preflight) {
+        preflight.keeps_nodes_running = false;
+        preflight.breaks.push(effect.description);
+        preflight.steps.push(effect.prevention);
+    }
     if !preflight.retirements.iter().any(Retirement::is_impossible) {
         preflight.steps.extend(preflight.feature_update_steps());
     }

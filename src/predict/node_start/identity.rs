@@ -4,8 +4,9 @@
 use crate::base::error::Location;
 use crate::base::ids::Uuid;
 use crate::base::problem::{Code, Defect, Severity, StartupEffect};
-use crate::evidence::Node;
 use crate::evidence::log_dirs::{LogDir, MetaPropertiesError};
+use crate::evidence::{Cluster, Node};
+use crate::log::EMPTY_FILE_MESSAGE;
 use std::collections::HashMap;
 
 pub(super) fn check_identities(node: &Node) -> Vec<Defect> {
@@ -22,6 +23,33 @@ pub(super) fn check_identities(node: &Node) -> Vec<Defect> {
     defects
 }
 
+/// Finds the disks of other nodes at the paths that a node is configured with.
+pub(super) fn check_foreign_disks(node: &Node, cluster: &Cluster) -> Vec<Defect> {
+    let Some(config) = &node.config else { return Vec::new() };
+    let Some(id) = config.node_id() else { return Vec::new() };
+    let configured = config.metadata_and_log_dirs();
+
+    let mut defects = Vec::new();
+    // The check of the configuration covers the disk with the metadata.
+    for disk in cluster.log_dirs().filter(|disk| *disk.path != *node.path()) {
+        let is_beside = disk.path.parent() == node.path().parent();
+        let is_in_its_place = configured.iter().any(|named| {
+            **named == *disk.path || (is_beside && named.file_name() == disk.path.file_name())
+        });
+        if is_in_its_place
+            && let Some(owner) = disk.node_id()
+            && owner != id
+        {
+            let summary = format!("log directory {} belongs to node {owner}", disk.path.display());
+            defects.push(
+                mismatch(disk, summary)
+                    .expected_found(format!("node.id {id}"), format!("node.id {owner}")),
+            );
+        }
+    }
+    defects
+}
+
 fn check_formatted(dir: &LogDir) -> Option<Defect> {
     match &dir.meta_properties {
         // Kafka may have access that this user lacks.
@@ -32,6 +60,10 @@ fn check_formatted(dir: &LogDir) -> Option<Defect> {
             let defect = Defect::new(Code::BadSideFile, identity_file(dir), summary)
                 .severity(Severity::Error)
                 .kafka_behavior("treats the log directory as failed, or refuses to start");
+            // Checked with Kafka 4.4.0: it parses an empty file, and then misses the node id.
+            if reason.contains(EMPTY_FILE_MESSAGE) {
+                return Some(defect.startup_effect(StartupEffect::Refuses, "refuses to start"));
+            }
             Some(defect)
         }
     }

@@ -25,7 +25,7 @@ named! {
         /// All its log directories are formatted, for the same node and cluster.
         Identity = "identity" => "meta.properties",
         /// Kafka's user can write to them.
-        SpaceAndRights = "space-and-rights" => "free space and file permissions",
+        SpaceAndRights = "space-and-rights" => "free space, file permissions",
         /// Its metadata log loads.
         MetadataLog = "metadata-log" => "the metadata log",
         /// Its release supports the records in that log.
@@ -96,6 +96,8 @@ impl NodeStart {
         };
 
         start.add_obstacles(node, StartCondition::Identity, identity::check_identities(node));
+        let foreign_disks = identity::check_foreign_disks(node, election.cluster);
+        start.add_obstacles(node, StartCondition::Identity, foreign_disks);
         start.add_obstacles(node, StartCondition::SpaceAndRights, owners::check_owners(node));
         let full_disks = node.log_dirs.iter().filter_map(check_free_space);
         start.add_obstacles(node, StartCondition::SpaceAndRights, full_disks);

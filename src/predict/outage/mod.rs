@@ -6,8 +6,11 @@
 //! without copying the image.
 
 mod component;
+mod quorum;
 
 pub use component::{Component, FailedComponents};
+pub use quorum::QuorumOutcome;
+pub(crate) use quorum::find_shared_voter_address;
 
 use crate::image::{Image, Partition, PartitionView, Topic};
 use crate::kafka::features::ELR_VERSION;
@@ -65,26 +68,6 @@ pub struct ElectionOutcome {
     pub isr: Vec<i32>,
     /// The replicas that could lead.
     pub candidates: LeaderCandidates,
-}
-
-/// The quorum of controllers.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "camelCase")]
-pub struct QuorumOutcome {
-    /// All voters; empty if unknown.
-    pub all: Vec<i32>,
-    /// The voters not known to be gone.
-    pub remaining: Vec<i32>,
-    /// Remaining voters that may be in a failed rack: the metadata has no racks for controllers.
-    #[serde(rename = "unknownRack")]
-    pub voters_with_unknown_rack: Vec<i32>,
-    /// The size of a majority.
-    pub majority: usize,
-    /// Whether the leader is gone; `None` if unknown.
-    pub leader_gone: Option<bool>,
-    /// Whether a majority remains; `None` if unknown.
-    pub has_majority: Option<bool>,
 }
 
 /// A cluster without some of its parts.
@@ -180,20 +163,29 @@ impl<'a> Outage<'a> {
             counts_by_impact: BTreeMap::new(),
             new_leaders_by_broker: BTreeMap::new(),
             affected_partitions: Vec::new(),
-            quorum: predict_quorum(image, &failed),
+            quorum: QuorumOutcome::predict(image, &failed),
             failed,
         }
     }
 
     fn check_partition(&mut self, topic: &'a Arc<Topic>, view: &PartitionView<'a>) {
         let partition = view.partition;
-        if !self.replica_failures(view).any(|(_, lost)| lost) {
+        let failed = self.replica_failures(view).filter(|(_, lost)| *lost).count();
+        if failed == 0 {
             return;
         }
         self.partitions_losing_replica += 1;
-        let outcome = self.elect_leader(topic, view);
+
+        // Most partitions only lose a follower that they can spare, which needs no election.
         let min_isr = self.min_isr.for_partition(topic, partition);
         let is_under_min_isr = |count: usize| i32::try_from(count).unwrap_or(i32::MAX) < min_isr.0;
+        let keeps_leader = !partition.is_offline()
+            && self.replica_failures(view).any(|(id, lost)| id == partition.leader().0 && !lost);
+        if keeps_leader && !is_under_min_isr(partition.isr_count().saturating_sub(failed)) {
+            return;
+        }
+
+        let outcome = self.elect_leader(topic, view);
         let leader_after = outcome.leader;
         let impact = if partition.is_offline() {
             self.already_offline += 1;
@@ -315,7 +307,9 @@ impl<'a> Outage<'a> {
 
     /// Whether partitions are harmed, or the quorum is lost.
     pub fn is_harmful(&self) -> bool {
-        !self.affected_partitions.is_empty() || self.quorum.has_majority == Some(false)
+        !self.affected_partitions.is_empty()
+            || self.quorum.has_majority == Some(false)
+            || self.quorum.is_at_risk()
     }
 
     /// Whether a failed broker is fenced already.
@@ -335,27 +329,4 @@ impl<'a> Outage<'a> {
 /// The worst first, then by topic and number.
 fn compare_worst_first(a: &AffectedPartition<'_>, b: &AffectedPartition<'_>) -> Ordering {
     (a.impact, a.topic.name(), a.partition.id()).cmp(&(b.impact, b.topic.name(), b.partition.id()))
-}
-
-// Kafka: VoterSet and LeaderState.updateHighWatermark require more than half of the voters.
-fn predict_quorum(image: &Image, failed: &FailedComponents) -> QuorumOutcome {
-    let all = component::voter_ids(image);
-    let remaining: Vec<i32> =
-        all.iter().copied().filter(|id| !failed.controllers.contains(id)).collect();
-    let voters_with_unknown_rack: Vec<i32> = remaining
-        .iter()
-        .copied()
-        .filter(|id| failed.voters_with_unknown_rack.contains(id))
-        .collect();
-    let majority = if all.is_empty() { 0 } else { all.len() / 2 + 1 };
-    let has_majority = match remaining.len() {
-        _ if all.is_empty() => None,
-        count if count < majority => Some(false),
-        count => (count - voters_with_unknown_rack.len() >= majority).then_some(true),
-    };
-    let leader_gone = match image.quorum().leader_history().last().map(|last| last.leader.0) {
-        Some(id) if failed.voters_with_unknown_rack.contains(&id) => None,
-        leader => Some(leader.is_some_and(|id| failed.controllers.contains(&id))),
-    };
-    QuorumOutcome { all, remaining, voters_with_unknown_rack, majority, leader_gone, has_majority }
 }

@@ -1,6 +1,5 @@
 //! A plan as people read it: what it loses, then its steps.
 
-use crate::base::problem::Command;
 use crate::plan::{Action, Assessment, Safety};
 use crate::render::{Row, Tone};
 
@@ -60,18 +59,6 @@ fn rows_of_steps(
         previous = Some(step);
     }
     rows
-}
-
-/// A row for each instruction, with its command below it.
-pub(super) fn numbered_steps<'a>(
-    steps: impl Iterator<Item = (String, Option<&'a Command>)>,
-) -> Vec<Row> {
-    let rows = steps.enumerate().flat_map(|(index, (text, command))| {
-        [Row::new(format!("step {}", index + 1), text)]
-            .into_iter()
-            .chain(command.map(|line| Row::command("", line)))
-    });
-    rows.collect()
 }
 
 /// The advice for one cause, each fix under its condition.

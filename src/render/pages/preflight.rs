@@ -1,6 +1,5 @@
 //! The page of `preflight`: yes or no, what blocks it, and what to type.
 
-use super::plan::numbered_steps;
 use super::whatif::capped_rows;
 use crate::base::problem::Fix;
 use crate::base::text::{Thousands, ZonedRfc3339, join_and};
@@ -25,6 +24,8 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     };
     let layout = PreflightPageBuilder { preflight, main_verdict };
     let (headline, is_about_nodes) = layout.headline_and_names_blockers();
+    let other_breaks: Vec<_> =
+        preflight.breaks.iter().filter(|text| !headline.contains(*text)).collect();
     page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
 
     let mut rows = Vec::new();
@@ -46,13 +47,11 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         }
     }
     rows.extend(layout.refused_config_rows());
+    rows.extend(
+        other_breaks.into_iter().map(|text| Row::new("breaks", text).with_tone(Tone::Error)),
+    );
     rows.extend(others.iter().filter_map(|other| layout.differing_variant_row(other)));
-    let describe = |fix: &Fix| {
-        fix.when.map_or_else(|| fix.action.clone(), |when| format!("{when}: {}", fix.action))
-    };
-    rows.extend(numbered_steps(
-        preflight.steps.iter().map(|fix| (describe(fix), fix.command.as_ref())),
-    ));
+    rows.extend(step_rows(&preflight.steps));
     let effects = preflight
         .retirements
         .iter()
@@ -67,6 +66,25 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         layout.add_details(&mut page);
     }
     page
+}
+
+/// The ways for stock and for patched Kafka are alternatives, so they get a label and no number.
+fn step_rows(steps: &[Fix]) -> Vec<Row> {
+    let mut rows = Vec::new();
+    let mut is_after_alternative = false;
+    for (number, fix) in (1..).zip(steps) {
+        let label = match fix.when {
+            Some(variant) => variant.to_owned(),
+            None if is_after_alternative => "then".to_owned(),
+            None => format!("step {number}"),
+        };
+        is_after_alternative |= fix.when.is_some();
+        rows.push(Row::new(label, &fix.action));
+        if let Some(command) = &fix.command {
+            rows.push(Row::command("", command));
+        }
+    }
+    rows
 }
 
 struct PreflightPageBuilder<'a> {
@@ -110,6 +128,8 @@ impl PreflightPageBuilder<'_> {
             )
         } else if !main_verdict.blockers.is_empty() {
             return (self.blocked_headline(), true);
+        } else if let Some(broken) = preflight.breaks.first() {
+            format!("Accepted, but unsafe: {broken}.")
         } else {
             format!("{}.", self.accepted_headline())
         };

@@ -1,7 +1,7 @@
 //! The page of `whatif`.
 
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
 use crate::diagnosis::rule_runner::Audit;
 use crate::predict::outage::{AffectedPartition, Impact, Outage, QuorumOutcome};
 use crate::render::{Page, Row, Tone};
@@ -67,15 +67,18 @@ pub(crate) fn outage_per_broker_page(
     });
     let mut rows = capped_rows(rows);
     if let Some(first) = all.values().next() {
-        let QuorumOutcome { all: voters, majority, .. } = &first.quorum;
+        let QuorumOutcome { all: voters, majority, broken, shared_address, .. } = &first.quorum;
         let text = match voters.len() {
             0 => "unknown: the log names no voters".to_owned(),
             1 => format!(
                 "{}, the only voter: the metadata cannot change without it",
                 join_and(voters)
             ),
-            _ if voters.len() > *majority => {
-                format!("any one of {} can be switched off", join_and(voters))
+            _ if voters.len() > majority + broken.len() && shared_address.is_none() => {
+                format!(
+                    "any one of {} can be switched off, if the others are healthy",
+                    join_and(voters)
+                )
             }
             _ => format!("none can be switched off (voters {})", join_and(voters)),
         };
@@ -103,16 +106,31 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
         };
         counted(Thousands(*count), &format!("partition {one}"), &format!("partitions {many}"))
     });
-    let quorum = (outage.quorum.has_majority == Some(false))
-        .then(|| "the controllers lose their majority".to_owned());
-    let all: Vec<String> = partitions.chain(quorum).collect();
-    match (all.as_slice(), outage.new_leaders_by_broker.values().sum()) {
-        ([], 0) => "nothing stops".to_owned(),
-        ([], leaders) => {
-            let leaders = counted(Thousands(leaders), "partition gets", "partitions get");
-            format!("nothing stops; {leaders} another leader")
-        }
-        (all, _) => join_and(all),
+    let mut harms: Vec<String> = partitions.collect();
+    let quorum = &outage.quorum;
+    if quorum.has_majority == Some(false) {
+        harms.push("the controllers lose their majority".to_owned());
+    } else if quorum.is_at_risk() {
+        harms.push("the controllers may not elect a new leader".to_owned());
+    }
+    if !harms.is_empty() {
+        return join_and(harms);
+    }
+
+    let mut text = "nothing stops".to_owned();
+    if quorum.relies_on_unseen_voters() {
+        let is = if quorum.not_seen.len() == 1 { "is" } else { "are" };
+        text = format!(
+            "the quorum survives if {} {is} healthy, which these files do not show",
+            join_with_noun("voter", &quorum.not_seen)
+        );
+    }
+    match outage.new_leaders_by_broker.values().sum() {
+        0 => text,
+        count => format!(
+            "{text}; {} another leader",
+            counted(Thousands(count), "partition gets", "partitions get")
+        ),
     }
 }
 
@@ -213,11 +231,16 @@ fn join_or(all: &[i32]) -> String {
 }
 
 fn quorum_row(voters: &QuorumOutcome) -> Row {
-    let left = voters.remaining.len();
+    let left = voters.votes();
     let all = counted(voters.all.len(), "voter", "voters");
     let counts = format!("{left} of {all} left, {} needed", voters.majority);
     match voters.has_majority {
         None if voters.all.is_empty() => Row::new("quorum", "unknown: the log names no voters"),
+        None if voters.is_at_risk() => {
+            let address = voters.shared_address.as_deref().unwrap_or_default();
+            Row::new("quorum", format!("{counts}, but several have the address {address}"))
+                .with_tone(Tone::Error)
+        }
         None => {
             let unplaced = join_and(&voters.voters_with_unknown_rack);
             let first = voters.voters_with_unknown_rack.first().copied().unwrap_or_default();

@@ -26,7 +26,7 @@ fn alarms(assessment: &Assessment) -> Vec<(Code, Severity)> {
 
 #[test]
 fn each_fault_raises_one_alarm() {
-    use Safety::{DependsOnAbsentVoters, DoNotStart, Safe};
+    use Safety::{DoNotStart, Safe, Unknown};
     use Severity::{Error, Warning};
     for (name, code, severity, safety) in [
         (
@@ -64,12 +64,7 @@ fn each_fault_raises_one_alarm() {
             DoNotStart,
         ),
         ("segments/one-fault-many-symptoms/bootstrap-of-zeros", Code::BadSideFile, Error, Safe),
-        (
-            "segments/one-fault-many-symptoms/all-files-empty",
-            Code::MissingLogEnd,
-            Error,
-            DependsOnAbsentVoters,
-        ),
+        ("segments/one-fault-many-symptoms/all-files-empty", Code::MissingLogEnd, Error, Unknown),
         ("elections/started-but-never-elected/no-leader", Code::NeverElected, Warning, Safe),
         ("elections/started-but-never-elected/two-ids", Code::ClusterIdMismatch, Error, Safe),
         ("snapshots/stale-value/stale", Code::SnapshotDiffersFromLog, Error, Safe),
@@ -422,7 +417,8 @@ fn suggested_commands_keep_the_server_properties() {
     let flag = format!("--server-properties {}", arg(&file));
     for (command, count) in [("whatif", 1), ("info", 2)] {
         let ran = kraftlens([command, arg(&dir), "--server-properties", arg(&file)]);
-        assert_eq!(ran.out.lines().last().unwrap().matches(&flag).count(), count, "{}", ran.out);
+        let suggestion = ran.out.lines().rfind(|line| line.contains("`kraftlens ")).unwrap();
+        assert_eq!(suggestion.matches(&flag).count(), count, "{}", ran.out);
         assert_eq!(ran.out.contains("kraftlens audit"), command == "info", "{}", ran.out);
     }
 }

@@ -82,9 +82,7 @@ fn check(scenario: Scenario) -> Result<(), String> {
     scenario.write(root, PORT);
     let assessment = assess_dir(root);
     let plan = &assessment.plan;
-    if plan.safety == Safety::DependsOnAbsentVoters
-        || (plan.safety == Safety::Safe) != plan.loss.is_empty()
-    {
+    if plan.safety == Safety::Unknown || (plan.safety == Safety::Safe) != plan.loss.is_empty() {
         return Err(format!(
             "all voters are here, but the plan is {:?} with {:?}",
             plan.safety, plan.loss

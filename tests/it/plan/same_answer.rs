@@ -72,8 +72,10 @@ fn differences(input: &Path) -> Vec<&'static str> {
     let mut answers = vec![("tar", ask("audit", &[tar])), ("info", ask("info", &as_one_dir))];
     // The topics' data in a pipe is not kept. The answer may then lack what only that shows, but
     // has to say so.
-    let needs_segments = items(&document["clusters"])
-        .any(|cluster| items(&cluster["start"]["partitions"]).next().is_some());
+    let needs_segments = items(&document["clusters"]).any(|cluster| {
+        items(&cluster["start"]["partitions"]).next().is_some()
+            || !crate::cli::steps(cluster, "recover").is_empty()
+    });
     if !(needs_segments && from_stdin.contains("the segments of some partitions")) {
         answers.push(("stdin", conclusions(&serde_json::from_str(&from_stdin).unwrap())));
     }

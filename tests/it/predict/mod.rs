@@ -3,6 +3,8 @@
 pub(crate) mod outage;
 #[cfg(feature = "cli")]
 pub(crate) mod outcome;
+#[cfg(feature = "cli")]
+pub(crate) mod premises;
 pub(crate) mod real_starts;
 #[cfg(feature = "cli")]
 pub(crate) mod upgrade;

@@ -178,7 +178,7 @@ fn broker_by_itself_does_not_show_whether_its_start_is_safe() {
     drill.remove("broker-5/data/orders-1");
     let answer = assess_path(&drill.path("broker-5"));
     assert_eq!(alarms(&answer), [(Severity::Warning, "missing-replica")]);
-    assert_eq!(answer.plan.safety, Safety::DependsOnAbsentVoters);
+    assert_eq!(answer.plan.safety, Safety::Unknown);
 }
 
 #[test]
@@ -263,7 +263,7 @@ fn no_start_of_a_series_of_backups_is_called_safe() {
         copy_dir(&root.join("n1"), &root.join("n2-earlier"));
         fs::copy(root.join("n2/meta.properties"), root.join("n2-earlier/meta.properties")).unwrap();
     });
-    assert_eq!(series.plan.safety, Safety::DependsOnAbsentVoters);
+    assert_eq!(series.plan.safety, Safety::Unknown);
 }
 
 #[test]
@@ -334,5 +334,60 @@ fn broker_can_lead_until_a_majority_knows_that_it_left_the_isr() {
             partition_change(1).set("TopicId", topic).set("Leader", 4).set("Isr", vec![4, 6]);
         append_records(&drill, voters, &[(0, change)]);
         assert_eq!(only_partition(&assess_path(drill.root())).possible_leaders, leaders);
+    }
+}
+
+#[test]
+fn index_shows_a_lost_first_segment_without_the_list_of_epochs() {
+    let drill = Drill::healthy();
+    let dir = drill.path("broker-4/data/orders-1");
+    let segment = dir.join("00000000000000000000.log");
+    fs::write(dir.join("00000000000000000010.log"), &fs::read(&segment).unwrap()[BATCH_BYTES..])
+        .unwrap();
+    fs::remove_file(&segment).unwrap();
+    fs::remove_file(dir.join("leader-epoch-checkpoint")).unwrap();
+    assert_eq!(only_partition(&assess_path(drill.root())).at_risk, offsets(0..10));
+}
+
+#[test]
+fn blank_time_index_costs_messages_only_if_kafka_trusts_it() {
+    let drill = Drill::healthy();
+    fs::write(drill.path("broker-4/data/refunds-0/00000000000000000000.timeindex"), [0; 24])
+        .unwrap();
+    assert!(assess_path(drill.root()).diagnosis.outcome.partitions.is_empty());
+
+    fs::write(drill.path("broker-4/data/.kafka_cleanshutdown"), "").unwrap();
+    let outcome = assess_path(drill.root()).diagnosis.outcome;
+    let (_, replica) = outcome
+        .incomplete_replicas()
+        .find(|(partition, _)| partition.name() == "refunds-0")
+        .unwrap();
+    assert_eq!(replica.fault, ReplicaFault::StaleTimeIndex);
+    // Its indexes are padded too, but it has retention.ms=-1.
+    assert!(outcome.partitions.iter().all(|partition| partition.topic != "orders"));
+}
+
+#[test]
+fn data_disks_in_each_others_machines_stop_both_brokers() {
+    let nodes = case("disks/new-data-disk-beside-the-metadata/last-in-sync");
+    for is_swapped in [false, true] {
+        let answer = assess_changed(&nodes, |root| {
+            for id in [4, 5] {
+                let text = format!("node.id={id}\nmetadata.log.dir=/disk-1\nlog.dirs=/disk-2\n");
+                fs::write(
+                    root.join(format!("broker-{id}/server.properties")),
+                    text + "controller.quorum.voters=1@ctl-1.example:9093\n",
+                )
+                .unwrap();
+            }
+            if is_swapped {
+                fs::rename(root.join("broker-4/disk-2"), root.join("away")).unwrap();
+                fs::rename(root.join("broker-5/disk-2"), root.join("broker-4/disk-2")).unwrap();
+                fs::rename(root.join("away"), root.join("broker-5/disk-2")).unwrap();
+            }
+        });
+        let comes_up: Vec<_> =
+            answer.diagnosis.outcome.nodes.iter().map(|node| node.comes_up()).collect();
+        assert_eq!(comes_up, [true, !is_swapped, !is_swapped], "{}", describe(&answer));
     }
 }

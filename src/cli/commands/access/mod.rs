@@ -8,11 +8,11 @@ use crate::cli::args::at_flag::{AtArg, FromToArgs};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
-use crate::evidence::{IncompleteState, collect};
+use crate::evidence::IncompleteState;
 use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::kafka::codes::AclOperation;
-use crate::log::{BaseSnapshot, ServerProperties};
+use crate::log::BaseSnapshot;
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
@@ -22,7 +22,7 @@ use crate::render::pages::access::{
 use crate::render::{Page, Tone};
 use clap::{Args, ValueEnum};
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 /// Show who may do what, through which ACL, and since when
 ///
@@ -101,7 +101,7 @@ pub(crate) fn run(
     let filter = question::parse_filter(args)?;
     let bounds = args.bounds.resolve(&args.path, global)?;
     let state = global.leak_if_exiting(global.read_state(&args.path)?);
-    let files = server_properties(&args.path, global);
+    let files = global.find_server_properties(&args.path);
     let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let coverage = Coverage::of_log(&log);
     let history = global.leak_if_exiting(AccessHistory::replay(&log, state.image(), &files));
@@ -145,16 +145,6 @@ pub(crate) fn run(
         outcome.is_negative_verdict = answer == Answer::No && !outcome.has_failed;
     }
     Ok(outcome)
-}
-
-/// The files that were given, and those beside the log directories.
-pub(super) fn server_properties(path: &Path, global: &GlobalArgs) -> Vec<ServerProperties> {
-    let given = &global.server_properties;
-    let evidence = collect(&[path.to_owned()], given, &global.with_moment(None).log_options());
-    match evidence.clusters.iter().find(|cluster| cluster.best_node().has_records()) {
-        Some(cluster) => cluster.server_properties(given),
-        None => given.clone(),
-    }
 }
 
 fn is_incomplete(state: &State) -> bool {

@@ -4,13 +4,13 @@
 mod args;
 mod json;
 mod junit;
+pub(super) mod premises;
 mod text;
 
 pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
-use crate::base::problem::Severity;
-use crate::base::text::Escaped;
+
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{
@@ -18,7 +18,7 @@ use crate::cli::exit_status::{
 };
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
-use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Diagnosis, Scope, diagnose};
+use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Scope, diagnose};
 use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::image::State;
 use crate::log::ServerProperties;
@@ -134,40 +134,12 @@ pub(crate) fn assess_paths(
         !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none()
     }) {
         assessment.plan = Plan {
-            safety: Safety::DependsOnAbsentVoters,
+            safety: Safety::Unknown,
             steps: Vec::new(),
             ..std::mem::take(&mut assessment.plan)
         };
     }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
-}
-
-/// Checks what a prediction takes for granted. Fails if `prevents_answer`, and warns if `audit`
-/// finds another error.
-pub(crate) fn audit_before_prediction(
-    path: &Path,
-    prevents_answer: impl Fn(&Diagnosis) -> bool,
-    global: &GlobalArgs,
-) -> Result<(), Failure> {
-    // Here --server-properties may be any node's file, but `audit` would check it against the node
-    // at PATH.
-    let mut global = global.clone();
-    global.properties_paths.clear();
-    global.server_properties.clear();
-    let all = assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), &global)?.clusters;
-    let audit = global.suggested_command(&["audit", &path.to_string_lossy()]);
-    if let Some(first) = all.first()
-        && all.iter().all(|each| prevents_answer(&each.diagnosis))
-    {
-        let message = format!("no prediction is possible. {}", Escaped(&first.headline()));
-        return Err(Failure::Other { message, hint: Some(format!("see `{audit}`")) });
-    }
-    for assessment in
-        all.iter().filter(|each| each.diagnosis.worst_severity() == Some(Severity::Error))
-    {
-        global.warnings.push_unique(format!("`{audit}` finds an error: {}", assessment.headline()));
-    }
-    Ok(())
 }
 
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.

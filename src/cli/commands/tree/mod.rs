@@ -51,8 +51,8 @@ impl TreeCommand {
         let root = WorkingDir::root(Tree::new(&state, global.secrets_mode()));
         let outcome = match self {
             // As in the browser, a page also knows the files beside the log directories.
-            Self::Cat(args) if args.is_text() => {
-                let files = super::access::server_properties(&args.entries.path, global);
+            Self::Cat(args) => {
+                let files = global.find_server_properties(&args.entries.path);
                 cat::show(args, root, &files, console)?
             }
             _ => self.show(root, global, console)?,
