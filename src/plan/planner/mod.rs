@@ -107,6 +107,10 @@ impl Planner<'_> {
     /// No file is edited, but a start may still cost partitions.
     fn plan_start_without_repair(&mut self) {
         let outcome = &self.diagnosis.outcome;
+        if self.may_lose_only_uncommitted_records() {
+            self.plan.safety = Safety::Unknown;
+            return;
+        }
         self.forbid_start_if_lossy(outcome);
 
         let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
@@ -119,6 +123,14 @@ impl Planner<'_> {
         {
             self.push(Action::Start { nodes: self.nodes_to_start() }, None);
         }
+    }
+
+    /// Whether a copy has records that the voters here lack, although no file or quorum has a
+    /// problem. An absent leader may have given them to an observer, and not have committed them.
+    fn may_lose_only_uncommitted_records(&self) -> bool {
+        !self.diagnosis.outcome.loss.offsets.is_empty()
+            && self.may_have_absent_voters()
+            && self.diagnosis.actionable_causes().all(|cause| cause.scope == Scope::State)
     }
 
     fn plan_repair(&mut self) {

@@ -71,7 +71,10 @@ impl StartupEvent {
 impl StartupPrediction {
     /// Predicts the next start of a node from its files.
     pub fn predict(node: &Node) -> Self {
-        let recovery = node.log.simulate_recovery().and_then(Result::ok);
+        // The recovery lists the directory again, which may have been removed since it was read.
+        let is_still_there = node.log.dir().is_some_and(|dir| node.log.storage().is_dir(dir));
+        let recovery =
+            if is_still_there { node.log.simulate_recovery().and_then(Result::ok) } else { None };
         let events = startup_events(
             &node.log,
             node.defects(),

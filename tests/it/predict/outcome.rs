@@ -391,3 +391,27 @@ fn data_disks_in_each_others_machines_stop_both_brokers() {
         assert_eq!(comes_up, [true, !is_swapped, !is_swapped], "{}", describe(&answer));
     }
 }
+
+#[test]
+fn record_that_only_an_observer_has_is_in_doubt_while_a_voter_is_absent() {
+    let drill = Drill::healthy();
+    let change = crate::support::builder::config(2, "orders", "retention.ms", Some("-1"));
+    append_records(&drill, &[4], &[(0, change)]);
+    assert_eq!(codes(&assess_path(drill.root()))[0], "records-at-risk");
+
+    drill.remove("controller-3");
+    // Their addresses were renamed, which is a problem of its own.
+    drill.remove("controller-1/server.properties");
+    drill.remove("controller-2/server.properties");
+    let answer = assess_path(drill.root());
+    assert_eq!(answer.plan.safety, Safety::Unknown, "{}", describe(&answer));
+}
+
+#[test]
+fn directory_that_is_removed_after_reading_is_judged_as_it_was_read() {
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&case("quorum/single-voter-commits-everything/one-voter"), temp.path());
+    let found = evidence(&[temp.path().to_owned()], &[]);
+    drop(temp);
+    assert_eq!(assess_only(found, &Default::default()).plan.loss.offsets, []);
+}
