@@ -19,6 +19,8 @@ mod history;
 #[path = "../support/hostile/mod.rs"]
 mod hostile;
 mod image;
+#[cfg(feature = "cli")]
+mod laws;
 mod log;
 mod model;
 mod plan;

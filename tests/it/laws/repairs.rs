@@ -1,0 +1,137 @@
+//! The laws of `recover` and `apply`.
+
+use super::acknowledged::Offsets;
+use super::cluster::Cluster;
+use super::disaster::Disaster;
+use super::operator::{Answer, Repair, text};
+use super::{Verdict, check_law, disasters_where, has_files, require_none};
+use crate::cli::items;
+use serde_json::Value;
+
+/// Whether the files are enough for a repair. Only `meta.properties` has the cluster id.
+fn is_repairable(disaster: &Disaster) -> bool {
+    let cluster_id = disaster.healthy.disks().next().unwrap().identity("cluster.id");
+    has_files(disaster)
+        && !disaster.has_disk_in_wrong_machine()
+        && disaster.damaged.disks().any(|disk| disk.identity("cluster.id") == cluster_id)
+}
+
+/// The repair works: all nodes come up, what is missing was announced, and no directory had more.
+#[test]
+#[ignore = "audit reports the small ISR of a repaired cluster as an error"]
+fn repair_keeps_the_best_copy_and_announces_the_rest() {
+    check_law(6, disasters_where(is_repairable), |disaster, site| {
+        let repair = site.recover(&disaster.damaged)?;
+        let repaired = site.apply(&disaster.damaged)?;
+
+        let rows = site.planned_partitions()?;
+        for partition in disaster.partitions() {
+            let served = served_by_any_leader(disaster, &repaired, &rows, partition);
+            let announced = repair.announced(partition);
+            let dropped = &disaster.existing(partition) - &served;
+            let missing = &dropped | &disaster.provably_gone(partition);
+            require_none(&(&missing - &announced), partition, "are lost, and not announced")?;
+
+            for copy in disaster.damaged.copies(partition) {
+                let count = disaster.acknowledged[partition].held_by([copy]).len();
+                require!(served.len() >= count, "{partition} keeps {} of {count}", served.len());
+            }
+        }
+
+        let answer = site.audit()?;
+        for name in repaired.nodes.keys() {
+            require!(answer.comes_up(name), "{name} does not come up: {}", answer.headline());
+        }
+        require!(answer.is_safe(), "no start is safe after the repair: {}", answer.headline());
+        if repair.losses().next().is_none() {
+            require!(!answer.has_error(), "an error is left: {}", answer.headline());
+        }
+        Ok(())
+    });
+}
+
+/// The rest of that law: what is missing after a repair was on no disk.
+#[test]
+#[ignore = "it fails where each replica lacks other messages: no log is joined from several"]
+fn repair_keeps_every_message_that_exists() {
+    check_law(30, disasters_where(is_repairable), |disaster, site| {
+        site.recover(&disaster.damaged)?;
+        let repaired = site.apply(&disaster.damaged)?;
+
+        let rows = site.planned_partitions()?;
+        for partition in disaster.partitions() {
+            let served = served_by_any_leader(disaster, &repaired, &rows, partition);
+            let dropped = &disaster.existing(partition) - &served;
+            require_none(&dropped, partition, "are given up, although a disk had them")?;
+        }
+        Ok(())
+    });
+}
+
+/// The messages that consumers get, whichever in-sync replica of the plan leads.
+fn served_by_any_leader(
+    disaster: &Disaster,
+    repaired: &Cluster,
+    rows: &[Value],
+    partition: &str,
+) -> Offsets {
+    let name = |row: &Value| format!("{}-{}", text(&row["topic"]), row["partition"]);
+    let Some(row) = rows.iter().find(|row| name(row) == partition) else { return Offsets::new() };
+    let isr: Vec<String> = items(&row["isr"]).iter().map(Value::to_string).collect();
+
+    let in_sync = repaired.nodes.values().filter(|node| isr.iter().any(|id| id == node.id()));
+    let served =
+        in_sync.map(|node| disaster.acknowledged[partition].served_by(node.dir(partition)));
+    served.reduce(|first, second| &first & &second).unwrap_or_default()
+}
+
+/// `recover` agrees with `audit`, and leaves the undamaged partitions alone.
+#[test]
+fn recover_agrees_with_audit() {
+    let generate = |seed| match seed % 4 {
+        3 => Some(Disaster::generate_harmless(seed)),
+        _ => Some(Disaster::generate(seed)).filter(has_files),
+    };
+    check_law(4, generate, |disaster, site| {
+        let answer = site.audit()?;
+        let repair = match site.recover(&disaster.damaged) {
+            Ok(repair) => repair,
+            Err(refusal) => {
+                require!(!answer.has_step("recover"), "audit offers a repair, but {refusal}");
+                return Ok(());
+            }
+        };
+
+        check_same_verdict(&answer, &repair)?;
+        let repaired = site.apply(&disaster.damaged)?;
+        for partition in disaster.partitions() {
+            let unannounced = &answer.gone(partition) - &repair.announced(partition);
+            require_none(&unannounced, partition, "are gone for audit, but not for recover")?;
+            check_untouched(disaster, &repaired, partition)?;
+        }
+        Ok(())
+    });
+}
+
+fn check_same_verdict(answer: &Answer, repair: &Repair) -> Verdict {
+    let allows_start = answer.is_safe() && !answer.has_error() && !answer.has_step("edit");
+    if repair.offers_plain_start() {
+        require!(allows_start, "only recover offers a plain start: {}", answer.headline());
+    } else if allows_start && answer.list("/start/loss/messages").next().is_none() {
+        let losses: Vec<_> = repair.losses().map(|note| text(&note["code"])).collect();
+        return Err(format!("only audit offers a plain start, recover loses {losses:?}"));
+    }
+    Ok(())
+}
+
+/// If no fault has struck a partition, its replicas stay as they are, byte for byte.
+fn check_untouched(disaster: &Disaster, repaired: &Cluster, partition: &str) -> Verdict {
+    let nodes = &disaster.damaged.nodes;
+    if nodes.keys().all(|name| disaster.is_dir_unchanged(name, partition)) {
+        for (name, node) in nodes {
+            let is_same = repaired.nodes[name].dir(partition) == node.dir(partition);
+            require!(is_same, "the repair changes the undamaged {partition} on {name}");
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,271 @@
+//! The laws of what `audit` says.
+
+use super::cluster::{Cluster, IDENTITY};
+use super::disaster::Disaster;
+use super::operator::{Answer, Site};
+use super::{Verdict, check_law, disasters_where, has_files, layouts, require_none};
+use crate::cli::items;
+use crate::support::numbers;
+use crate::support::random_history::random::Random;
+use serde_json::{Value, json};
+use std::fs;
+
+/// Sound: if a plain start fails or loses messages, and the files show it, an error says so.
+#[test]
+fn harm_is_announced() {
+    check_law(12, disasters_where(has_files), |disaster, site| {
+        let answer = site.audit()?;
+        for name in disaster.damaged.nodes.keys() {
+            if disaster.is_refused_by_kafka(name) {
+                require!(!answer.comes_up(name), "{name} is said to come up");
+                require!(answer.has_error(), "{name} cannot start, and that is no error");
+            }
+        }
+        if disaster.has_forgotten_topic() {
+            require!(answer.has_error(), "the controllers lack a topic, and that is no error");
+        }
+
+        // Those brokers do not start, and have their messages again once the disks are put back.
+        if disaster.has_disk_in_wrong_machine() {
+            return Ok(());
+        }
+        if disaster.is_traceless() {
+            return Ok(());
+        }
+        for partition in disaster.partitions() {
+            check_loss_is_announced(disaster, &answer, partition)?;
+        }
+        check_safe_plan(disaster, site, &answer)
+    });
+}
+
+fn check_loss_is_announced(disaster: &Disaster, answer: &Answer, partition: &str) -> Verdict {
+    let gone = disaster.provably_gone(partition);
+    let endangered = disaster.endangered(&disaster.damaged, partition);
+    if !answer.has_error() {
+        require_none(&endangered, partition, "are at risk, and that is no error")?;
+        // A copy of a running broker can lack the end of a log, so a warning is enough for that.
+        let is_tail = gone.first() > disaster.existing(partition).last();
+        let may_have_run = disaster.was_killed || disaster.has_lost_shutdown_marker();
+        if !(is_tail && may_have_run) {
+            require_none(&gone, partition, "are gone, and that is no error")?;
+        }
+    }
+
+    // Without intact metadata, the error is about entire topics.
+    if disaster.intact_controller_count() == 0 && answer.has_error() {
+        return Ok(());
+    }
+    let announced = answer.announced("/start/loss", partition);
+    require_none(&(&gone - &announced), partition, "are gone, and not announced")?;
+    require_none(&(&endangered - &announced), partition, "are at risk, and not announced")
+}
+
+/// After the steps of a safe plan, every replica that can lead has every message that existed.
+fn check_safe_plan(disaster: &Disaster, site: &Site, answer: &Answer) -> Verdict {
+    if !answer.is_safe() {
+        return Ok(());
+    }
+    site.follow_steps(answer);
+    let edited = Cluster::read(&site.root);
+    for partition in disaster.partitions() {
+        let endangered = disaster.endangered(&edited, partition);
+        require_none(&endangered, partition, "are at risk after the steps of a safe plan")?;
+    }
+    Ok(())
+}
+
+/// Quiet: a start that loses nothing, whoever is elected, is not forbidden.
+#[test]
+fn harmless_start_is_allowed() {
+    let generate = |seed| Some(Disaster::generate_harmless(seed));
+    check_law(6, generate, |_, site| {
+        let answer = site.audit()?;
+        require!(answer.is_safe() && !answer.has_error(), "false alarm: {}", answer.headline());
+        require!(!answer.has_step("recover"), "a repair is offered");
+
+        let loss = answer.list("/start/loss/messages").next();
+        require!(loss.is_none(), "a loss is announced: {loss:?}");
+        Ok(())
+    });
+}
+
+/// More evidence never hides a problem: an error that a node has alone is still reported, or gives
+/// way to another problem of that node, as the other nodes are added.
+#[test]
+fn more_nodes_hide_no_problem() {
+    let generate = disasters_where(|it| it.kind != "single" && first_damaged_node(it).is_some());
+    check_law(4, generate, |disaster, site| {
+        let name = first_damaged_node(disaster).unwrap();
+        let alone = site.check("audit", &[name])?;
+
+        let mut others: Vec<&str> = nodes_with_files(disaster).collect();
+        others.retain(|other| *other != name);
+        let mut paths = vec![name];
+        paths.extend(Random::new(disaster.seed).sample(&others, 1));
+
+        check_nothing_hidden(name, &alone, &site.check("audit", &paths)?)?;
+        check_nothing_hidden(name, &alone, &site.audit()?)
+    });
+}
+
+fn nodes_with_files(disaster: &Disaster) -> impl Iterator<Item = &str> {
+    let nodes = disaster.damaged.nodes.iter();
+    let nodes = nodes.filter(|(_, node)| node.disks.values().any(|disk| !disk.files.is_empty()));
+    nodes.map(|(name, _)| name.as_str())
+}
+
+fn first_damaged_node(disaster: &Disaster) -> Option<&str> {
+    nodes_with_files(disaster)
+        .find(|name| disaster.damaged.nodes[*name] != disaster.healthy.nodes[*name])
+}
+
+fn check_nothing_hidden(name: &str, alone: &Answer, together: &Answer) -> Verdict {
+    require!(alone.comes_up(name) || !together.comes_up(name), "{name} comes up only with others");
+
+    let mut codes = Vec::new();
+    for cause in together.list("/problems") {
+        codes.push(&cause["problem"]["code"]);
+        codes.extend(items(&cause["symptoms"]).iter().map(|symptom| &symptom["code"]));
+    }
+    let known: Vec<_> = alone.list("/problems").map(|cause| &cause["problem"]["code"]).collect();
+    let is_explained =
+        together.causes_on(name).iter().any(|cause| !known.contains(&&cause["problem"]["code"]));
+
+    for cause in alone.list("/problems").filter(|cause| cause["problem"]["severity"] == "error") {
+        let code = &cause["problem"]["code"];
+        require!(codes.contains(&code) || is_explained, "other nodes hide {code} of {name}");
+    }
+    Ok(())
+}
+
+/// What must not depend on the layout.
+fn essence(answer: &Answer) -> Value {
+    json!({
+        "hasError": answer.has_error(),
+        "safety": Vec::from_iter(answer.values("/plan/safety")),
+        "hasMajority": Vec::from_iter(answer.values("/start/quorum/hasMajority")),
+        "nodesUp": answer.list("/nodes").filter(|node| node["comesUp"] == true).count(),
+        "objects": Vec::from_iter(answer.list("/start/loss/objects")),
+        "messages": Vec::from_iter(answer.list("/start/loss/messages")),
+    })
+}
+
+fn check_same_essence(before: &Answer, after: &Answer) -> Verdict {
+    let after = essence(after);
+    for (key, value) in essence(before).as_object().unwrap() {
+        require!(*value == after[key], "{key} changes from {value} to {}", after[key]);
+    }
+    Ok(())
+}
+
+fn check_layout(count: usize, rearrange: fn(&Disaster) -> Cluster) {
+    let generate = disasters_where(|disaster| rearrange(disaster) != disaster.damaged);
+    check_law(count, generate, |disaster, site| {
+        let root = site.root.with_file_name("rearranged");
+        let rearranged = Site::new(root, &rearrange(disaster), disaster);
+        check_same_essence(&site.audit()?, &rearranged.audit()?)
+    });
+}
+
+#[test]
+fn layout_with_metadata_disks_does_not_matter() {
+    check_layout(3, layouts::with_metadata_disks);
+}
+
+#[test]
+fn layout_with_more_data_disks_does_not_matter() {
+    check_layout(3, layouts::with_more_data_disks);
+}
+
+#[test]
+fn layout_with_many_segments_does_not_matter() {
+    check_layout(1, layouts::with_many_segments);
+}
+
+#[test]
+fn layout_with_a_bundle_per_node_does_not_matter() {
+    let generate = disasters_where(|it| nodes_with_files(it).count() == it.damaged.nodes.len());
+    check_law(2, generate, |disaster, site| {
+        let names: Vec<_> = disaster.damaged.nodes.keys().cloned().collect();
+        check_same_essence(&site.audit()?, &audit_bundles(site, &names)?)
+    });
+}
+
+#[test]
+fn layout_with_a_bundle_per_disk_does_not_matter() {
+    // Apart from the other disks, one without its identity belongs to no node.
+    let generate = disasters_where(|disaster| {
+        let nodes = &disaster.damaged.nodes;
+        disaster.damaged.disks().count() > nodes.len()
+            && nodes.keys().all(|name| disaster.is_file_unchanged(name, IDENTITY))
+    });
+    check_law(1, generate, |disaster, site| {
+        for name in disaster.damaged.nodes.keys() {
+            fs::remove_file(site.root.join(name).join("server.properties")).unwrap();
+        }
+        let before = site.audit()?;
+
+        // Each disk is mounted apart, or `bundle` would find the others and pack them too.
+        let mut paths = Vec::new();
+        for (name, node) in &disaster.damaged.nodes {
+            for disk in node.disks.keys() {
+                let path = format!("{name}-{disk}/on-{name}/{disk}");
+                fs::create_dir_all(site.root.join(&path)).unwrap();
+                fs::rename(site.root.join(name).join(disk), site.root.join(&path)).unwrap();
+                paths.push(path);
+            }
+        }
+        check_same_essence(&before, &audit_bundles(site, &paths)?)
+    });
+}
+
+fn audit_bundles(site: &Site, paths: &[String]) -> Result<Answer, String> {
+    let mut bundles = Vec::new();
+    for path in paths {
+        let bundle = format!("../{}.tar.gz", path.replace('/', "-"));
+        site.run(&["bundle", path, "--reveal", "--out", &bundle])?;
+        bundles.push(bundle);
+    }
+    let bundles: Vec<_> = bundles.iter().map(String::as_str).collect();
+    site.check("audit", &bundles)
+}
+
+/// The first line names the largest loss, with its size and who is hurt.
+#[test]
+fn first_line_names_the_largest_loss() {
+    // A count of messages cannot be compared with a loss of metadata.
+    let generate = disasters_where(|disaster| {
+        disaster.intact_controller_count() == disaster.healthy.names_with_role("controller").len()
+            && !disaster.has_disk_in_wrong_machine()
+            && disaster.partitions().any(|partition| loss_count(disaster, partition) > 0)
+    });
+    check_law(6, generate, |disaster, site| {
+        let answer = site.audit()?;
+        let headline = answer.headline();
+        let mut named = disaster.partitions().filter(|partition| headline.contains(partition));
+        let names_victim = named.any(|name| !answer.announced("/start/loss", name).is_empty());
+        require!(names_victim, "no partition with a loss is named: {headline}");
+
+        let largest = disaster.partitions().map(|name| loss_count(disaster, name)).max().unwrap();
+        require!(message_count(headline) >= largest, "a partition loses {largest}: {headline}");
+        Ok(())
+    });
+}
+
+/// How many messages of a partition are gone, or how many its worst leader costs if that is more.
+fn loss_count(disaster: &Disaster, partition: &str) -> u64 {
+    let mut largest = disaster.provably_gone(partition).len();
+    for (name, node) in &disaster.damaged.nodes {
+        largest = largest.max(disaster.endangered_by(name, node, partition).len());
+    }
+    largest as u64
+}
+
+/// The sum of the numbers that count messages in a text.
+fn message_count(text: &str) -> u64 {
+    let text = text.replace(',', "");
+    let tokens: Vec<_> = text.split(' ').collect();
+    let counts = tokens.windows(2).filter(|pair| pair[1].starts_with("message"));
+    counts.flat_map(|pair| numbers(pair[0])).fold(0, u64::saturating_add)
+}
