@@ -1,0 +1,210 @@
+"""What kraftlens says about a cluster, and where it contradicts itself or the files."""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+from clusters import acknowledged, copy, count_gone, disks, nodes, remove, saved, setting
+
+# More messages than any partition has.
+ALL = 10**6
+
+
+class Refusal(Exception):
+    pass
+
+
+class Kraftlens:
+    def __init__(self, binary, row):
+        self.binary = binary
+        # Only reading every batch finds a flipped bit.
+        self.needs_deep = any(
+            change["fault"] == "data_segment" and change["did"].startswith("flip")
+            for change in row["faults"]
+        )
+
+    def run(self, cluster, *args):
+        command = [self.binary, *args]
+        if self.needs_deep and args[0] != "apply":
+            command.append("--deep")
+        ran = subprocess.run(command, cwd=cluster, capture_output=True, text=True, timeout=300)
+        if ran.returncode not in (0, 1, 2) or "panicked" in ran.stderr:
+            raise RuntimeError(f"{args[0]} crashed: {ran.stderr}")
+        if ran.returncode and not ran.stdout.startswith("{"):
+            raise Refusal(ran.stderr.strip())
+        return ran.stdout
+
+    def check(self, cluster, command, usual=None):
+        """What a check says, apart from `usual`, its answer for the healthy cluster."""
+        usual = usual or {"codes": [], "steps": []}
+        try:
+            answers = json.loads(self.run(cluster, command, ".", "-o", "json"))["clusters"]
+        except Refusal:
+            answers = []
+
+        causes = []
+        steps = []
+        at_risk = []
+        for answer in answers:
+            for cause in answer["problems"]:
+                problem = cause["problem"]
+                if problem["severity"] != "info" and problem["code"] not in usual["codes"]:
+                    causes.append(cause)
+            for step in answer["plan"]["steps"]:
+                text = drill_step(answer, step)
+                if text and not (text.startswith("#") and text in usual["steps"]):
+                    steps.append(text)
+            losses = answer["start"]["loss"]["messages"]
+            at_risk += [loss["partition"] for loss in losses if loss["atRisk"]]
+
+        plans = [answer["plan"] for answer in answers]
+        problems = [cause["problem"] for cause in causes]
+        names = mentioned(cluster, [causes, [plan["loss"] for plan in plans]])
+        return {
+            "headline": " | ".join(answer["headline"] for answer in answers),
+            "severity": worst(problems, "severity", ("error", "warning")),
+            "codes": sorted({problem["code"] for problem in problems}),
+            "safety": worst(plans, "safety", ("do-not-start", "unknown", "safe")),
+            "steps": steps,
+            "atRisk": at_risk,
+            "names": dict.fromkeys(names, ALL),
+        }
+
+    def plan_repair(self, cluster):
+        """Runs `recover`, and follows the two hints that need no thought."""
+        args = ["recover", ".", "--out", "../plan", "-o", "json"]
+        while True:
+            try:
+                return json.loads(self.run(cluster, *args))
+            except Refusal as refusal:
+                obstacle = re.search(r"would stop at (\S+)\nhint: move it out", str(refusal))
+                if "--release" in str(refusal) and "--release" not in args:
+                    args += ["--release", "4.4"]
+                elif obstacle and (cluster / obstacle[1]).exists():
+                    remove(cluster / obstacle[1])
+                else:
+                    raise
+
+    def repair(self, cluster):
+        """Follows docs/recovery.md in place, with an empty disk for each lost one."""
+        for node in nodes(cluster):
+            for disk in disks(node):
+                disk.mkdir(exist_ok=True)
+        try:
+            plan = self.plan_repair(cluster)
+            for node in nodes(cluster):
+                args = ["--node", setting(node, "node.id"), *disks(node)]
+                args += ["--server-properties", node / "server.properties"]
+                self.run(cluster, "apply", "../plan", "--yes", *args)
+        except Refusal as refusal:
+            return {"refused": str(refusal)}
+
+        lost = [note for note in plan["notes"] if note["section"] == "lost"]
+        counts = announced_counts(lost)
+        return {
+            "alternative": plan["alternative"],
+            "lost": [note["code"] for note in lost],
+            "names": {name: counts.get(name, ALL) for name in mentioned(cluster, lost)},
+            "gone": count_gone(cluster, suffix=""),
+        }
+
+
+def worst(objects, key, order):
+    values = [item[key] for item in objects]
+    return next((value for value in order if value in values), None)
+
+
+def announced_counts(notes):
+    """By partition, how many messages the notes give up."""
+    counts = {}
+    for note in notes:
+        for item in note["items"]:
+            name = item["subject"].removeprefix("partition:")
+            ranges = re.findall(r"(\d+) to (\d+)", item["detail"])
+            count = sum(int(last) - int(first) + 1 for first, last in ranges)
+            counts[name] = counts.get(name, 0) + (count or ALL)
+    return counts
+
+
+def mentioned(cluster, document):
+    """The partitions that a document names, or whose topic it names. Any mention counts."""
+    text = json.dumps(document)
+    names = []
+    for name in [*acknowledged(cluster), "__consumer_offsets-1", "__consumer_offsets-2"]:
+        topic = name.rpartition("-")[0]
+        if re.search(rf"{name}\b|\b{topic}\b(?!-\d)", text):
+            names.append(name)
+    return sorted(names)
+
+
+def drill_step(answer, step):
+    """A step of a plan as a step of Drill.java. What only a person can do begins with `#`."""
+    if step["onlyIf"] and step["onlyIf"]["kind"] in ("loss-accepted", "voters-lost", "has-leader"):
+        return None
+    match step["action"]:
+        # The repair is judged on a copy of its own.
+        case {"kind": "stop" | "backup" | "recover"}:
+            return None
+        case {"kind": "wait-for-leader"}:
+            return "try wait"
+        case {"kind": "start", "nodes": indexes}:
+            return "start " + " ".join(Path(answer["nodes"][i]["path"]).parts[0] for i in indexes)
+        case {"edit": {"kind": "move-away", "paths": paths}}:
+            return "sh rm -r " + " ".join(paths)
+        case {"edit": {"kind": "rename", "from": source, "to": target}}:
+            return f"sh mv -T {source} {target}"
+        case {"edit": {"kind": "copy-log", "from": source, "to": target}}:
+            return f"sh rm -rf {target} && mkdir -p {target} && cp -aT {source} {target}"
+        case {"edit": {"kind": "write-identity", "path": path, "lines": lines}}:
+            return f"sh mkdir -p {Path(path).parent} && printf '%s\\n' {' '.join(lines)} > {path}"
+    return "# " + step["text"]
+
+
+def has_step(audit, prefix):
+    return any(step.startswith(prefix) for step in audit["steps"])
+
+
+def ask(row, binary, cluster, repaired):
+    """Adds the answers and the doubts to a row, and repairs a copy of the cluster."""
+    kraftlens = Kraftlens(binary, row)
+    usual = kraftlens.check(saved(row["kind"]) / row["state"], "audit")
+    row["audit"] = kraftlens.check(cluster, "audit", usual)
+    others = [kraftlens.check(cluster, command, usual) for command in ("info", "verify")]
+
+    copy(cluster, repaired)
+    row["recover"] = kraftlens.repair(repaired)
+    if "refused" not in row["recover"]:
+        row["auditAfterRepair"] = kraftlens.check(repaired, "audit")
+    row["doubts"] = [*doubts_about_audit(row, others), *doubts_about_repair(row)]
+
+
+def doubts_about_audit(row, others):
+    audit = row["audit"]
+    for other in others:
+        has_same_plan = audit["safety"] == other["safety"] and audit["steps"] == other["steps"]
+        if not has_same_plan or (other["severity"] and not audit["severity"]):
+            yield "info, audit and verify differ"
+            break
+    if not row["traceless"] and row["gone"].keys() - audit["names"].keys():
+        yield "audit does not name messages that are gone"
+
+
+def doubts_about_repair(row):
+    audit = row["audit"]
+    recover = row["recover"]
+    if "refused" in recover:
+        yield "the repair is refused"
+        return
+
+    if not audit["severity"] and recover["lost"]:
+        yield "audit is silent, but recover has losses"
+    allows_start = audit["safety"] == "safe" and not has_step(audit, "sh")
+    if recover["alternative"] == "plain-start" and not allows_start:
+        yield "recover offers a plain start, but audit does not"
+    if not row["traceless"] and recover["gone"].keys() - recover["names"].keys():
+        yield "recover does not name messages that are gone"
+
+    after = row["auditAfterRepair"]
+    if not recover["lost"] and (after["severity"] == "error" or after["safety"] != "safe"):
+        yield "audit finds an error after a repair without losses"

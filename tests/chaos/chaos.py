@@ -1,0 +1,155 @@
+#!/usr/bin/env -S python3 -B
+"""Random disasters, with real Kafka as the judge of kraftlens. See README.md beside this file.
+
+chaos.py break SEED OUT            writes the damaged cluster to OUT, and prints its faults
+chaos.py look KRAFTLENS SEED...    runs the checks and the repair, and lists doubts
+chaos.py judge KRAFTLENS SEED...   the same, and starts Kafka before and after the repair
+
+A SEED may be a range, such as 0-99.
+"""
+
+import json
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+from answers import ALL, ask, has_step
+from clusters import HERE, copy
+from faults import damage
+
+
+def start(cluster, steps=()):
+    """Takes the steps on a copy of the cluster, starts all nodes, and returns what Kafka has."""
+    steps = [step for step in steps if not step.startswith("#")]
+    with tempfile.TemporaryDirectory() as scratch:
+        copy(cluster, Path(scratch))
+        command = [HERE.parent / "oracle/run", "drill", *steps, "start", "judge"]
+        output = subprocess.run(command, cwd=scratch, stdout=subprocess.PIPE, text=True).stdout
+    if not output:
+        raise RuntimeError(f"Kafka gave no report after the steps {steps}")
+    report = json.loads(output.splitlines()[-1])
+
+    # Each replica compacts at a time of its own.
+    problems = report["problems"]
+    differing = problems.pop("replicasDiffer", [])
+    differing = [name for name in differing if not name.startswith(("__", "customers"))]
+    if differing:
+        problems["replicasDiffer"] = differing
+    if report["verdict"] == "degraded" and not problems:
+        report["verdict"] = "whole"
+
+    result = {key: report[key] for key in ("verdict", "missing", "problems", "seconds")}
+    result["faults"] = {
+        name: node.get("fault") or node.get("waitsFor")
+        for name, node in report["nodes"].items()
+        if node["state"] != "up"
+    }
+    return result
+
+
+def exceeds(report, allowed):
+    """Whether a partition lacks more messages than `allowed` has for it."""
+    for text in report["missing"].get("messages", []):
+        # Such as "orders-0: 10 of 100".
+        name, counts = text.split(":")
+        if int(counts.split()[0]) > allowed.get(name, 0):
+            return True
+    names_offsets = any(name.startswith("__consumer_offsets") for name in allowed)
+    return "groupOffsets" in report["missing"] and not names_offsets
+
+
+def needs_repair(row):
+    return row["audit"]["safety"] != "safe" or row["plain"]["verdict"] != "whole"
+
+
+def is_false_reassurance(row):
+    audit = row["audit"]
+    if not audit["severity"] and row["plain"]["verdict"] != "whole":
+        return True
+    if audit["safety"] != "safe":
+        return False
+
+    already_gone = dict.fromkeys([*row["gone"], "__consumer_offsets"], ALL)
+    if audit["severity"] == "warning" and exceeds(row["plain"], already_gone):
+        return True
+
+    followed = row.get("followed", row["plain"])
+    # The step that nobody took may be the one that brings a node back.
+    if has_step(audit, "#") and {"nodesDown", "offline"} & followed["problems"].keys():
+        return False
+    return (
+        followed["verdict"] == "down"
+        or "newMessagesLost" in followed["problems"]
+        or exceeds(followed, audit["names"])
+    )
+
+
+def classify(row):
+    audit = row["audit"]
+    recover = row["recover"]
+    if not row["traceless"] and is_false_reassurance(row):
+        yield "false reassurance"
+    is_alarm = audit["safety"] != "safe" or audit["severity"] == "error"
+    if is_alarm and row["plain"]["verdict"] == "whole":
+        yield "false alarm"
+    if needs_repair(row) and "refused" in recover:
+        yield "refused repair"
+
+    if after := row.get("repaired"):
+        lacks_more = exceeds(after, recover["names"]) or (after["missing"] and not recover["lost"])
+        if not row["traceless"] and lacks_more:
+            yield "unannounced loss"
+        if after["verdict"] == "down" or after["problems"]:
+            yield "failed repair"
+
+
+def judge(row, cluster, repaired):
+    audit = row["audit"]
+    row["plain"] = start(cluster)
+    if audit["safety"] == "safe" and has_step(audit, "sh"):
+        row["followed"] = start(cluster, audit["steps"])
+    if needs_repair(row) and "refused" not in row["recover"]:
+        row["repaired"] = start(repaired)
+    row["classes"] = list(classify(row)) or ["fine"]
+
+
+def run_seed(mode, binary, seed):
+    """Prints the row of a seed, and returns whether it passes."""
+    began = time.time()
+    with tempfile.TemporaryDirectory() as scratch:
+        cluster = Path(scratch, "broken")
+        repaired = Path(scratch, "repaired")
+        row = damage(seed, cluster)
+        ask(row, binary, cluster, repaired)
+        if mode == "judge":
+            judge(row, cluster, repaired)
+
+    row["seconds"] = round(time.time() - began, 1)
+    print(json.dumps(row).replace(scratch + "/", ""), flush=True)
+    return not row["doubts"] and row.get("classes", ["fine"]) == ["fine"]
+
+
+def parse_seeds(ranges):
+    for text in ranges:
+        bounds = text.split("-")
+        yield from range(int(bounds[0]), int(bounds[-1]) + 1)
+
+
+def main(args):
+    match args:
+        case ["break", seed, out] if not Path(out).exists():
+            print(json.dumps(damage(int(seed), Path(out).absolute())))
+            return 0
+        case ["look" | "judge" as mode, binary, *ranges] if ranges and shutil.which(binary):
+            binary = Path(shutil.which(binary)).absolute()
+            results = [run_seed(mode, binary, seed) for seed in parse_seeds(ranges)]
+            return 0 if all(results) else 1
+    print(__doc__, "OUT must not exist, and KRAFTLENS must be a program.", sep="", file=sys.stderr)
+    return 2
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
