@@ -494,7 +494,15 @@ public final class Drill {
             .filter(n -> !n.startsWith("__"))
             .map(Drill::partition)
             .toList();
-    if (all.isEmpty()) return read;
+    if (all.isEmpty() || consume(all, read)) return read;
+
+    // A corrupt batch blocks a consumer in all of its partitions.
+    for (TopicPartition partition : all) consume(List.of(partition), read);
+    return read;
+  }
+
+  /** Adds the messages of some partitions to `read`, and returns whether it reached their ends. */
+  static boolean consume(List<TopicPartition> all, Set<String> read) {
     var consumer =
         new KafkaConsumer<>(
             client("isolation.level", "read_committed", "auto.offset.reset", "earliest"),
@@ -505,11 +513,12 @@ public final class Drill {
       try {
         for (var r : consumer.poll(Duration.ofMillis(300)))
           read.add(r.topic() + "-" + r.partition() + " " + r.value() + " " + r.offset());
-        if (all.stream().allMatch(p -> consumer.currentLag(p).orElse(1) == 0)) break;
+        if (all.stream().allMatch(p -> consumer.currentLag(p).orElse(1) == 0)) return true;
       } catch (KafkaException e) {
         e.printStackTrace(log);
+        java.util.concurrent.locks.LockSupport.parkNanos(Duration.ofMillis(300).toNanos());
       }
-    return read;
+    return false;
   }
 
   // ---- The report
