@@ -175,6 +175,16 @@ impl<'a> PageBuilder<'_, 'a> {
             rows.push(Row::new("topics", describe_topics(&outage)));
         }
         rows.extend(outage_summary_rows(&outage));
+
+        // A higher value in the brokers' files would make more partitions refuse writes.
+        let (_, source) = self.derived.min_isr().resolve(None, broker);
+        if source == ConfigSource::Default
+            && !self.derived.broker_configs().knows_static_configs(broker)
+            && self.derived.server_properties().is_empty()
+        {
+            let text = "min.insync.replicas is 1 unless a topic sets it";
+            rows.push(Row::new("assumed", text).with_tone(Tone::Dim));
+        }
         rows.into()
     }
 

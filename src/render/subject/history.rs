@@ -2,9 +2,11 @@
 
 use super::name::find_topic;
 use super::{PageBuilder, Subject};
+use crate::base::text::Thousands;
 use crate::diff::{Selection, SelectionTerm};
 use crate::history::{
-    ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, IntervalKind, PointInTime,
+    BrokerChange, ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryOptions,
+    IntervalKind, PartitionEffects, PointInTime,
 };
 use crate::kafka::codes::AclResourceType;
 use crate::model::nodes::EventTime;
@@ -15,6 +17,8 @@ use crate::render::time_axis::short_time;
 use crate::render::{Link, Page, Row, Tone};
 
 const MAX_EVENTS: usize = 50;
+/// This many planned leader changes in a row share a line.
+const MIN_FOLDED_EVENTS: usize = 4;
 
 impl<'a> PageBuilder<'_, 'a> {
     /// Replays the log for the subject alone. `None` if that is not wanted, or was canceled.
@@ -80,9 +84,7 @@ impl<'a> PageBuilder<'_, 'a> {
             body.lanes(Lanes { range, lanes });
         }
 
-        let newest = history.events.iter().rev().take(self.row_limit().max(MAX_EVENTS));
-        let mut rows: Vec<Row> = newest.map(|event| self.event_row(event)).collect();
-        rows.extend(Row::and_n_more((history.events.len() - rows.len()) as u64));
+        let rows = self.event_rows(&history.events);
         if rows.is_empty() {
             body.note("The log has no event about it.");
         }
@@ -91,6 +93,27 @@ impl<'a> PageBuilder<'_, 'a> {
             body.note(gap.to_string());
         }
         page.wide_section("History", body);
+    }
+
+    /// A rolling restart moves each leader twice, which would bury all other events of a topic.
+    fn event_rows(&self, events: &[ClusterEvent]) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for run in events.chunk_by(|a, b| only_moves_leaders(a) && only_moves_leaders(b)).rev() {
+            if run.len() < MIN_FOLDED_EVENTS || self.options.lists_all_rows {
+                rows.extend(run.iter().rev().map(|event| self.event_row(event)));
+                continue;
+            }
+
+            let count = Thousands(run.iter().map(|event| event.effects.leader_changes).sum());
+            let end = short_time(run[run.len() - 1].end.time, Some(self.image().provenance().time));
+            let text = format!("{count} planned leader changes, until {end}");
+            rows.push(Row { text, ..self.event_row(&run[0]) });
+        }
+
+        let total = rows.len();
+        rows.truncate(self.row_limit().max(MAX_EVENTS));
+        rows.extend(Row::and_n_more((total - rows.len()) as u64));
+        rows
     }
 
     fn event_row(&self, event: &ClusterEvent) -> Row {
@@ -131,6 +154,19 @@ impl<'a> PageBuilder<'_, 'a> {
         }
         self.add_history(&history, vec![writable, in_sync], page);
     }
+}
+
+/// Whether it is a controlled shutdown or an election that did nothing but move leaders.
+fn only_moves_leaders(event: &ClusterEvent) -> bool {
+    let leader_changes = event.effects.leader_changes;
+    let is_planned = matches!(
+        event.kind,
+        ClusterEventKind::Broker(_, BrokerChange::ShuttingDown)
+            | ClusterEventKind::OtherPartitionChanges
+    );
+    is_planned
+        && leader_changes > 0
+        && event.effects == PartitionEffects { leader_changes, ..PartitionEffects::default() }
 }
 
 /// Marks a lane as up between two times. They default to the ends of the history.

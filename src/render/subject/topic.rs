@@ -113,7 +113,11 @@ impl<'a> PageBuilder<'_, 'a> {
             let settings = configs.inherited_topic_settings(broker, key);
             let Some(setting) = settings.first() else { continue };
 
-            let value = self.derived.broker_configs().display_value(setting).to_string();
+            let value = match (setting.source, &setting.value) {
+                // This has the topic's key, which would be masked as an unknown key of a broker.
+                (ConfigSource::Default, Some(value)) => value.clone(),
+                _ => self.derived.broker_configs().display_value(setting).to_string(),
+            };
             let value = format_setting_value(key, &Value::Text(value));
             brokers_by_value.entry(value).or_default().push(broker);
             sources.insert(match setting.source {

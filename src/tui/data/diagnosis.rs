@@ -10,7 +10,7 @@ use crate::evidence::IncompleteState;
 use crate::plan::{Assessment, assess};
 use crate::render::{
     Link, Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_on_start_rows,
-    step_rows,
+    partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
 
@@ -107,6 +107,11 @@ fn linked_evidence_rows(index: usize, cause: &Cause) -> Vec<Row> {
     if affected.count > 1 {
         let label = format!("all {}", Thousands(affected.count));
         rows.push(Row::new(label, "as a list").with_link(Link::Affected(index)));
+    }
+    // Unlike that list, a table has no limit, and can be sorted.
+    if let Some(condition) = partition_filter_for(cause.problem.code) {
+        let row = Row::new("table", "all such partitions, whatever the cause");
+        rows.push(row.with_link(Link::Partitions(condition)));
     }
     rows
 }

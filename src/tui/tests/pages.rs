@@ -53,7 +53,10 @@ fn busy_cluster(broker_count: i32, down_count: i32) -> Vec<RecordBuilder> {
     for id in 1..=broker_count {
         let broker = record("RegisterBrokerRecord", 0).set("BrokerId", id);
         let rack = format!("rack-{}", id % 3);
-        records.push(broker.set("Rack", rack.as_str()).set("Fenced", id <= down_count));
+        records.push(broker.set("Rack", rack.as_str()).set("Fenced", false));
+        if id <= down_count {
+            records.push(record("FenceBrokerRecord", 0).set("Id", id));
+        }
     }
 
     records.push(record("TopicRecord", 0).set("Name", "events").set("TopicId", TOPIC));
@@ -105,7 +108,9 @@ fn what_billing_may_write_and_since_when() {
 
         keys(&mut model, ":15:21:29<Enter>");
         line_with(&model, &["topics payments*"]);
-        assert!(!text(&model).contains("invoices.v2"));
+        // The bar of time names the topic, which was just created.
+        let is_right = |line: &str| line.contains("invoices.v2") && line.contains("WRITE");
+        assert!(!text(&model).lines().any(is_right), "{}", text(&model));
     }
 }
 
@@ -169,6 +174,17 @@ fn even_cluster_has_no_outlier_and_a_cell_for_each_broker() {
     line_with(&model, &["◆"]);
 }
 
+#[test]
+fn pages_name_what_they_assume_without_static_configs() {
+    let (mut model, _dir) = open_log(&[busy_cluster(4, 0)], (120, 40));
+    keys(&mut model, ":topic:events<Enter>");
+    line_with(&model, &["cleanup.policy", "delete", "assumed"]);
+    line_with(&model, &["no ACLs"]);
+    keys(&mut model, ":broker:1<Enter>");
+    line_with(&model, &["assumed", "min.insync.replicas"]);
+    assert!(!text(&open_page("broker:1", (120, 40))).contains("assumed"));
+}
+
 /// 20 partitions have all their replicas on the three brokers, and 80 have some.
 #[test]
 fn counts_in_a_problem_open_their_lists() {
@@ -191,6 +207,8 @@ fn pane_has_the_events_of_its_selection_only() {
     keys(&mut model, "/<C-u>^payments$<Enter>");
     assert!(!line_with(&model, &["writable", "100.0%"]).1.contains('×'));
     assert!(!text(&model).contains("audit-0"));
+    // The rolling restart moved each of its 12 leaders away and back.
+    line_with(&model, &["12:24:00", "24 planned leader changes"]);
     click_on(&mut model, "16:57:02  ", true);
     assert_eq!((&*breadcrumbs(&model), selection(&model).0), ("timeline", "broker:2"));
 }

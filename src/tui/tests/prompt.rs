@@ -205,8 +205,8 @@ fn default_configs_show_their_source() {
 fn enter_waits_for_background_search() {
     for (typed, crumbs, path) in [
         (":offset 163\r", "records", "offset 163"),
-        (":orders 3\r", "overview › orders", "/image/topics/byName/orders/3"),
-        ("3/weird\r\r", "topics › weird_name-1.2", "/image/topics/byName/weird_name-1.2/0"),
+        (":orders 3\r", "overview › partition orders-3", "/image/topics/byName/orders/3"),
+        ("3/weird\rp", "topics › weird_name-1.2", "/image/topics/byName/weird_name-1.2/0"),
         (":ls /image/topics/byName\r/pay\rlj", "tree", "/image/topics/byName/payments/0"),
         ("8kk", "records", "offset 231"),
     ] {

@@ -92,11 +92,11 @@ fn bytes_and_history_open_record() {
     let orders = "/image/topics/byName/orders/3";
     for (text, crumbs, selected) in [
         (":/image/topics/byName/orders/3<Enter>b<Enter>", "records", "offset 221"),
-        ("<Esc>", "tree › orders", orders),
+        ("<Esc>", "tree › partition orders-3", orders),
         ("r", "records", "offset 221"),
-        ("<Esc>", "tree › orders", orders),
+        ("<Esc>", "tree › partition orders-3", orders),
         // opening the history keeps the selection
-        ("HHH", "tree › orders", orders),
+        ("HHH", "tree › partition orders-3", orders),
     ] {
         keys(&mut model, text);
         assert_eq!(

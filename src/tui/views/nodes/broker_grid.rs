@@ -88,12 +88,12 @@ impl Brokers {
 /// The brokers that are down, and those that are starting or stopping.
 fn state_outliers(cells: &[BrokerCell]) -> Vec<Outliers> {
     let mut outliers = Vec::new();
-    for (status, fallback) in [(Status::Error, "down"), (Status::Warning, "starting or stopping")] {
+    for status in [Status::Error, Status::Warning] {
         let members = cells.iter().filter(|cell| cell.status == status);
         let ids: Vec<i32> = members.clone().map(|cell| cell.id).collect();
-        let state = members.map(|cell| cell.state.as_str()).all_equal_value().unwrap_or(fallback);
+        let text = members.map(|cell| cell.state.as_str()).unique().join(", ");
         if !ids.is_empty() {
-            outliers.push(Outliers { status, ids, text: state.to_owned() });
+            outliers.push(Outliers { status, ids, text });
         }
     }
     outliers
