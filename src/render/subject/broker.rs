@@ -49,16 +49,16 @@ fn median(mut counts: Vec<u64>) -> u64 {
     counts.get(counts.len().saturating_sub(1) / 2).copied().unwrap_or(0)
 }
 
-/// The cluster without a broker's process, as `whatif ID` has it. `None` if there is no such node.
+/// The cluster without a broker's process, from the metadata alone. `None` if there is no such
+/// node.
 pub(crate) fn simulate_stop<'a>(
     broker: i32,
     image: &'a Image,
     files: &'a [ServerProperties],
 ) -> Option<Outage<'a>> {
-    let brokers = image.cluster().brokers();
-    let file = files.iter().find(|file| file.node_id().is_some_and(|id| brokers.contains_key(&id)));
+    let file = ServerProperties::choose_for_brokers(files);
     let failed = FailedComponents::resolve(image, &[Component::Node(broker)]).ok()?;
-    Some(Outage::simulate(EffectiveConfigs::new(image, file.or(files.first())), failed))
+    Some(Outage::simulate(EffectiveConfigs::new(image, file), failed))
 }
 
 impl<'a> PageBuilder<'_, 'a> {
@@ -175,6 +175,10 @@ impl<'a> PageBuilder<'_, 'a> {
             rows.push(Row::new("topics", describe_topics(&outage)));
         }
         rows.extend(outage_summary_rows(&outage));
+        if outage.quorum.all.contains(&broker) {
+            let text = "the other voters work; `kraftlens whatif` also checks their files";
+            rows.push(Row::new("assumed", text).with_tone(Tone::Dim));
+        }
 
         // A higher value in the brokers' files would make more partitions refuse writes.
         let (_, source) = self.derived.min_isr().resolve(None, broker);
