@@ -2,7 +2,9 @@
 
 pub mod bundle;
 mod output_file;
+mod output_guard;
 pub(crate) mod tables;
 
 pub(crate) use output_file::remove_partial_files;
 pub use output_file::{OutputFile, OutputOptions};
+pub(crate) use output_guard::OutputGuard;

@@ -1,110 +1,22 @@
-//! The guard that every `--out` passes before a file is created.
+//! How commands pass the guard before they create the file of `--out`.
 
-use crate::base::error::Error;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{Failure, usage_error};
+use crate::cli::exit_status::Failure;
 use crate::cli::signal::remove_partial_files_on_signal;
-use crate::evidence::{Cluster, Manifest};
-use crate::source::Storage;
-use std::path::{Component, Path, PathBuf};
+use crate::export::OutputGuard;
+use std::path::{Path, PathBuf};
 
-/// The files and directories that an output must stay out of. `--force` could replace an input,
-/// and a broker does not start with an unknown directory among its partitions.
-pub(crate) struct OutputGuard {
-    inputs: Vec<PathBuf>,
+/// A guard for the `given` paths, and the files of the global options.
+pub(crate) fn output_guard<'a>(
+    given: impl IntoIterator<Item = &'a PathBuf>,
+    global: &'a GlobalArgs,
+) -> OutputGuard {
+    OutputGuard::new(given.into_iter().chain(&global.properties_paths).chain(&global.schema))
 }
 
-impl OutputGuard {
-    /// Protects the files that are named on the command line. A named directory may take the
-    /// output, except where something of Kafka's is found in it.
-    pub(crate) fn new<'a>(
-        given: impl IntoIterator<Item = &'a PathBuf>,
-        global: &'a GlobalArgs,
-    ) -> Self {
-        let mut guard = Self { inputs: Vec::new() };
-        for path in given.into_iter().chain(&global.properties_paths).chain(&global.schema) {
-            guard.protect_file(path);
-        }
-        guard
-    }
-
-    /// Protects a path and everything below it.
-    pub(crate) fn protect(&mut self, path: &Path) {
-        self.inputs.push(path.to_owned());
-        self.protect_file(path);
-    }
-
-    /// Protects a file, or the archive that it is in.
-    fn protect_file(&mut self, path: &Path) {
-        if let Some(file) = path.ancestors().find(|path| Storage::Disk.is_file(path)) {
-            self.inputs.push(file.to_owned());
-        }
-    }
-
-    /// Protects what was found in the given paths, including files that could not be read.
-    pub(crate) fn protect_found<'a>(
-        &mut self,
-        clusters: impl IntoIterator<Item = &'a Cluster>,
-        read_errors: &[Error],
-    ) {
-        for node in clusters.into_iter().flat_map(|cluster| &cluster.nodes) {
-            self.protect(node.log.dir().unwrap_or(node.log.path()));
-            for dir in &node.log_dirs {
-                self.protect(&dir.path);
-            }
-            if let Some(config) = &node.config {
-                self.protect(&config.path);
-            }
-            if let Some(identity) = &node.log.side_files().meta_properties {
-                self.protect(&identity.path);
-            }
-        }
-
-        for path in read_errors.iter().flat_map(|error| &error.location().file) {
-            self.protect_file(path);
-        }
-    }
-
-    /// Fails if writing to `out` would change an input. Otherwise makes sure that a signal leaves
-    /// no unfinished file.
-    pub(crate) fn admit(&self, out: &Path) -> Result<(), Failure> {
-        let absolute = std::path::absolute(out)?;
-        if Manifest::find_above(&Storage::Disk, &absolute).is_some() {
-            return Err(usage_error(
-                "the output is inside a bundle, which would then differ from its manifest",
-            ));
-        }
-
-        let places = real_places(&absolute);
-        if places.is_empty() {
-            return Err(usage_error(
-                "the output path has .. after a directory that does not exist",
-            ));
-        }
-        for input in &self.inputs {
-            let real_input = Storage::Disk.canonical(input);
-            if places.iter().any(|place| place.starts_with(&real_input)) {
-                return Err(usage_error(format!(
-                    "the output would change {}, which is an input: choose another place",
-                    input.display()
-                )));
-            }
-        }
-        Ok(remove_partial_files_on_signal()?)
-    }
-}
-
-/// Where a path and its ancestors really are, as far as they exist, back to the last `..`. Each
-/// counts, because a partition directory may be a link that leaves its log directory.
-fn real_places(absolute: &Path) -> Vec<PathBuf> {
-    let mut places = Vec::new();
-    for path in absolute.ancestors() {
-        if Storage::Disk.size(path).is_some() {
-            places.push(Storage::Disk.canonical(path));
-        }
-        if path.ends_with(Component::ParentDir) {
-            break;
-        }
-    }
-    places
+/// Fails if writing to `out` would change an input. Otherwise makes sure that a signal leaves no
+/// unfinished file.
+pub(crate) fn admit(guard: &OutputGuard, out: &Path) -> Result<(), Failure> {
+    guard.check(out)?;
+    Ok(remove_partial_files_on_signal()?)
 }

@@ -5,7 +5,7 @@ use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::cli::output::guard::OutputGuard;
+use crate::cli::output::guard::{admit, output_guard};
 use crate::cli::output::progress::start_spinner;
 use crate::evidence::collect;
 use crate::export::{OutputFile, OutputOptions};
@@ -130,10 +130,10 @@ pub(crate) fn run(
         .for_each(|error| global.queue_note(format!("ignored {error}")));
     let create = |out: &PathBuf| -> Result<OutputFile, Failure> {
         let given = args.paths.iter().chain(&args.backup).chain(&global.properties_paths);
-        let mut guard = OutputGuard::new(given, global);
+        let mut guard = output_guard(given, global);
         guard.protect_found(&evidence.clusters, &evidence.read_errors);
         guard.protect_found(&backups.clusters, &backups.read_errors);
-        guard.admit(out)?;
+        admit(&guard, out)?;
         Ok(OutputFile::create(out, OutputOptions { overwrite: args.force, has_secrets: true })?)
     };
     let file = args.out.as_ref().map(create).transpose()?;

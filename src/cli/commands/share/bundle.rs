@@ -5,7 +5,7 @@ use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_with_noun};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::cli::output::guard::OutputGuard;
+use crate::cli::output::guard::{admit, output_guard};
 use crate::cli::output::progress::TerminalProgress;
 use crate::export::bundle::{
     BundleContents, BundleError, BundleOptions, BundleSummary, write_bundle,
@@ -72,12 +72,12 @@ pub(crate) fn run(
 
     let mut file = None;
     if !is_stream {
-        let mut guard = OutputGuard::new(args.paths.iter().chain(&global.properties_paths), global);
+        let mut guard = output_guard(args.paths.iter().chain(&global.properties_paths), global);
         for input in contents.inputs() {
             guard.protect(input);
         }
         guard.protect_found([], &contents.ignored_input_errors);
-        guard.admit(&args.out)?;
+        admit(&guard, &args.out)?;
 
         let output = OutputOptions { overwrite: args.force, has_secrets: global.reveal };
         file = Some(OutputFile::create(&args.out, output)?);

@@ -8,7 +8,7 @@ use super::check::{AssessedClusters, assess_paths};
 use crate::base::problem::Code;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::Failure;
-use crate::cli::output::guard::OutputGuard;
+use crate::cli::output::guard::{admit, output_guard};
 use crate::diagnosis::DiagnoseOptions;
 use std::path::{Path, PathBuf};
 
@@ -37,8 +37,8 @@ fn admit_output<'a>(
     assessed: &AssessedClusters,
     global: &'a GlobalArgs,
 ) -> Result<(), Failure> {
-    let mut guard = OutputGuard::new(given, global);
+    let mut guard = output_guard(given, global);
     let clusters = assessed.clusters.iter().map(|assessment| &assessment.cluster);
     guard.protect_found(clusters, &assessed.read_errors);
-    guard.admit(out)
+    admit(&guard, out)
 }
