@@ -99,6 +99,8 @@ fn browse(path: &Path) {
         ("tree: list all topics", [":ls /image/topics/byName", "<Enter>", "h"]),
         ("complete a topic", [":cd /image/topics/byName/team-07", "<Tab>", "<Esc>"]),
         ("search", [":topic09", "9", "<Esc>"]),
+        ("search: cancel", [":topic09", "9<Esc>", ""]),
+        ("timeline: the topics that an event hit", ["2G", "o", "<Esc>"]),
         ("partitions: the next one", [":partitions<Enter>", "j", "k"]),
         ("partitions: a step back", ["", "K", "E"]),
     ] {

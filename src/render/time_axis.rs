@@ -7,7 +7,7 @@ use crate::model::nodes::EventTime;
 use std::ops::RangeInclusive;
 
 /// Columns for the names of the lanes.
-pub(crate) const LABEL_WIDTH: usize = 15;
+pub(crate) const LABEL_WIDTH: usize = 20;
 
 /// The stretch of time on the screen, in milliseconds. Timestamps come from the log, so they may be
 /// anything.
@@ -140,8 +140,9 @@ mod tests {
             for zoom in [0, 3] {
                 let window = TimeWindow::new((point(first), point(last)), zoom, 500, 100);
                 assert!(
-                    (0..84).all(|column| window.column_at(window.column_end_time(column))
-                        == column as usize),
+                    (0..window.column_count as isize)
+                        .all(|column| window.column_at(window.column_end_time(column))
+                            == column as usize),
                     "{window:?}"
                 );
             }

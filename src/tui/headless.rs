@@ -58,6 +58,7 @@ pub(super) fn settings(executor: Executor) -> Settings {
         executor,
         read_option_args: Vec::new(),
         now: None,
+        output_guard: None,
     }
 }
 

@@ -93,6 +93,8 @@ pub(crate) enum Command {
     /// Zooms the timeline.
     ZoomIn,
     ZoomOut,
+    /// Lists the topics that outages have hit.
+    ShowOutages,
     /// Unfolds or folds an event.
     ToggleFold,
     /// Lists a directory of the tree. It has no key: `cd` and `ls` send it.
@@ -172,7 +174,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Char(':')],
             C::OpenPrompt,
             "go to",
-            "go to a topic, a view or a time; cd, ls, cat, find",
+            "go to any name, view or time; :w FILE saves a table",
         ),
         bind(
             Go,
@@ -341,6 +343,13 @@ pub(crate) const BINDINGS: &[Binding] = {
         bind(Time, &[K::Char('E')], C::EndOfLog, "end of log", "back to the end of the log"),
         bind(Time, &[K::Char('+'), K::Char('=')], C::ZoomIn, "zoom in", "zoom into the timeline"),
         bind(Time, &[K::Char('-')], C::ZoomOut, "out", "zoom out of the timeline"),
+        bind(
+            Time,
+            &[K::Char('o')],
+            C::ShowOutages,
+            "topics hit",
+            "the topics hit by outages, or by this event",
+        ),
         bind(
             Time,
             &[K::Char('F')],

@@ -28,6 +28,7 @@ pub(crate) use theme::Theme;
 
 use crate::base::error::{Error, ErrorKind, PermissionDenied};
 use crate::base::ids::Timestamp;
+use crate::export::OutputGuard;
 use crate::query::tree::Secrets;
 use app::{Action, Effect, LoadingState, Model};
 use data::context::{LoadedState, Settings};
@@ -45,6 +46,8 @@ pub(crate) struct Options {
     pub read_options: ReadOptions,
     /// The same as command-line options, without `--at` and `--reveal`. The key `$` prints them.
     pub read_option_args: Vec<String>,
+    /// What `:w` must stay out of, besides the files that are browsed.
+    pub output_guard: OutputGuard,
 }
 
 /// How the browser was left.
@@ -100,6 +103,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
         may_reveal_secrets: options.allowed_secrets_mode == Secrets::Revealed,
         executor: Executor::from(sender.clone()),
         read_option_args: options.read_option_args,
+        output_guard: Some(options.output_guard),
         now: Some(Timestamp(chrono::Utc::now().timestamp_millis())),
     };
     let mut model = Model::new(loading, settings, screen.size()?);

@@ -46,15 +46,15 @@ pub(crate) enum PaneFocus {
     Focused,
 }
 
-/// The selected row, which keeps the color of its state.
-pub(super) fn selection_style(status: Status, focus: PaneFocus) -> Style {
+/// The selected row.
+pub(super) fn selection_style(focus: PaneFocus) -> Style {
     match focus {
-        PaneFocus::Unfocused => return TEXT,
-        PaneFocus::DetailsFocused => return TITLE,
-        PaneFocus::Focused => {}
+        PaneFocus::Unfocused => TEXT,
+        PaneFocus::DetailsFocused => TITLE,
+        PaneFocus::Focused => {
+            TEXT.fg(Color::Cyan).remove_modifier(Modifier::DIM).add_modifier(Modifier::REVERSED)
+        }
     }
-    let color = status.row_style().fg.unwrap_or(Color::Cyan);
-    Style::new().fg(color).remove_modifier(Modifier::DIM).add_modifier(Modifier::REVERSED)
 }
 
 /// The state of the object that a row is about. A more serious status compares greater.
@@ -89,11 +89,22 @@ impl Status {
         match self {
             Self::Good | Self::Leader => GOOD,
             Self::Decommissioned => TITLE,
-            _ => self.row_style().add_modifier(Modifier::BOLD),
+            _ => self.text_style().add_modifier(Modifier::BOLD),
         }
     }
 
+    /// A bar across the screen, which is stronger than anything else.
+    pub(super) fn verdict_style(self) -> Style {
+        self.symbol_style().add_modifier(Modifier::BOLD | Modifier::REVERSED)
+    }
+
+    /// Only the past is dim as a row. Color is for the symbol, and the cell that is wrong.
     pub(super) fn row_style(self) -> Style {
+        if self < Self::Plain { DIM } else { TEXT }
+    }
+
+    /// For the text that names the state.
+    pub(super) fn text_style(self) -> Style {
         match self {
             Self::Plain | Self::Good | Self::Leader => TEXT,
             Self::Inactive | Self::Decommissioned => DIM,

@@ -126,6 +126,9 @@ pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
                 |(size, singular, plural)| counted(number / size, singular, plural),
             ))
         }
+        1024.. if key.ends_with("byte_rate") => {
+            Some(format!("{:#}/s", ByteSize(number.unsigned_abs())))
+        }
         1024.. if is_size => Some(format!("{:#}", ByteSize(number.unsigned_abs()))),
         _ => None,
     }
@@ -174,7 +177,7 @@ mod tests {
             ("retention.ms", "500", None),
             ("segment.ms", "90061001", Some("1d 1h")),
             ("segment.bytes", "1073741824", Some("1.0 GiB")),
-            ("producer_byte_rate", "2097152", Some("2.0 MiB")),
+            ("producer_byte_rate", "2097152", Some("2.0 MiB/s")),
             ("min.insync.replicas", "2000", None),
             ("cleanup.policy", "compact", None),
         ] {

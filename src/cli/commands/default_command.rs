@@ -4,6 +4,8 @@ use super::check;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
+use crate::cli::output::guard::output_guard;
+use crate::export::remove_partial_files;
 use crate::source::STDIN;
 use crate::tui;
 use std::io::IsTerminal as _;
@@ -37,8 +39,13 @@ pub(crate) fn run(
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log: global.log_options(), server_properties },
         read_option_args: global.file_reading_flags(),
+        output_guard: output_guard(&args.path, global),
     };
-    match tui::run(args.path, options) {
+    let result = tui::run(args.path, options);
+    // The browser may have been left while it saved a table.
+    remove_partial_files(|| ());
+
+    match result {
         // The browser has already shown the problems.
         Ok(exit) => {
             for text in exit.copied_texts {

@@ -13,19 +13,20 @@ use crate::tui::data::event_history::EventHistory;
 use crate::tui::data::log_position::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
+use crate::tui::frame::banner;
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{
-    Response, ScreenId, Selection, Target, View, access, diff, effective_configs, overview,
-    problems, subject,
+    Response, ScreenId, Selection, Target, View, access, broker_configs, diff, effective_configs,
+    outages, overview, problems, subject,
 };
 use crate::tui::widgets::layout::{DetailPlacement, Layout, LayoutRequest, content_area};
-use crate::tui::widgets::page_view::wrap_line;
 use crate::tui::widgets::text_filter::Syntax;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -83,6 +84,8 @@ pub(crate) struct Browser {
     pub(crate) cd_path: Option<String>,
     /// Another copy that the user asked for; the model reads it.
     pub(crate) requested_log_copy: Option<PathBuf>,
+    /// Every path that was opened or compared with, which `:w` must not change.
+    pub(crate) paths_read: BTreeSet<PathBuf>,
 }
 
 impl Browser {
@@ -90,6 +93,7 @@ impl Browser {
         let mut browser = Self {
             visited_stacks: vec![ScreenStack::open(ScreenId::Overview, &ctx)],
             closed_stacks: Vec::new(),
+            paths_read: ctx.input.paths.iter().cloned().collect(),
             ctx,
             time_travel,
             diagnosis_task: None,
@@ -158,6 +162,7 @@ impl Browser {
         }
 
         self.history_is_stale |= self.time_travel.following.is_some();
+        self.paths_read.extend(ctx.input.paths.iter().cloned());
         self.ctx = ctx;
         self.detail = None;
         self.start_diagnosis();
@@ -381,6 +386,8 @@ impl Browser {
             Target::DiffBetween(from, to) => {
                 self.push_view(diff::open(diff::DiffSource::Offsets(from, to)))
             }
+            Target::OutagesBetween(from, to) => self.push_view(outages::open(Some(from..=to))),
+            Target::BrokerConfig(key) => self.push_view(broker_configs::open_key(key)),
             Target::TimelineEvent(_) => self.show_and_select(ScreenId::Timeline, &target),
             Target::LogCopy(path) => self.requested_log_copy = Some(path),
         }
@@ -692,7 +699,7 @@ impl Browser {
             self.ctx.results_revision += 1;
         }
         // The verdict comes first, and only the screens that show events pay for them.
-        let shows_events = self.main_screen_id() == ScreenId::Timeline
+        let shows_events = matches!(self.main_screen_id(), ScreenId::Timeline | ScreenId::Outages)
             || self.ctx.diagnosis.is_some()
                 && matches!(self.main_screen_id(), ScreenId::Overview | ScreenId::Nodes);
         if shows_events
@@ -709,9 +716,11 @@ impl Browser {
             self.ctx.event_history = Some(Arc::new(events));
             self.ctx.results_revision += 1;
         }
-        let width = usize::from(size.0).saturating_sub(2);
-        let banner = overview::banner(self.main_screen_id(), &self.ctx).pane_lines(Some(width));
-        self.banner = banner.iter().flat_map(|line| wrap_line(line, width)).collect();
+        self.banner = banner::lines(self.main_screen_id(), &self.ctx, size.0.into());
+        // A page begins with a verdict of its own.
+        if self.shows_page() {
+            self.banner.clear();
+        }
         // Rows and details that arrive change the layout.
         for _ in 0..4 {
             let layout = self.layout(size);

@@ -2,7 +2,8 @@
 
 pub(crate) mod browser;
 pub(crate) mod prompt_commands;
-pub(crate) mod prompt_suggestions;
+mod save;
+mod search;
 pub(crate) mod text_input;
 pub(crate) mod tree_paths;
 
@@ -18,8 +19,9 @@ use crate::base::text::escape;
 use crate::query::tree::Secrets;
 use crate::tui::widgets::layout::{Layout, content_area};
 use browser::{Browser, content_size};
-use prompt_suggestions::PromptSearch;
 use ratatui::layout::{Position, Rect};
+use save::{Saving, is_save_command};
+use search::PromptSearch;
 use std::path::PathBuf;
 use tui_input::Input;
 
@@ -124,6 +126,7 @@ pub(super) struct Model {
     pub(super) prompt_history: Vec<String>,
     /// Keys typed ahead while loading.
     type_ahead: Vec<Key>,
+    saving: Option<Saving>,
 }
 
 /// The most keys that are kept for later.
@@ -144,6 +147,7 @@ impl Model {
             copied_texts: Vec::new(),
             prompt_history: Vec::new(),
             type_ahead: Vec::new(),
+            saving: None,
         }
     }
 
@@ -166,8 +170,14 @@ impl Model {
             }
             // Wait for the results of the full input, not of a prefix.
             Mode::Filter { .. } => selects && !self.has_loaded_rows(),
-            // Enter and the arrows choose among the matches.
-            Mode::Prompt { .. } => selects && self.prompt_search.is_busy(),
+            // Rows that are still being computed would be missing from the file.
+            Mode::Prompt { line, .. } if is_save_command(line.value()) => {
+                selects && self.browser.as_ref().is_some_and(Browser::is_busy)
+            }
+            Mode::Prompt { .. } if command == Some(Command::Accept) => {
+                self.prompt_search.is_undecided()
+            }
+            Mode::Prompt { .. } => selects && self.prompt_search.is_matching(),
         };
         let is_typing = self.type_ahead.iter().any(|key| matches!(key, Key::Char(':' | '/')));
         match command {
@@ -205,13 +215,15 @@ impl Model {
 
     /// Whether something on the screen waits for a background task.
     pub(super) fn is_busy(&self) -> bool {
-        self.browser.as_ref().is_none_or(Browser::is_busy) || self.prompt_search.is_busy()
+        self.browser.as_ref().is_none_or(Browser::is_busy)
+            || self.prompt_search.is_busy()
+            || self.saving.is_some()
     }
 
     /// Does an action, and then the keys that were typed ahead, up to the first effect. The next
     /// call goes on from there.
     pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
-        let effect = match action {
+        let mut effect = match action {
             Action::Command(command) => {
                 self.status_message = None;
                 self.handle_command(command)
@@ -234,13 +246,13 @@ impl Model {
             }
             Action::TaskDone => None,
         };
-        let effect = effect.or_else(|| self.load_requested_log_copy());
+        if effect == Some(Effect::Quit) && self.try_postpone_quit() {
+            effect = None;
+        }
+        let effect =
+            effect.or_else(|| self.load_requested_log_copy()).or_else(|| self.poll_saving());
         self.refresh();
-        if effect.is_some()
-            || !self.has_loaded_rows()
-            || self.is_traveling()
-            || self.prompt_search.is_busy()
-        {
+        if effect.is_some() || !self.has_loaded_rows() || self.is_traveling() {
             return effect;
         }
         let mut keys = std::mem::take(&mut self.type_ahead).into_iter();
@@ -265,14 +277,19 @@ impl Model {
     /// Collects background results, and fits everything to the screen.
     fn refresh(&mut self) {
         if let Some(browser) = &mut self.browser {
-            self.prompt_search.update(&browser.ctx);
-            // While something is typed, what it is about stays.
-            if matches!(self.mode, Mode::Panes | Mode::Help { .. })
+            // While something is typed, what it is about stays, unless keys wait for the move.
+            let is_typing = !matches!(self.mode, Mode::Panes | Mode::Help { .. });
+            if (!is_typing || !self.type_ahead.is_empty())
                 && let Some(message) = browser.poll_time_travel()
             {
                 self.status_message = Some(message);
             }
             browser.update(self.size);
+
+            if !matches!(self.mode, Mode::Prompt { .. }) {
+                self.prompt_search.cancel();
+            }
+            self.prompt_search.update(&browser.ctx);
         }
         let last = help::max_scroll_top(self);
         match &mut self.mode {
@@ -378,6 +395,9 @@ impl Model {
             Command::ToggleMark => *message = Some(browser.toggle_mark().to_owned()),
             Command::Diff if !browser.active_view().own_commands().contains(&command) => {
                 browser.show_main_screen(ScreenId::Changes)
+            }
+            Command::ShowOutages if !browser.active_view().own_commands().contains(&command) => {
+                browser.show_main_screen(ScreenId::Outages)
             }
             Command::Back | Command::Close if browser.time_travel.try_cancel_travel() => {}
             Command::Back | Command::Close if in_details => browser.close_details(),
@@ -584,6 +604,7 @@ fn needs_rows(command: Command) -> bool {
                 | C::ToggleFold
                 | C::Open
                 | C::Diff
+                | C::ShowOutages
         )
         || matches!(
             command,

@@ -2,6 +2,7 @@
 //! kafka-metadata-shell.
 
 use super::browser::Browser;
+use super::save::SaveRequest;
 use super::tree_paths::{self, Completion};
 use crate::base::text::{TimeSpec, escape};
 use crate::model::Kind;
@@ -14,8 +15,8 @@ use crate::tui::views::{ScreenId, Target, View, diff, find_results};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
-pub(crate) const COMMANDS_WITH_ARGUMENT: [&str; 8] =
-    ["cat", "cd", "diff", "find", "history", "list", "ls", "open"];
+pub(crate) const COMMANDS_WITH_ARGUMENT: [&str; 10] =
+    ["cat", "cd", "diff", "find", "history", "list", "ls", "open", "w", "w!"];
 
 /// Where a line led.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +26,7 @@ pub(crate) enum PromptOutcome {
     /// Failed, with an escaped reason; the line stays editable.
     Failed(String),
     LoadPath(PathBuf),
+    Save(SaveRequest),
     Quit,
 }
 
@@ -44,11 +46,19 @@ impl Browser {
                 return PromptOutcome::Failed("open needs a directory, file or archive".to_owned());
             }
             ("open", path) => return PromptOutcome::LoadPath(path.into()),
+            ("w" | "w!", file) => {
+                let usage = "w needs the name of a file that ends in .csv, .jsonl or .md";
+                return match SaveRequest::new(file, name == "w!") {
+                    Some(request) => PromptOutcome::Save(request),
+                    None => PromptOutcome::Failed(usage.to_owned()),
+                };
+            }
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
             ("audit" | "verify", "") => self.go(Target::Screen(ScreenId::Problems)),
             ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
             ("diff", "") => self.go(Target::Screen(ScreenId::Changes)),
             ("diff", path) => {
+                self.paths_read.insert(path.into());
                 return self.open_view(diff::open(diff::DiffSource::OtherPath(path.into())));
             }
             ("history", text) => {
@@ -75,28 +85,19 @@ impl Browser {
                     (Some(id), ..) => self.go(Target::Screen(id)),
                     (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                     (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
-                    _ if self.is_history_only_topic(line) => {
-                        self.go(Target::Page(Subject::Topic(line.into())))
-                    }
                     _ if is_moment_or_range(line) => return self.travel_to(line),
-                    (.., Err(reason)) => {
+                    (.., Err(reason)) if line.contains('/') => {
+                        return PromptOutcome::Failed(escape(&reason).into_owned());
+                    }
+                    _ => {
                         return PromptOutcome::Failed(
-                            escape(&reason).into_owned()
-                                + "; if it was deleted, `history NAME` shows when",
+                            "nothing in these files has such a name".to_owned(),
                         );
                     }
                 }
             }
         };
         PromptOutcome::Done(message)
-    }
-
-    /// Whether a topic is in the history, but not in the state on the screen.
-    fn is_history_only_topic(&self, name: &str) -> bool {
-        let object = format!("topic:{name}");
-        let mut events = self.ctx.event_history.iter().flat_map(|log| &log.rows);
-        self.ctx.state.image().topics().by_name(name).is_none()
-            && events.any(|event| event.object_selector.as_ref() == Some(&object))
     }
 
     fn open_view(&mut self, view: Box<dyn View>) -> PromptOutcome {
@@ -194,6 +195,13 @@ fn complete_keyword<'a>(
 /// paths.
 fn unquote(text: &str) -> &str {
     text.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')).unwrap_or(text)
+}
+
+/// Whether a line keeps its meaning even if an object has that name.
+pub(super) fn is_reserved_line(line: &str) -> bool {
+    matches!(line, "q" | "q!" | "quit" | "exit" | "w" | "w!")
+        || ScreenId::entries_with_prefix(line).any(|entry| entry.name.len() == line.len())
+        || is_moment_or_range(line)
 }
 
 /// Whether a line is an offset or a time, or a range of them that may be open at the end.

@@ -1,12 +1,12 @@
 //! What keys do while something is typed: a filter, or a line at `:`.
 
-use super::prompt_commands::PromptOutcome;
+use super::prompt_commands::{PromptOutcome, is_reserved_line};
 use super::{Effect, Mode, Model};
 use crate::tui::keymap::Command;
 use tui_input::{Input, InputRequest};
 
 const PROMPT_EXAMPLES: &str =
-    "orders, broker 2, 14:00, -2h, offset 1234; 9:00.. shows what changed since; cd, ls, cat, find";
+    "any name or id, 14:00, -2h, 9:00.. (changes since), w FILE.csv, cd, ls, cat";
 
 /// Whether a command closes the prompt without a result.
 fn cancels_input(command: Command, line: &Input) -> bool {
@@ -16,7 +16,6 @@ fn cancels_input(command: Command, line: &Input) -> bool {
 
 impl Model {
     pub(crate) fn open_prompt(&mut self) {
-        self.prompt_search = Default::default();
         self.mode = Mode::Prompt {
             line: Input::default(),
             hint: Some(PROMPT_EXAMPLES.to_owned()),
@@ -45,6 +44,41 @@ impl Model {
         }
     }
 
+    fn submit_prompt_line(&mut self, line: &str) -> Option<Effect> {
+        self.prompt_history.retain(|earlier| earlier != line);
+        self.prompt_history.push(line.to_owned());
+
+        let browser = self.browser.as_mut()?;
+        let outcome = match self.prompt_search.chosen() {
+            Some(target) => PromptOutcome::Done(browser.go(target)),
+            None => browser.execute_prompt_line(line),
+        };
+
+        let mut effect = None;
+        let mut failure = None;
+        match outcome {
+            PromptOutcome::Done(message) => self.status_message = message,
+            PromptOutcome::Failed(reason) => match self.prompt_search.best() {
+                Some(target) if !is_reserved_line(line.trim()) => {
+                    self.status_message = browser.go(target)
+                }
+                _ => failure = Some(reason),
+            },
+            PromptOutcome::Save(request) => {
+                failure = self.start_saving(request).err().map(str::to_owned)
+            }
+            PromptOutcome::LoadPath(path) => effect = self.request_load(vec![path], None),
+            PromptOutcome::Quit => effect = Some(Effect::Quit),
+        }
+
+        // A line that failed stays, so that it can be corrected.
+        match &mut self.mode {
+            Mode::Prompt { hint, .. } if failure.is_some() => *hint = failure,
+            mode => *mode = Mode::Panes,
+        }
+        effect
+    }
+
     pub(crate) fn handle_in_prompt(&mut self, command: Command) -> Option<Effect> {
         let (Mode::Prompt { line, hint, history_steps_back }, Some(browser)) =
             (&mut self.mode, &mut self.browser)
@@ -55,36 +89,12 @@ impl Model {
             _ if cancels_input(command, line) => self.mode = Mode::Panes,
             Command::Accept if line.value().trim().is_empty() => self.mode = Mode::Panes,
             Command::Accept => {
-                self.prompt_history.retain(|earlier| earlier != line.value());
-                self.prompt_history.push(line.value().to_owned());
-                // A match that was selected with the arrows wins; the best match is the fallback.
-                let found = self.prompt_search.selected().cloned();
-                let outcome = match &found {
-                    Some(target) if self.prompt_search.has_user_selection => {
-                        PromptOutcome::Done(browser.go(target.clone()))
-                    }
-                    _ => browser.execute_prompt_line(line.value()),
-                };
-                match (outcome, found) {
-                    (PromptOutcome::Done(message), _) => self.status_message = message,
-                    (PromptOutcome::Failed(_), Some(target)) => {
-                        self.status_message = browser.go(target)
-                    }
-                    (PromptOutcome::Failed(reason), None) => {
-                        *hint = Some(reason);
-                        return None;
-                    }
-                    (PromptOutcome::LoadPath(path), _) => {
-                        self.mode = Mode::Panes;
-                        return self.request_load(vec![path], None);
-                    }
-                    (PromptOutcome::Quit, _) => return Some(Effect::Quit),
-                }
-                self.mode = Mode::Panes;
+                let line = line.value().to_owned();
+                return self.submit_prompt_line(&line);
             }
             Command::Complete => match browser.complete_prompt_line(line.value()) {
                 Some(completion) => {
-                    self.prompt_search.start(&completion.text, &browser.ctx);
+                    self.prompt_search.start(&completion.text);
                     *line = Input::new(completion.text);
                     *hint = completion.candidates_hint;
                 }
@@ -106,13 +116,14 @@ impl Model {
                 let earlier =
                     self.prompt_history.get(self.prompt_history.len() - *history_steps_back);
                 *line = Input::new(earlier.cloned().unwrap_or_default());
+                self.prompt_search.start(line.value());
                 *hint = None;
             }
             Command::Edit(request) => {
                 line.handle(request);
                 *hint = None;
                 *history_steps_back = 0;
-                self.prompt_search.start(line.value(), &browser.ctx);
+                self.prompt_search.start(line.value());
             }
             _ => {}
         }

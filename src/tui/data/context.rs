@@ -6,6 +6,7 @@ use super::inputs::{Inputs, ReadOptions};
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
+use crate::export::OutputGuard;
 use crate::image::{State, TimelinePoint};
 use crate::model::nodes::NodeHistory;
 use crate::model::{DerivedState, Id, Kind};
@@ -82,6 +83,8 @@ pub(crate) struct Settings {
     pub(crate) read_option_args: Vec<String>,
     /// The current time, if ages are shown.
     pub(crate) now: Option<Timestamp>,
+    /// What `:w` must stay out of. None if nothing may be written, as under random keys.
+    pub(crate) output_guard: Option<OutputGuard>,
 }
 
 /// The state on the screen. Views are given it with each call and keep nothing that borrows from
@@ -271,8 +274,19 @@ self_cell::self_cell!(
 );
 
 impl OwnedTable {
+    /// Whether the usual columns of a kind have times that only a replay of the log gives.
+    pub(crate) fn needs_replay(kind: Kind) -> bool {
+        matches!(kind, Kind::Acl | Kind::Scram)
+    }
+
     fn build(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
-        let owned = Self::new(state, |state| Table::new(state, kind, secrets == Secrets::Revealed));
+        let owned = Self::new(state, |state| {
+            let mut derived = DerivedState::new(state);
+            if Self::needs_replay(kind) {
+                derived = derived.with_full_replay();
+            }
+            Table::from_derived(derived, kind, secrets == Secrets::Revealed)
+        });
         // Warm the shared caches here, off the UI thread.
         owned.with_dependent(|_, table| {
             if let Some(object) = table.cursor().seek(0) {

@@ -2,7 +2,7 @@
 //! diagnosis.
 
 use super::context::Context;
-use crate::base::problem::{AffectedObjects, Severity};
+use crate::base::problem::{AffectedObjects, Code, Severity};
 use crate::base::text::{Thousands, capitalize, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
@@ -13,12 +13,15 @@ use crate::render::{
     partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
+use crate::tui::theme::Status;
 
 /// The diagnosis of the state on the screen. Texts are raw.
 #[derive(Debug)]
 pub(crate) struct DiagnosisSummary {
     /// The state of the cluster, in a sentence or two.
     pub(crate) verdict: String,
+    /// How bad the verdict is.
+    pub(crate) status: Status,
     pub(crate) next_step: String,
     /// The most urgent first, including those that need no action.
     pub(crate) problems: Vec<ProblemSummary>,
@@ -50,10 +53,15 @@ impl DiagnosisSummary {
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()
             .chain(not_seen);
+        let (status, verdict) = match &incomplete {
+            Some(summary) => (Status::Error, summary.clone()),
+            None => verdict(&assessment, ctx),
+        };
         let causes = assessment.diagnosis.causes.iter().enumerate();
         Some(Self {
             lacks_newer_kafka_records: incomplete.is_some(),
-            verdict: incomplete.unwrap_or_else(|| assessment.headline()),
+            verdict,
+            status,
             next_step: assessment
                 .next_step()
                 .unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
@@ -114,6 +122,31 @@ fn linked_evidence_rows(index: usize, cause: &Cause) -> Vec<Row> {
         rows.push(row.with_link(Link::Partitions(condition)));
     }
     rows
+}
+
+fn verdict(assessment: &Assessment, ctx: &Context) -> (Status, String) {
+    let diagnosis = &assessment.diagnosis;
+    let worst = diagnosis.causes.iter().map(|cause| cause.problem.severity).max();
+    let status = worst.map_or(Status::Plain, Status::from);
+    if status == Status::Error || matches!(diagnosis.situation, Situation::Stopped { .. }) {
+        return (status, assessment.headline());
+    }
+
+    // A restart needs no action, so an audit leads with any warning instead. But it is what
+    // one went to that moment for, and what the panels show.
+    let down = diagnosis.causes.iter().find(|cause| cause.problem.code == Code::BROKER_DOWN);
+    if !ctx.log_position.is_end
+        && let Some(down) = down
+    {
+        let offline = ctx.state.image().topics().partition_counts().offline as u64;
+        let status = if offline > 0 { Status::Error } else { Status::Warning };
+        return (status, down.describe(&assessment.cluster, offline));
+    }
+
+    let is_fine = status == Status::Plain
+        && diagnosis.situation.has_cluster_state()
+        && diagnosis.no_problem_caveat().is_none();
+    (if is_fine { Status::Good } else { status }, assessment.headline())
 }
 
 fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {

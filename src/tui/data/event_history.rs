@@ -1,5 +1,6 @@
 //! The cluster's history, prepared in the background so that a frame only has to look things up.
 
+use crate::base::ids::Offset;
 use crate::history::{
     ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, PointInTime,
 };
@@ -8,7 +9,7 @@ use crate::log::BaseSnapshot;
 use crate::query::tree::Secrets;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 #[derive(Debug, Default)]
@@ -16,6 +17,8 @@ pub(crate) struct EventHistory {
     /// Each event, followed by what it unfolds to.
     pub(crate) rows: Vec<EventRow>,
     pub(crate) intervals: Vec<Interval>,
+    /// The titles of the events that began outages, by the first offset of the outage.
+    pub(crate) outage_causes: BTreeMap<Offset, String>,
     /// How many partitions are offline from each point on.
     pub(crate) offline_counts: Vec<(PointInTime, u64)>,
     /// The times of all events, unfolded and sorted, in milliseconds.
@@ -71,6 +74,7 @@ impl EventHistory {
             rows,
             event_times_ms,
             lane_broker_ids,
+            outage_causes: outage_causes(&history),
             intervals: history.intervals,
             offline_counts: history.offline_counts,
             log_range: history.replayed_range,
@@ -80,6 +84,18 @@ impl EventHistory {
     pub(crate) fn top_level_events(&self) -> impl DoubleEndedIterator<Item = &EventRow> {
         self.rows.iter().filter(|row| row.depth == 0)
     }
+}
+
+fn outage_causes(history: &ClusterHistory) -> BTreeMap<Offset, String> {
+    let mut causes = BTreeMap::new();
+    for interval in &history.intervals {
+        if interval.affected_partitions().is_some()
+            && let Some(event) = history.cause(interval)
+        {
+            causes.insert(interval.start.offset, event.title_without_duration());
+        }
+    }
+    causes
 }
 
 fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {

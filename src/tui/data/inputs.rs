@@ -23,7 +23,11 @@ pub(crate) struct ReadOptions {
 }
 
 impl ReadOptions {
-    fn collect_evidence(&self, paths: &[PathBuf], partition_depth: ReadDepth) -> Evidence {
+    pub(crate) fn collect_evidence(
+        &self,
+        paths: &[PathBuf],
+        partition_depth: ReadDepth,
+    ) -> Evidence {
         // A bar on stderr would draw over the screen.
         let options =
             LogOptions { at: None, partition_depth, partition_progress: None, ..self.log.clone() };

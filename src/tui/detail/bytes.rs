@@ -192,7 +192,7 @@ impl HexView {
         let mut writer = canvas.line_writer(field_lines + 1);
         writer.write(&format!("── {length} at {from} "), theme::DIM);
         writer.write(&"─".repeat(writer.remaining_width()), theme::DIM);
-        let highlight = theme::selection_style(theme::Status::Plain, canvas.focus);
+        let highlight = theme::selection_style(canvas.focus);
         let style = |is_selected: bool| if is_selected { highlight } else { theme::TEXT };
         for (row, bytes) in
             self.masked_bytes.chunks(bytes_per_line).enumerate().skip(self.top_byte_line).take(rows)

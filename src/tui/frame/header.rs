@@ -16,7 +16,7 @@ use crate::tui::views::{SCREENS, ScreenId, TAB_COUNT, round_duration};
 use crate::tui::widgets::canvas::LineWriter;
 use crate::tui::widgets::layout::Layout;
 use ratatui::buffer::Buffer;
-use ratatui::style::{Modifier, Style};
+use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Tabs, Widget as _};
 
@@ -31,7 +31,7 @@ pub(super) fn draw(
         writer.write_right(&format!(" {text} "), *style);
     }
     if layout.header.width >= 100 {
-        writer.write(" kraftlens ", theme::ACCENT.add_modifier(Modifier::REVERSED));
+        writer.write(" kraftlens ", theme::ACCENT);
     }
     // Drop a part rather than truncate it.
     for (index, (part, style)) in title_parts(&browser.ctx, now).iter().enumerate() {
@@ -46,7 +46,7 @@ pub(super) fn draw(
         .select(current)
         .padding("", "")
         .divider("");
-    tabs.highlight_style(theme::selection_style(Status::Plain, theme::PaneFocus::Focused))
+    tabs.highlight_style(theme::selection_style(theme::PaneFocus::Focused))
         .render(layout.tabs, buffer);
 }
 
@@ -129,26 +129,36 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
 /// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a
 /// name.
 fn tab_titles(current: ScreenId, width: u16) -> Vec<Line<'static>> {
-    let with = |[before, between, after]: [&str; 3], all_named: bool| -> Vec<Line<'static>> {
-        let tabs = SCREENS.iter().take(TAB_COUNT).zip(1..).map(|(entry, number)| {
-            let name = if all_named || entry.id == current {
-                format!("{between}{}", entry.name)
-            } else {
-                String::new()
-            };
-            Line::from_iter([
-                Span::styled(format!("{before}{number}"), theme::ACCENT),
-                Span::raw(name + after),
-            ])
-        });
-        tabs.collect()
+    let mut titles = Vec::new();
+    for style in [TabStyle::Spacious, TabStyle::Tight, TabStyle::ShortNames, TabStyle::Numbers] {
+        let tabs = SCREENS.iter().take(TAB_COUNT);
+        titles = tabs.map(|entry| tab_title(entry.id, current, style)).collect();
+        if titles.iter().map(Line::width).sum::<usize>() <= width.into() {
+            break;
+        }
+    }
+    titles
+}
+
+#[derive(Clone, Copy)]
+enum TabStyle {
+    Spacious,
+    Tight,
+    ShortNames,
+    Numbers,
+}
+
+fn tab_title(tab: ScreenId, current: ScreenId, style: TabStyle) -> Line<'static> {
+    let name = tab.entry().name;
+    let label = match style {
+        // The prompt takes these names too.
+        TabStyle::ShortNames if tab == ScreenId::Overview => " Info".to_owned(),
+        TabStyle::ShortNames if tab == ScreenId::Timeline => " Time".to_owned(),
+        TabStyle::ShortNames | TabStyle::Tight => format!(" {name}"),
+        TabStyle::Numbers if tab != current => " ".to_owned(),
+        TabStyle::Numbers | TabStyle::Spacious => format!(" {name} "),
     };
-    let mut styles = [[" ", " ", " "], [" ", " ", ""], [" ", "", ""]]
-        .into_iter()
-        .map(|padding| with(padding, true));
-    let fitting =
-        styles.find(|titles| titles.iter().map(Line::width).sum::<usize>() <= width.into());
-    fitting.unwrap_or_else(|| with([" ", " ", " "], false))
+    Span::styled(format!(" {}", tab as usize + 1), theme::ACCENT) + Span::raw(label)
 }
 
 /// The view whose tab is at a column.
@@ -172,7 +182,7 @@ mod tests {
     fn every_tab_fits_at_every_width() {
         let at_80 = tab_titles(ScreenId::Overview, 80);
         assert!(
-            at_80.iter().zip(SCREENS).all(|(title, entry)| title.to_string().contains(entry.name)),
+            at_80.iter().all(|title| title.to_string().split_whitespace().count() == 2),
             "{at_80:?}"
         );
         for width in MIN_WIDTH..200 {

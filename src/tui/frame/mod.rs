@@ -1,6 +1,7 @@
 //! Draws the model: header, panels, details, footer and popups. Text arrives escaped, and is
 //! truncated here.
 
+pub(super) mod banner;
 pub(super) mod footer;
 pub(super) mod header;
 pub(super) mod help;
@@ -61,7 +62,7 @@ fn draw_browser(
     buffer: &mut Buffer,
 ) -> Option<(u16, u16)> {
     header::draw(browser, model.settings.now, layout, buffer);
-    Paragraph::new(browser.banner.clone()).render(layout.banner.inner(Margin::new(1, 0)), buffer);
+    Paragraph::new(browser.banner.clone()).render(layout.banner, buffer);
     let screen = browser.screen();
     for (index, (view, area)) in screen.panels.iter().zip(layout.panels.iter().copied()).enumerate()
     {
@@ -100,7 +101,7 @@ fn draw_browser(
         Rect { height: layout.footer.y - layout.body.y - u16::from(has_hint), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
-            let (visible_results, selected) = model.prompt_search.visible_results(&browser.ctx);
+            let (visible_results, selected) = model.prompt_search.visible_results();
             draw_menu("Go to", visible_results, selected, above, buffer);
         }
         Mode::SortMenu { columns, list } => {
@@ -209,7 +210,6 @@ fn draw_menu(
         .into_iter()
         .map(|(name, about)| Span::raw(format!(" {name}  ")) + Span::styled(about, theme::DIM));
     let list = List::new(lines).block(border_block(true).title(format!(" {title} ")));
-    let list =
-        list.highlight_style(theme::selection_style(theme::Status::Plain, PaneFocus::Focused));
+    let list = list.highlight_style(theme::selection_style(PaneFocus::Focused));
     StatefulWidget::render(list, over, buffer, &mut ListState::default().with_selected(selected));
 }

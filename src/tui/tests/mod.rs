@@ -1,13 +1,16 @@
 //! Tests the browser without a terminal: the effects of actions, the screens, and that no keys
 //! crash it.
 
+mod appearance;
 mod command_line;
 mod hostile;
 mod pages;
 pub(super) mod pictures;
 mod prompt;
 mod records;
+mod save;
 mod scenarios;
+mod search;
 mod time_travel;
 mod tree;
 mod views;
@@ -16,7 +19,7 @@ use super::app::browser::Browser;
 use super::app::{Action, Effect, Focus, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::headless::{self, parse_keys};
-use super::task::{Executor, TaskProgress};
+use super::task::{EventLoop, Executor, TaskProgress};
 use super::theme::Theme;
 use super::{FuzzDriver, frame};
 use crate::image::Progress as _;
@@ -27,6 +30,8 @@ use ratatui::backend::TestBackend;
 use ratatui::buffer::Cell;
 use ratatui::style::{Color, Modifier};
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, Sender, channel};
 
 const DEMO: &str = "sample-snapshots/demo";
 const DYNAMIC: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
@@ -55,6 +60,37 @@ fn open_overview(path: &str, size: (u16, u16)) -> Model {
     let mut model = loading_model(size);
     model.update(Action::Loaded(Box::new(Ok(sample(path)))));
     model
+}
+
+type Work = Box<dyn FnOnce() + Send>;
+
+/// Background work that waits until a test runs it, as on a very slow machine.
+struct HeldTasks(Receiver<Work>);
+
+impl EventLoop for Sender<Work> {
+    fn run_in_background(&self, work: Work) {
+        self.send(work).unwrap();
+    }
+}
+
+impl HeldTasks {
+    /// Runs one task after the other, until none is left or there is an effect.
+    fn run_all(&self, model: &mut Model) -> Option<Effect> {
+        self.0.try_iter().find_map(|work| {
+            work();
+            model.update(Action::TaskDone)
+        })
+    }
+}
+
+fn open_with_held_tasks(path: &str) -> (Model, HeldTasks) {
+    let (sender, receiver) = channel::<Work>();
+    let tasks = HeldTasks(receiver);
+    let mut model = loading_model((80, 24));
+    model.settings.executor = Executor::Background(Arc::new(sender));
+    model.update(Action::Loaded(Box::new(Ok(sample(path)))));
+    tasks.run_all(&mut model);
+    (model, tasks)
 }
 
 /// The tree of a sample.
@@ -258,8 +294,8 @@ fn state_has_color_and_symbol() {
         let cell = screen(model).backend().buffer()[(column, row)].clone();
         (cell.fg, cell.modifier.contains(Modifier::CROSSED_OUT))
     };
-    assert_eq!(style_of(&model, &["✗ audit"], "audit"), (Color::Red, false));
-    assert_eq!(style_of(&model, &["! orders"], "orders"), (Color::Yellow, false));
+    assert_eq!(style_of(&model, &["✗ audit"], "✗"), (Color::Red, false));
+    assert_eq!(style_of(&model, &["! orders"], "!"), (Color::Yellow, false));
     assert_eq!(style_of(&model, &["! orders", "2,3,1"], "2,"), (Color::Red, true));
     for tab in 1..=9 {
         keys(&mut model, &tab.to_string());

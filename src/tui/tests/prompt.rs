@@ -71,7 +71,7 @@ fn partition_filter_accepts_names_brokers_and_conditions() {
     }
 }
 
-/// The browser writes nothing, and only `--reveal` at its start allows secrets.
+/// Only `:w` writes, and only `--reveal` at its start allows secrets.
 #[test]
 fn prompt_refuses_options() {
     let dir = tempfile::tempdir().unwrap();

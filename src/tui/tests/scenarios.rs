@@ -38,9 +38,12 @@ fn which_controllers_were_decommissioned_or_removed() {
 
 #[test]
 fn which_static_configs_differ_and_what_is_in_force() {
-    line_with(&demo_after_keys("5"), &["! num.io.threads", "8 (1, 2)", "2 (3)"]);
+    line_with(
+        &demo_after_keys("5"),
+        &["! num.io.threads", "8 on brokers 1 and 2", "2 on broker 3"],
+    );
     let model = demo_after_keys("5j");
-    line_with(&model, &["min.insync.replicas", "2 (1, 3)", "1 (2)"]);
+    line_with(&model, &["min.insync.replicas", "2 on brokers 1 and 3", "1 on broker 2"]);
     line_with(&model, &["▶ dynamic, all brokers", "2"]);
 }
 

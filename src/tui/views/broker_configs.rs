@@ -2,19 +2,20 @@
 //! value comes from.
 //!
 //! ```text
-//!    key                  most brokers  others  in force
-//!  ! num.io.threads       8 (1, 2)      2 (3)   differs
-//!    min.insync.replicas  2 (1, 3)      1 (2)   2 everywhere: cluster default
+//!    key                  most brokers          others         in force
+//!  ! num.io.threads       8 on brokers 1 and 2  2 on broker 3  differs
+//!    min.insync.replicas  2 on brokers 1 and 3  1 on broker 2  2 everywhere: cluster default
 //! ```
 
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
-use crate::base::text::{counted, join_and};
+use crate::base::text::{counted, humanize_config_value, join_and, join_with_noun};
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::effective_configs::{
-    BrokerConfigs, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting,
+    BrokerConfigs, BrokersWithValue, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison,
+    Setting,
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
@@ -29,15 +30,63 @@ use itertools::Itertools as _;
 
 /// The most brokers whose chains the details of a key show.
 const MAX_BROKERS_IN_DETAILS: usize = 6;
+/// More brokers with the same value are counted.
+const MAX_NAMED_BROKERS: usize = 3;
 
 pub(super) fn open() -> Box<dyn View> {
-    let columns = vec![
+    ListView::open("Broker configs", columns(), &[Command::ToggleShowAll], load)
+}
+
+/// Only the row of one key.
+pub(crate) fn open_key(name: String) -> Box<dyn View> {
+    ListView::open("Broker config", columns(), &[], move |ctx, _, progress| {
+        let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
+        let keys = layer_renderer.configs.compare_all();
+        let named = keys.iter().filter(|key| *key.key == *name);
+        let rows = named.map(|key| key_row(key, &layer_renderer)).collect();
+        let listing = Listing::new(rows, "No broker sets it.").with_summary(&name);
+        Some(listing.with_command_line("list effective-configs"))
+    })
+}
+
+fn columns() -> Vec<Column> {
+    vec![
         Column::untruncated("key"),
         Column::text("most brokers"),
-        Column::text("others"),
+        Column::text("others").with_status_color(),
         Column::text("in force"),
-    ];
-    ListView::open("Broker configs", columns, &[Command::ToggleShowAll], load)
+    ]
+}
+
+fn key_row(key: &KeyComparison, layer_renderer: &ConfigLayerRenderer<'_>) -> ListRow {
+    let status =
+        if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
+    let mut groups = key.displayed_groups().iter().map(|group| describe_group(&key.key, group));
+    let majority = groups.next().unwrap_or_default();
+    let others = groups.join("; ");
+
+    ListRow::new(status, [&*key.key, &majority, &others, &key.describe_effective()]).with_details(
+        &*key.key,
+        layer_renderer.comparison_page(key),
+        None,
+    )
+}
+
+/// `8 on brokers 1 and 2`.
+fn describe_group(key: &str, group: &BrokersWithValue) -> String {
+    let value = with_unit(key, &group.value.to_string());
+    if group.brokers.len() > MAX_NAMED_BROKERS {
+        return format!("{value} on {} brokers", group.brokers.len());
+    }
+    format!("{value} on {}", join_with_noun("broker", &group.brokers))
+}
+
+/// `7 days (604800000)`. The number stays, since two that differ may be rounded alike.
+pub(super) fn with_unit(key: &str, value: &str) -> String {
+    match humanize_config_value(key, value) {
+        Some(amount) => format!("{amount} ({value})"),
+        None => value.to_owned(),
+    }
 }
 
 fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listing> {
@@ -51,18 +100,10 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
     let mut rows = Vec::new();
     for key in keys.iter().take(if shows_all { keys.len() } else { differing }) {
         progress.continue_unless_canceled()?;
-        let status =
-            if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
-        let groups: Vec<String> = key.displayed_groups().iter().map(ToString::to_string).collect();
-        let (majority, others) = groups.split_at(groups.len().min(1));
-        let row = ListRow::new(
-            status,
-            [&*key.key, &majority.concat(), &others.join(", "), &key.describe_effective()],
-        );
-        rows.push(row.with_details(&*key.key, layer_renderer.comparison_page(key), None));
+        rows.push(key_row(key, &layer_renderer));
     }
     if !shows_all && keys.len() > differing {
-        rows.push(ListRow::new(Status::Inactive, [format!("{} more: a", keys.len() - differing)]));
+        rows.push(ListRow::hint(&format!("a shows {} more", keys.len() - differing)));
     }
     let brokers = image.cluster().brokers();
     let unknown: Vec<i32> = brokers
@@ -126,7 +167,8 @@ impl<'w> ConfigLayerRenderer<'w> {
             .value
             .clone()
             .filter(|value| self.ctx.tree().reveals_secrets() && !value.is_empty());
-        revealed.unwrap_or_else(|| self.configs.display_value(setting).to_string())
+        let value = revealed.unwrap_or_else(|| self.configs.display_value(setting).to_string());
+        with_unit(&setting.key, &value)
     }
 
     /// The four places where a broker looks for a key.

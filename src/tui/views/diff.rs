@@ -15,7 +15,6 @@ use crate::tui::keymap::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
-use crate::tui::widgets::page_view::tone_style;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -31,7 +30,11 @@ pub(crate) enum DiffSource {
 }
 
 pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
-    let columns = vec![Column::untruncated(""), Column::text("")];
+    let columns = vec![
+        Column::untruncated("object"),
+        Column::text("risk").with_status_color(),
+        Column::wrapped("change"),
+    ];
     ListView::open(
         "Changes",
         columns,
@@ -165,10 +168,10 @@ impl DiffSource {
 }
 
 fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
+    // Red means broken, which a risky change is not.
     let (status, tone) = match line.risk_level() {
-        Some(RiskLevel::High) => (Status::Error, Tone::Error),
-        Some(RiskLevel::Medium) => (Status::Warning, Tone::Warning),
-        Some(RiskLevel::Low) | None => (Status::Plain, Tone::Heading),
+        Some(RiskLevel::High) => (Status::Warning, Tone::Warning),
+        _ => (Status::Plain, Tone::Heading),
     };
     let mut details = Page::default();
     details.line(&line.message, tone);
@@ -194,8 +197,9 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
             Tone::Dim,
         );
     }
-    let (sign, sign_tone) = action_mark(line.action);
-    let row = ListRow::new(status, [&format!("{sign} {}", line.subject), &line.message])
-        .with_cell_style(0, tone_style(sign_tone));
+    let (sign, _) = action_mark(line.action);
+    let risk = line.risk_level().map_or("", |level| level.name());
+    let row =
+        ListRow::new(status, [format!("{sign} {}", line.subject).as_str(), risk, &line.message]);
     row.with_details(&line.subject, details, None)
 }

@@ -8,7 +8,7 @@
 //! ```
 
 use super::View;
-use super::broker_configs::{ConfigLayerRenderer, setting_node};
+use super::broker_configs::{ConfigLayerRenderer, setting_node, with_unit};
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_with_noun;
@@ -118,7 +118,7 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
         if is_hidden && !ctx.tree().reveals_secrets() {
             REDACTED.to_owned()
         } else {
-            setting.value.clone().unwrap_or("-".to_owned())
+            with_unit(key, setting.value.as_deref().unwrap_or("-"))
         }
     };
     // The brokers by the value that they apply. Without a broker, only what the log sets for all of

@@ -17,7 +17,11 @@ use crate::tui::widgets::grid::Column;
 use crate::{model, render};
 
 pub(super) fn open() -> Box<dyn View> {
-    let columns = vec![Column::untruncated("feature"), Column::text("level"), Column::text("")];
+    let columns = vec![
+        Column::untruncated("feature"),
+        Column::text("level"),
+        Column::text("note").with_hidden_title().with_status_color(),
+    ];
     ListView::open("Features", columns, &[], |ctx, _, progress| {
         Some(Listing::new(load(ctx, progress)?, "none").with_command_line("list features"))
     })

@@ -3,10 +3,12 @@
 
 use super::{CustomDetails, Response, Selection, Target, View, split_args};
 use crate::base::text::{Thousands, escape};
+use crate::model::Value;
 use crate::query::tree::Node;
 use crate::render::Page;
 use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
+use crate::tui::data::table_file::{RowSource, value_of_escaped};
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use crate::tui::theme::Status;
@@ -21,6 +23,8 @@ use std::sync::Arc;
 /// The most rows of a list that could have one for each partition. Unlike those of a table, they
 /// all have their texts.
 pub(super) const MAX_ROWS: usize = 50_000;
+/// A longer list asks for all the room anyway, whether its rows wrap or not.
+const MAX_MEASURED_ROWS: usize = 40;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ListRow {
@@ -28,6 +32,8 @@ pub(super) struct ListRow {
     detail_subject: Option<Selection>,
     /// Where Enter leads, if not to the details.
     enter_target: Option<Target>,
+    /// Whether it only explains a key, so that it is not saved.
+    is_hint: bool,
 }
 
 impl ListRow {
@@ -36,6 +42,10 @@ impl ListRow {
         let cells =
             texts.into_iter().map(|text| Line::from(escape(text.as_ref()).into_owned())).collect();
         Self { grid_row: GridRow { status, cells, ..GridRow::default() }, ..Self::default() }
+    }
+
+    pub(super) fn hint(text: &str) -> Self {
+        Self { is_hint: true, ..Self::new(Status::Inactive, [text]) }
     }
 
     /// Styles the cell of a column.
@@ -74,6 +84,19 @@ impl ListRow {
         Self { enter_target: Some(target), ..self }
     }
 
+    /// The cells for a file.
+    fn values(&self, columns: &[Column]) -> Vec<Value> {
+        let mut values = Vec::new();
+        for (index, column) in columns.iter().enumerate().filter(|(_, column)| !column.is_bar()) {
+            let text = self.grid_row.cells.get(index).map(Line::to_string).unwrap_or_default();
+            values.push(match text.replace(',', "").parse() {
+                Ok(number) if column.is_number() => Value::Int(number),
+                _ => value_of_escaped(&text),
+            });
+        }
+        values
+    }
+
     fn texts(&self) -> impl Iterator<Item = &str> {
         self.grid_row.cells.iter().flatten().map(|span| &*span.content)
     }
@@ -89,6 +112,8 @@ pub(super) struct Listing {
     pub(super) empty_message: String,
     /// The closest equivalent command, without PATH.
     pub(super) command_line: Vec<String>,
+    /// Whether the last row is selected at first, as in a list of events.
+    pub(super) starts_at_end: bool,
     /// The orders that the user can choose from, the default first. May be empty.
     pub(super) sort_orders: Vec<SortOrder>,
 }
@@ -134,7 +159,7 @@ pub(super) struct ListView {
     /// Includes [`Command::ToggleShowAll`] if there are hidden rows.
     commands: &'static [Command],
     show_all: bool,
-    listing: Listing,
+    listing: Arc<Listing>,
     task: Option<Task<Listing>>,
     /// Whether the rows are those of another state, or not there yet.
     is_stale: bool,
@@ -164,7 +189,7 @@ impl ListView {
             load: Arc::new(load),
             commands,
             show_all: false,
-            listing: Listing::default(),
+            listing: Arc::default(),
             task: None,
             is_stale: true,
             requested_revision: None,
@@ -186,6 +211,25 @@ impl ListView {
 
     fn row_at_line(&self, line: usize) -> Option<&ListRow> {
         self.listing.rows.get(*self.matching_rows.get(line)?)
+    }
+
+    fn rows_from_top(&self) -> impl Iterator<Item = &GridRow> {
+        (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row))
+    }
+
+    fn fit_to_height(&mut self, height: usize) {
+        // The columns decide how rows wrap, so they first fit every row that may become visible.
+        let first = self.list.cursor().saturating_sub(height);
+        let nearby = self.matching_rows.iter().skip(first).take(2 * height);
+        self.grid.widen_to_fit(
+            nearby.filter_map(|index| Some(&self.listing.rows.get(*index)?.grid_row)),
+        );
+
+        let mut list = self.list;
+        list.resize_wrapped(self.matching_rows.len(), height, |line| {
+            self.row_at_line(line).map_or(1, |row| self.grid.row_height(&row.grid_row, self.width))
+        });
+        self.list = list;
     }
 
     /// Applies the filter, and selects the row whose first cell is `subject` if there is one.
@@ -239,7 +283,12 @@ impl View for ListView {
     fn unfiltered_height(&self) -> usize {
         match self.listing.rows.len() {
             0 => Grid::wrap_empty_message(&self.listing.empty_message, self.width).len(),
-            rows => rows + self.grid.header_height(),
+            rows => {
+                let first_rows = self.listing.rows.iter().take(MAX_MEASURED_ROWS);
+                let wrapped =
+                    first_rows.map(|row| self.grid.row_height(&row.grid_row, self.width) - 1);
+                rows + wrapped.sum::<usize>() + self.grid.header_height()
+            }
         }
     }
 
@@ -293,23 +342,48 @@ impl View for ListView {
         }
         if let Some(listing) = take_if_finished(&mut self.task) {
             let subject = self.selected_first_cell();
-            self.listing = listing;
+            let jumps_to_end = listing.starts_at_end
+                && (self.is_stale || self.list.cursor() + 1 >= self.list.len());
+            self.listing = Arc::new(listing);
             self.is_stale = false;
             self.grid.reset_widths();
             self.apply_filter(subject);
+            if jumps_to_end {
+                self.list.select(usize::MAX);
+            }
         }
-        self.list.resize(self.matching_rows.len(), height);
-        let visible = self.matching_rows.iter().skip(self.list.top()).take(height);
-        self.grid.widen_to_fit(
-            visible.filter_map(|index| Some(&self.listing.rows.get(*index)?.grid_row)),
-        );
+        self.fit_to_height(height);
+    }
+
+    fn click(&mut self, (_, line): (usize, usize), double: bool, ctx: &Context) -> Response {
+        let line = self.grid.unwrapped_line(line, self.rows_from_top(), &self.list, self.width);
+        if self.list.try_select_screen_line(line) && double {
+            self.handle(Command::Open, ctx, 1)
+        } else {
+            Response::Handled
+        }
+    }
+
+    fn rows_to_save(&self) -> Option<RowSource> {
+        let columns = self.grid.columns.clone();
+        let listing = Arc::clone(&self.listing);
+        let matching_rows = self.matching_rows.clone();
+
+        Some(Box::new(move |_, file| {
+            let saved = columns.iter().filter(|column| !column.is_bar());
+            file.write_header(saved.map(|column| &column.name))?;
+
+            let rows = matching_rows.iter().filter_map(|index| listing.rows.get(*index));
+            for row in rows.filter(|row| !row.is_hint) {
+                file.write_row(&row.values(&columns))?;
+            }
+            Ok(())
+        }))
     }
 
     fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
         if !self.matching_rows.is_empty() {
-            let rows =
-                (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row));
-            self.grid.draw(rows, &self.list, canvas);
+            self.grid.draw(self.rows_from_top(), &self.list, canvas);
         } else if self.is_stale {
             Grid::draw_empty("reading …", canvas);
         } else if self.listing.rows.is_empty() {

@@ -6,7 +6,7 @@
 //! where a key leads.
 
 pub(super) mod access;
-mod broker_configs;
+pub(super) mod broker_configs;
 pub(super) mod diff;
 pub(super) mod effective_configs;
 mod features;
@@ -21,6 +21,7 @@ mod timeline;
 mod tree;
 
 use super::data::context::Context;
+use super::data::table_file::RowSource;
 use super::data::time_travel::Destination;
 use super::widgets::canvas::Canvas;
 use super::widgets::cursor::ListCursor;
@@ -39,6 +40,7 @@ use nodes::{controllers, copies};
 use std::path::PathBuf;
 use std::sync::Arc;
 use table::TableView;
+pub(super) use timeline::outages;
 pub(super) use tree::find_results;
 
 /// A screen of the registry.
@@ -60,6 +62,7 @@ pub(crate) enum ScreenId {
     Features,
     Files,
     Changes,
+    Outages,
 }
 
 /// Opens the panels of a screen.
@@ -140,6 +143,9 @@ pub(super) static SCREENS: &[ScreenEntry] = &[
     }),
     screen(ScreenId::Changes, "Changes", "what changed since the mark", |_| {
         vec![diff::open(diff::DiffSource::MarkOrLastBatch)]
+    }),
+    screen(ScreenId::Outages, "Outages", "the topics that were offline or refused writes", |_| {
+        vec![outages::open(None)]
     }),
 ];
 
@@ -255,6 +261,10 @@ pub(crate) enum Target {
     OverviewAt(Destination),
     /// The differences between the states at two offsets.
     DiffBetween(Offset, Offset),
+    /// The topics hit by the outages that began between two offsets, inclusive.
+    OutagesBetween(Offset, Offset),
+    /// The values of a key on all brokers.
+    BrokerConfig(String),
     /// The timeline, at the event that includes an offset.
     TimelineEvent(Offset),
     /// Another node's metadata directory.
@@ -320,6 +330,11 @@ pub(super) trait View {
     /// The equivalent command, without PATH.
     fn command_line(&self, _ctx: &Context) -> Vec<String> {
         Vec::new()
+    }
+
+    /// What `:w` saves: all rows that the filter leaves, in their order. None if it is no table.
+    fn rows_to_save(&self) -> Option<RowSource> {
+        None
     }
 
     /// The cursor and window.

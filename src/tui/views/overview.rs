@@ -3,7 +3,6 @@
 use super::list_view::{ListRow, ListView, Listing};
 use super::nodes::broker_grid;
 use super::{ScreenId, Target, View, controllers, problems, render_bar, round_duration, timeline};
-use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{ByteSize, Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
@@ -11,7 +10,6 @@ use crate::image::{Broker, BrokerState, Topic};
 use crate::model::DerivedState;
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
-use crate::render::{Page, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
@@ -30,7 +28,7 @@ pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
         broker_grid::open_if_many("Brokers", ctx).unwrap_or_else(open_brokers),
         controllers::open(true),
         problems::open(false),
-        ListView::open("Cluster", untitled_columns(), &[], list_cluster_facts),
+        open_cluster_facts(),
         timeline::open_latest_events(),
         open_topics(),
         timeline::open_timeline_strip(MAX_BROKER_LANES),
@@ -38,53 +36,28 @@ pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
 }
 
 fn open_brokers() -> Box<dyn View> {
-    let mut columns =
-        vec![Column::untruncated("id"), Column::untruncated("state"), Column::number("leaders")];
+    let mut columns = vec![
+        Column::untruncated("id"),
+        Column::untruncated("state").with_status_color(),
+        Column::number("leaders"),
+    ];
     columns.extend([Column::bar(), Column::text("rack")]);
     ListView::open("Brokers", columns, &[], list_brokers)
 }
 
 fn open_topics() -> Box<dyn View> {
-    ListView::open("Topics", untitled_columns(), &[], list_topics)
+    let columns = [Column::untruncated("topic"), Column::text("state").with_status_color()];
+    ListView::open("Topics", columns.map(Column::with_hidden_title).into(), &[], list_topics)
 }
 
-fn untitled_columns() -> Vec<Column> {
-    vec![Column::untruncated(""), Column::text("")]
-}
-
-/// The text above the panels of a screen: the verdict, or why everything looks offline.
-pub(crate) fn banner(screen: ScreenId, ctx: &Context) -> Page {
-    let mut page = Page::default();
-
-    match (screen, &ctx.diagnosis) {
-        (ScreenId::Overview, Some(diagnosis)) => {
-            let worst = diagnosis.problems.iter().map(|problem| problem.severity).max();
-            let tone =
-                if diagnosis.lacks_newer_kafka_records { Some(Severity::Error) } else { worst }
-                    .and_then(Tone::from_severity);
-            page.line(&diagnosis.verdict, tone.unwrap_or(Tone::Heading));
-            if let Some(error) =
-                ctx.input.copies_if_several.iter().find_map(|copy| copy.last_record.as_ref().err())
-            {
-                page.line(format!("Not read: {error}"), Tone::Error);
-            }
-            page.line(&diagnosis.next_step, None);
-        }
-        (ScreenId::Overview, None) => {
-            page.line("Checking the cluster …", Tone::Dim);
-            page.blank_line();
-        }
-        (ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes, _)
-            if ctx.is_cluster_stopped() =>
-        {
-            page.line(
-                "Shut down, so no partition has a leader. Press L to see the state before.",
-                Tone::Warning,
-            );
-        }
-        _ => {}
-    }
-    page
+fn open_cluster_facts() -> Box<dyn View> {
+    let columns = [Column::untruncated("name"), Column::text("value")];
+    ListView::open(
+        "Cluster",
+        columns.map(Column::with_hidden_title).into(),
+        &[],
+        list_cluster_facts,
+    )
 }
 
 /// Each broker's state and share of the leaders.

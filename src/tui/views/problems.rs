@@ -15,10 +15,12 @@ const MAX_ROWS_TO_SHOW_NOTES: usize = 10;
 
 /// The full list also has the codes, and the notes on request.
 pub(super) fn open(shows_codes_and_notes: bool) -> Box<dyn View> {
-    let mut columns = vec![Column::untruncated("")];
-    if shows_codes_and_notes {
-        columns.push(Column::text(""));
-    }
+    let columns = if shows_codes_and_notes {
+        vec![Column::untruncated("problem"), Column::text("code")]
+    } else {
+        vec![Column::wrapped("problem")]
+    };
+    let columns = columns.into_iter().map(Column::with_hidden_title).collect();
 
     let commands: &[Command] = if shows_codes_and_notes { &[Command::ToggleShowAll] } else { &[] };
     ListView::open("Problems", columns, commands, move |ctx, expands_notes, _| {

@@ -1,10 +1,10 @@
 //! Writes text into the buffer of a frame: never beyond its line, never half a wide character.
 
 use crate::base::text::{display_width, truncate_end};
-use crate::tui::theme::{self, Status};
+use crate::tui::theme;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
+use ratatui::style::{Color, Style};
 
 /// Where a view draws: its area of the frame.
 pub(crate) struct Canvas<'a> {
@@ -30,10 +30,14 @@ impl Canvas<'_> {
         self.area.height.into()
     }
 
-    /// Highlights a line as selected.
+    /// Highlights a line as selected. What is wrong in it keeps its color.
     pub(crate) fn highlight_line(&mut self, line: usize) {
-        self.buffer
-            .set_style(self.line_area(line), theme::selection_style(Status::Plain, self.focus));
+        let style = theme::selection_style(self.focus);
+        for position in self.line_area(line).positions() {
+            let Some(cell) = self.buffer.cell_mut(position) else { continue };
+            let is_marked = matches!(cell.fg, Color::Red | Color::Yellow);
+            cell.set_style(if is_marked { style.fg(cell.fg) } else { style });
+        }
     }
 }
 

@@ -10,6 +10,8 @@ pub(crate) struct ListCursor {
     len: usize,
     cursor: usize,
     top: usize,
+    /// How many rows fewer fit on the screen, because some take several lines.
+    wrapped_lines: usize,
 }
 
 impl ListCursor {
@@ -28,9 +30,10 @@ impl ListCursor {
         by.is_some()
     }
 
-    /// The lines that fit below the header.
+    /// The rows that fit below the header.
     pub(crate) fn page_height(&self, height: usize) -> usize {
-        height.saturating_sub(self.header_lines)
+        let lines = height.saturating_sub(self.header_lines);
+        lines.saturating_sub(self.wrapped_lines).max(lines.min(1))
     }
 
     /// The selected line.
@@ -102,6 +105,30 @@ impl ListCursor {
         self.top = self.top.saturating_add_signed(by);
     }
 
+    /// Like [`Self::resize`], for rows that take `row_height` lines each.
+    pub(crate) fn resize_wrapped(
+        &mut self,
+        len: usize,
+        height: usize,
+        row_height: impl Fn(usize) -> usize,
+    ) {
+        self.resize(len, 0);
+        self.top = self.top.min(self.cursor);
+        self.wrapped_lines = 0;
+        let lines = self.page_height(height);
+        if lines == 0 || len == 0 {
+            return;
+        }
+
+        let up_to_cursor = count_fitting((0..=self.cursor).rev().map(&row_height), lines);
+        let last_page = count_fitting((0..len).rev().map(&row_height), lines);
+        self.top = self.top.clamp(self.cursor + 1 - up_to_cursor, self.cursor).min(len - last_page);
+
+        if last_page < len {
+            self.wrapped_lines = lines - count_fitting((self.top..len).map(&row_height), lines);
+        }
+    }
+
     /// Clamps the cursor and the window to a new length and height.
     pub(crate) fn resize(&mut self, len: usize, height: usize) {
         let height = self.page_height(height);
@@ -116,9 +143,35 @@ impl ListCursor {
     }
 }
 
+/// How many rows of these heights fit. The first one always counts.
+fn count_fitting(heights: impl Iterator<Item = usize>, lines: usize) -> usize {
+    let mut used = 0;
+    let mut count = 0;
+    for height in heights {
+        used += height;
+        if used > lines {
+            break;
+        }
+        count += 1;
+    }
+    count.max(1)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn window_returns_to_the_top_of_a_wrapped_list_that_became_empty() {
+        let mut list = ListCursor::default();
+        list.resize(10, 0);
+        list.select(9);
+        list.resize_wrapped(10, 5, |_| 2);
+        assert_eq!((list.top(), list.page_height(5)), (8, 2));
+
+        list.resize_wrapped(0, 5, |_| 2);
+        assert_eq!((list.top(), list.cursor()), (0, 0));
+    }
 
     #[test]
     fn window_follows_cursor() {

@@ -11,10 +11,8 @@ use crate::base::text::{display_width, truncate_end};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
-use ratatui::layout::{Alignment, Constraint};
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
-use ratatui::widgets::{Row, StatefulWidget as _, Table, TableState};
 use std::borrow::Cow;
 
 const COLUMN_GAP: usize = 2;
@@ -24,12 +22,15 @@ const SYMBOL_WIDTH: usize = 3;
 const SOFT_MAX_TEXT_WIDTH: usize = 28;
 /// A text column is dropped rather than cut to less than this.
 const MIN_TEXT_WIDTH: usize = 10;
+const MAX_WRAPPED_LINES: usize = 4;
 
 /// What happens to a column that lacks room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ColumnKind {
     /// It is cut, also to leave room for later columns.
     Text,
+    /// It continues on the next lines. Only for the last column.
+    Wrapped,
     /// It is cut only by the edge of the pane.
     Untruncated,
     /// It is dropped, since a part would mislead.
@@ -41,6 +42,11 @@ enum ColumnKind {
 #[derive(Clone, Debug)]
 pub(crate) struct Column {
     pub(crate) title: String,
+    /// Its heading in a file, which is its title unless that is hidden.
+    pub(crate) name: String,
+    /// Whether its cells have the color of the status of their row.
+    has_status_color: bool,
+    dims_zero: bool,
     kind: ColumnKind,
     /// The widest cell so far. Columns never shrink while one scrolls.
     max_cell_width: usize,
@@ -50,6 +56,9 @@ impl Column {
     pub(crate) fn text(title: &str) -> Self {
         Self {
             title: title.to_owned(),
+            name: title.to_owned(),
+            has_status_color: false,
+            dims_zero: false,
             kind: ColumnKind::Text,
             max_cell_width: display_width(title),
         }
@@ -59,15 +68,64 @@ impl Column {
         Self { kind: ColumnKind::Untruncated, ..Self::text(title) }
     }
 
-    /// A right-aligned column.
+    pub(crate) fn wrapped(title: &str) -> Self {
+        Self { kind: ColumnKind::Wrapped, ..Self::text(title) }
+    }
+
+    /// A right-aligned quantity, of which zero is dim.
     pub(crate) fn number(title: &str) -> Self {
+        Self { dims_zero: true, ..Self::id(title) }
+    }
+
+    /// A right-aligned id, offset or time.
+    pub(crate) fn id(title: &str) -> Self {
         Self { kind: ColumnKind::Number, ..Self::text(title) }
     }
 
     pub(crate) fn bar() -> Self {
         Self { kind: ColumnKind::Bar, ..Self::text("") }
     }
+
+    /// Shows the title only in a file.
+    pub(crate) fn with_hidden_title(self) -> Self {
+        Self { title: String::new(), max_cell_width: 0, ..self }
+    }
+
+    /// Makes it the column that shows what is wrong with a row.
+    pub(crate) fn with_status_color(self) -> Self {
+        Self { has_status_color: true, ..self }
+    }
+
+    pub(crate) fn is_bar(&self) -> bool {
+        self.kind == ColumnKind::Bar
+    }
+
+    pub(crate) fn is_number(&self) -> bool {
+        self.kind == ColumnKind::Number
+    }
+
+    /// The lines of a cell, at most `width` wide.
+    fn cell_lines(&self, cell: &Line<'static>, width: usize) -> Vec<Line<'static>> {
+        if self.kind == ColumnKind::Wrapped && cell.width() > width {
+            wrap(cell, width)
+        } else {
+            vec![truncate(cell.clone(), width)]
+        }
+    }
+
+    fn cell_style(&self, cell: &Line<'_>, status: Status) -> Style {
+        if self.dims_zero && matches!(&*cell.spans, [span] if span.content == "0") {
+            theme::DIM
+        } else if self.has_status_color {
+            status.text_style()
+        } else {
+            theme::TEXT
+        }
+    }
 }
+
+/// A column with its index before it, and its width after it.
+type VisibleColumn<'a> = (usize, &'a Column, usize);
 
 /// The cells of a row, escaped.
 #[derive(Clone, Debug, Default)]
@@ -131,9 +189,8 @@ impl Grid {
         format!("{}{arrow}", column.title)
     }
 
-    /// The visible columns with their indexes and widths.
-    fn visible_columns(&self, width: usize) -> Vec<(usize, &Column, usize)> {
-        let mut remaining = (width + COLUMN_GAP).saturating_sub(SYMBOL_WIDTH + 1);
+    fn visible_columns(&self, width: usize) -> Vec<VisibleColumn<'_>> {
+        let mut remaining = width.saturating_add(COLUMN_GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
         for (index, column) in self
             .columns
@@ -143,10 +200,12 @@ impl Grid {
         {
             let room = remaining.saturating_sub(COLUMN_GAP);
             let title = display_width(&self.title_with_sort_arrow(index, column));
-            let wanted = column
-                .max_cell_width
-                .min(if column.kind == ColumnKind::Text { SOFT_MAX_TEXT_WIDTH } else { usize::MAX })
-                .max(title);
+            let wanted = match column.kind {
+                ColumnKind::Text => column.max_cell_width.min(SOFT_MAX_TEXT_WIDTH),
+                ColumnKind::Wrapped => room,
+                _ => column.max_cell_width,
+            };
+            let wanted = wanted.max(title);
             if wanted > room
                 && index > 0
                 && (matches!(column.kind, ColumnKind::Bar | ColumnKind::Number)
@@ -185,64 +244,66 @@ impl Grid {
         canvas: &mut Canvas<'_>,
     ) {
         let visible = self.visible_columns(canvas.area.width.into());
-        let to_row = |symbol: Span<'static>, cell: &dyn Fn(usize, &Column) -> Line<'static>| {
-            let cells = visible.iter().map(|(index, column, width)| {
-                let alignment = if column.kind == ColumnKind::Number {
-                    Alignment::Right
-                } else {
-                    Alignment::Left
-                };
-                truncate(cell(*index, column), *width).alignment(alignment)
-            });
-            // The symbol is one space from its row, where cells are two apart.
-            let mut cells: Vec<Line<'static>> = cells.collect();
-            if let (Some(first), Some((.., width))) = (cells.first_mut(), visible.first()) {
-                let padding = if first.alignment.take() == Some(Alignment::Right) {
-                    width - first.width()
-                } else {
-                    0
-                };
-                first.spans.splice(..0, [symbol, Span::raw(" ".repeat(padding))]);
-            }
-            Row::new(cells)
-        };
-        let rows: Vec<&GridRow> =
-            rows.into_iter().take(canvas.height().saturating_sub(self.header_height())).collect();
-        let selected = list.cursor().saturating_sub(list.top());
-        let highlight = theme::selection_style(
-            rows.get(selected).map_or(Status::Plain, |r| r.status),
-            canvas.focus,
-        );
-        let rows = rows.into_iter().map(|row| {
-            let symbol =
-                Span::styled(format!(" {} ", row.status.symbol()), row.status.symbol_style());
-            let cell = |index: usize, _: &Column| row.cells.get(index).cloned().unwrap_or_default();
-            to_row(symbol, &cell).style(row.status.row_style().patch(row.style))
-        });
-        let widths = visible
-            .iter()
-            .map(|(index, _, width)| (width + if *index == 0 { SYMBOL_WIDTH } else { 0 }) as u16);
-        let mut table =
-            Table::new(rows, widths.map(Constraint::Length)).column_spacing(COLUMN_GAP as u16);
-        if self.header_height() > 0 {
-            let before = Span::raw(if self.scrolled_out_columns > 0 { " ‹ " } else { "   " });
-            table = table.header(
-                to_row(before, &|index, column| self.title_with_sort_arrow(index, column).into())
-                    .style(theme::DIM),
-            );
+        let mut line = self.header_height();
+        if line > 0 {
+            self.draw_header(&visible, canvas);
         }
-        table.row_highlight_style(highlight).render(
-            canvas.area,
-            canvas.buffer,
-            &mut TableState::new().with_selected(selected),
-        );
-        if self.header_height() > 0
-            && visible.last().is_some_and(|(index, ..)| {
-                self.columns.iter().skip(index + 1).any(|column| column.max_cell_width > 0)
-            })
-        {
+
+        for (index, row) in (list.top()..).zip(rows) {
+            if line >= canvas.height() {
+                break;
+            }
+            let height = draw_row(row, &visible, line, canvas);
+            if index == list.cursor() {
+                for selected in line..line + height {
+                    canvas.highlight_line(selected);
+                }
+            }
+            line += height;
+        }
+    }
+
+    fn draw_header(&self, visible: &[VisibleColumn<'_>], canvas: &mut Canvas<'_>) {
+        let titles = self.columns.iter().enumerate();
+        let cells = titles.map(|(index, column)| self.title_with_sort_arrow(index, column).into());
+        let row = GridRow { style: theme::DIM, cells: cells.collect(), ..GridRow::default() };
+        draw_row(&row, visible, 0, canvas);
+
+        if self.scrolled_out_columns > 0 {
+            canvas.line_writer(0).write(" ‹", theme::ACCENT);
+        }
+        let first_hidden = visible.last().map_or(0, |(index, ..)| index + 1);
+        if self.columns.iter().skip(first_hidden).any(|column| column.max_cell_width > 0) {
             canvas.line_writer(0).write_right("›", theme::ACCENT);
         }
+    }
+
+    /// The lines that a row takes in a pane of this width.
+    pub(crate) fn row_height(&self, row: &GridRow, width: usize) -> usize {
+        if self.columns.last().is_none_or(|column| column.kind != ColumnKind::Wrapped) {
+            return 1;
+        }
+
+        let Some((index, column, width)) = self.visible_columns(width).pop() else { return 1 };
+        row.cells.get(index).map_or(1, |cell| column.cell_lines(cell, width).len())
+    }
+
+    /// The line that a click would be on if each of the visible `rows` took one.
+    pub(crate) fn unwrapped_line<'r>(
+        &self,
+        line: usize,
+        rows: impl IntoIterator<Item = &'r GridRow>,
+        list: &ListCursor,
+        width: usize,
+    ) -> usize {
+        let mut end = list.header_lines;
+        for (unwrapped, row) in (list.header_lines..).zip(rows) {
+            end += self.row_height(row, width);
+            if line < end {
+                return unwrapped.min(line);
+            }
+        }
+        line
     }
 
     pub(crate) fn wrap_empty_message(message: &str, width: usize) -> Vec<Cow<'_, str>> {
@@ -262,6 +323,62 @@ impl Grid {
             canvas.line_writer(line).write(&format!("   {text}"), theme::DIM);
         }
     }
+}
+
+/// Returns the number of lines that the row takes.
+fn draw_row(
+    row: &GridRow,
+    visible: &[VisibleColumn<'_>],
+    line: usize,
+    canvas: &mut Canvas<'_>,
+) -> usize {
+    canvas
+        .line_writer(line)
+        .write(&format!(" {} ", row.status.symbol()), row.status.symbol_style());
+
+    let row_style = row.status.row_style().patch(row.style);
+    let mut x = SYMBOL_WIDTH;
+    let mut height = 1;
+    for &(index, column, width) in visible {
+        let Some(cell) = row.cells.get(index) else { break };
+        let style = row_style.patch(column.cell_style(cell, row.status)).patch(cell.style);
+        let parts = column.cell_lines(cell, width);
+        height = height.max(parts.len());
+
+        for (line, part) in (line..).zip(parts) {
+            let padding = if column.is_number() { width.saturating_sub(part.width()) } else { 0 };
+            let mut writer = canvas.line_writer(line);
+            writer.skip(x + padding);
+            for span in part {
+                writer.write(&span.content, style.patch(span.style));
+            }
+        }
+        x += width + COLUMN_GAP;
+    }
+    height
+}
+
+/// Wraps the last span of a cell, and indents it by the spans before it.
+fn wrap(cell: &Line<'static>, width: usize) -> Vec<Line<'static>> {
+    let mut prefix = cell.clone();
+    let text = prefix.spans.pop().unwrap_or_default();
+    let indent = prefix.width();
+
+    let options = textwrap::Options::new(width.saturating_sub(indent).max(1))
+        .word_separator(textwrap::WordSeparator::AsciiSpace)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let mut parts = textwrap::wrap(&text.content, options);
+    if parts.len() > MAX_WRAPPED_LINES {
+        let rest = parts.split_off(MAX_WRAPPED_LINES - 1).join(" ");
+        parts.push(rest.into());
+    }
+
+    let mut lines = Vec::new();
+    for part in parts {
+        lines.push(truncate(prefix + Span::styled(part.into_owned(), text.style), width));
+        prefix = Line::raw(" ".repeat(indent));
+    }
+    lines
 }
 
 /// The start of a line, with `…` if it is too wide.

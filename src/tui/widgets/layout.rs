@@ -181,11 +181,18 @@ fn layout_stacked(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
 fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     /// A row has the index and the share of the width of each of its panels.
     type Row = &'static [(usize, u16)];
+    let has_room_for_topics = area.height >= 42 || wanted[4] <= MIN_PANEL_HEIGHT;
     // The rows from top to bottom, and the order in which they get room.
     let (rows, priority): (&[Row], &[usize]) = match area.width {
-        100.. => {
-            (&[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 3), (5, 2)], &[(6, 1)]], &[0, 1, 3, 2])
+        180.. => {
+            (&[&[(0, 1), (1, 1)], &[(2, 2), (3, 1)], &[(4, 2), (5, 1)], &[(6, 1)]], &[0, 1, 3, 2])
         }
+        // Events are sentences, and need the full width. They also come before the topics, which
+        // have a tab.
+        100.. => (
+            &[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 1)], &[(5, 1)], &[(6, 1)]],
+            if has_room_for_topics { &[0, 1, 4, 2, 3] } else { &[0, 1, 4, 2] },
+        ),
         76.. => (
             &[&[(0, 1), (1, 1)], &[(2, 1)], &[(4, 1)], &[(3, 1), (5, 1)], &[(6, 1)]],
             &[0, 1, 4, 2, 3],

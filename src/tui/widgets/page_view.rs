@@ -6,7 +6,7 @@ use crate::base::text::display_width;
 use crate::render::columns::COLUMN_GAP;
 use crate::render::{self, Page, Tone};
 use crate::tui::keymap::Command;
-use crate::tui::theme::{self, Status};
+use crate::tui::theme;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -235,9 +235,7 @@ impl PageView {
                 let area = Rect::new(x, row.y, cell.width as u16, 1).intersection(row);
                 line.render(area, canvas.buffer);
                 if selected.is_some_and(|selected| std::ptr::eq(selected, cell)) {
-                    canvas
-                        .buffer
-                        .set_style(area, theme::selection_style(Status::Plain, canvas.focus));
+                    canvas.buffer.set_style(area, theme::selection_style(canvas.focus));
                 }
             }
         }
@@ -261,7 +259,7 @@ pub(crate) fn tone_style(tone: Option<Tone>) -> Style {
 }
 
 /// Breaks a line that is too wide, so that no part of a path or an id is lost.
-pub(crate) fn wrap_line(line: &render::StyledLine, width: usize) -> Vec<Line<'static>> {
+fn wrap_line(line: &render::StyledLine, width: usize) -> Vec<Line<'static>> {
     let label = match &*line.spans {
         [(_, label), _, ..] => display_width(label),
         _ => 0,

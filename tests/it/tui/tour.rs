@@ -211,6 +211,20 @@ fn keys_wait_for_rows() {
     session.quit();
 }
 
+/// The keys are typed at once, so that each has to wait for the one before.
+#[test]
+fn filtered_table_is_saved_before_the_browser_quits() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("topics.csv");
+    let mut session = Session::browse(SAMPLE);
+    session.wait_for("1 Overview").press(&format!("3/pay<Enter>:w {}<Enter>q", file.display()));
+    assert_eq!(session.wait_for_exit(), Ok(0));
+
+    let csv = std::fs::read_to_string(file).unwrap();
+    let names = Vec::from_iter(csv.lines().map(|line| line.split(',').next().unwrap()));
+    assert_eq!(names, ["name", "payments"]);
+}
+
 #[test]
 fn open_switches_to_another_path() {
     let mut session = Session::browse(SAMPLE);
@@ -258,6 +272,10 @@ fn server_properties_supply_static_configs() {
         format!("--server-properties={}", path.display())
     });
     let mut session = Session::browse_with(SAMPLE, &[&files[0], &files[1]]);
-    session.wait_for("1 Overview").press("5/num.io<Enter>").wait_for("8 (1)").wait_for("3 (2)");
+    session
+        .wait_for("1 Overview")
+        .press("5/num.io<Enter>")
+        .wait_for("8 on broker 1")
+        .wait_for("3 on broker 2");
     session.press("$").wait_for("2.properties").quit();
 }

@@ -12,8 +12,12 @@ use crate::tui::widgets::grid::Column;
 
 pub(crate) fn open() -> Box<dyn View> {
     let mut columns =
-        vec![Column::untruncated("directory"), Column::number("node"), Column::number("offset")];
-    columns.extend([Column::untruncated("lag"), Column::bar(), Column::text("last record")]);
+        vec![Column::untruncated("directory"), Column::id("node"), Column::id("offset")];
+    columns.extend([
+        Column::untruncated("lag").with_status_color(),
+        Column::bar(),
+        Column::text("last record"),
+    ]);
     ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| {
         Some(load(ctx).with_command_line("verify"))
     })

@@ -9,6 +9,7 @@ use crate::base::text::escape;
 use crate::log::Log;
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
+use crate::tui::data::table_file::{RowSource, value_of_escaped};
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme;
@@ -22,6 +23,7 @@ use reader::{
     AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, read_chunk, status_and_cells,
 };
 use std::collections::VecDeque;
+use std::io;
 use std::sync::{Arc, OnceLock};
 
 const MAX_BUFFERED_ROWS: usize = 4096;
@@ -71,12 +73,12 @@ impl RecordsView {
         self.rows.clear();
         self.list = ListCursor::with_header(1);
         self.grid = Grid::new(vec![
-            Column::number("offset"),
+            Column::id("offset"),
             Column::untruncated("time"),
-            Column::text("type"),
+            Column::text("type").with_status_color(),
             Column::untruncated("about"),
             Column::text("value"),
-            Column::number("epoch"),
+            Column::id("epoch"),
         ]);
         self.resume_above = Some(position);
         self.resume_below = Some(position);
@@ -374,6 +376,36 @@ impl View for RecordsView {
         let position =
             if position.is_none() && !has_moved { self.selected_position() } else { position };
         self.go_to(position.unwrap_or(RecordPosition::batch_start(log.batch_count())));
+    }
+
+    fn rows_to_save(&self) -> Option<RowSource> {
+        let columns = self.grid.columns.clone();
+        let filter = self.filter.clone();
+        let names = self.topic_names.clone();
+
+        Some(Box::new(move |ctx, file| {
+            file.write_header(columns.iter().map(|column| &column.name))?;
+
+            let mut next = Some(RecordPosition::batch_start(0));
+            while let Some(from) = next {
+                let chunk = read_chunk(
+                    &ctx.state,
+                    &names,
+                    from,
+                    true,
+                    &filter,
+                    MAX_BUFFERED_ROWS,
+                    file.progress,
+                );
+                let chunk = chunk.ok_or(io::ErrorKind::Interrupted)?;
+                for row in chunk.rows {
+                    let (_, cells) = status_and_cells(ctx, names.get(), row);
+                    file.write_row(&cells.map(|cell| value_of_escaped(&cell)))?;
+                }
+                next = chunk.resume_at;
+            }
+            Ok(())
+        }))
     }
 
     fn command_line(&self, ctx: &Context) -> Vec<String> {

@@ -1,11 +1,11 @@
 //! Reads the log forward or backward until a screen is filled.
 
 use crate::base::text::{UtcNoSuffix, escape};
-use crate::image::{DecodedRecord, Progress as _, State};
+use crate::image::{DecodedRecord, Progress as _, RecordResolver, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
-use crate::record::{MetadataRecord, TopicRecord};
+use crate::record::{MetadataRecord, RemoveTopicRecord, TopicRecord};
 use crate::render::records::{
     RecordContent, RecordContext, describe_value, record_type_label, with_record,
 };
@@ -20,10 +20,16 @@ use std::time::{Duration, Instant};
 /// What is found within this time is shown while the search continues.
 const MAX_CHUNK_READ_TIME: Duration = Duration::from_millis(100);
 
+pub(super) struct NameSources {
+    state: Arc<State>,
+    /// The log from its oldest snapshot on, if that is needed.
+    longest_log: OnceLock<Arc<Log>>,
+}
+
 self_cell::self_cell!(
     /// The names of all topics that a log mentions, including deleted ones.
     pub(super) struct AllTopicNames {
-        owner: Arc<State>,
+        owner: NameSources,
         #[covariant]
         dependent: TopicNames,
     }
@@ -32,24 +38,49 @@ self_cell::self_cell!(
 impl AllTopicNames {
     /// Searches the log for TopicRecords. None if canceled.
     pub(super) fn read(state: Arc<State>, progress: &TaskProgress) -> Option<Self> {
-        let names = Self::try_new(state, |state| {
-            let image = state.image();
-            let mut names = TopicNames::from_image(state.image());
-            for batch in image.log().batches().filter(|batch| !batch.header.is_control()) {
-                progress.continue_unless_canceled().ok_or(())?;
-                let is_topic = |record: &Record<'_>| record.api_key() == Some(TopicRecord::API_KEY);
-                for record in batch.records().flatten().filter(is_topic) {
-                    if let Some(topic @ MetadataRecord::Topic(_)) =
-                        image.records().read(record.reference)
-                    {
-                        names.insert_if_absent(&topic);
-                    }
-                }
+        let sources = NameSources { state, longest_log: OnceLock::new() };
+        let names = Self::try_new(sources, |sources| {
+            let image = sources.state.image();
+            let mut names = TopicNames::from_image(image);
+            let unnamed_deletions = add_topic_names(image.log(), &mut names, progress).ok_or(())?;
+
+            // A deletion has only the id, and the newest snapshot may no longer have the topic.
+            if unnamed_deletions > 0 {
+                let longest = sources.longest_log.get_or_init(|| image.longest_log());
+                add_topic_names(longest, &mut names, progress).ok_or(())?;
             }
             Ok::<_, ()>(names)
         });
         names.ok()
     }
+}
+
+/// Returns how many deleted topics still have no name. None if canceled.
+fn add_topic_names<'l>(
+    log: &'l Log,
+    names: &mut TopicNames<'l>,
+    progress: &TaskProgress,
+) -> Option<usize> {
+    let mut unnamed_deletions = 0;
+    for batch in log.batches().filter(|batch| !batch.header.is_control()) {
+        progress.continue_unless_canceled()?;
+        for record in batch.records().flatten() {
+            if !matches!(record.api_key(), Some(TopicRecord::API_KEY | RemoveTopicRecord::API_KEY))
+            {
+                continue;
+            }
+            match RecordResolver::from_log(log).read(record.reference) {
+                Some(MetadataRecord::RemoveTopic(removal))
+                    if names.name(removal.topic_id).is_none() =>
+                {
+                    unnamed_deletions += 1
+                }
+                Some(topic) => names.insert_if_absent(&topic),
+                None => {}
+            }
+        }
+    }
+    Some(unnamed_deletions)
 }
 
 /// A place between two records of a log: before a record of a batch.

@@ -1,6 +1,7 @@
 //! One view for all kinds of rows: the columns of `kraftlens list`, filtered while one types,
 //! sorted by any column. Rows are handles; only those on the screen have texts.
 
+mod cells;
 mod filter;
 mod rows;
 
@@ -8,11 +9,11 @@ use super::overview::describe_broker_state;
 use super::{Response, Selection, Target, View};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, capitalize, counted, escape};
-use crate::image::Image;
-use crate::model::{Field, FieldType, Id, Kind, Value, ValueFormat, ValueWriter};
+use crate::model::{Field, FieldType, Id, Kind};
 use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
 use crate::tui::data::context::Context;
+use crate::tui::data::table_file::RowSource;
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, Status};
@@ -21,7 +22,6 @@ use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::text_filter::Matcher;
 use filter::FilterInput;
-use ratatui::text::{Line, Span};
 use rows::QueryResult;
 
 /// The part of a table that was drilled into.
@@ -132,7 +132,8 @@ impl TableView {
         self.column_fields =
             self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
         let column = |(index, field): (usize, &&Field)| match field.name {
-            _ if field.value_type.is_numeric() => Column::number(&column_title(field)),
+            _ if is_quantity(field) => Column::number(&column_title(field)),
+            _ if field.value_type.is_numeric() => Column::id(&column_title(field)),
             name if index == 0 || ["name", "resource", "resourceName", "user"].contains(&name) => {
                 Column::untruncated(&column_title(field))
             }
@@ -158,31 +159,6 @@ impl TableView {
             let line = |row| {
                 let object = cursor.seek(row)?;
                 let node = tree.node_for_object(object.id().clone());
-                let cell = |field: &&Field| {
-                    if ["replicas", "isr"].contains(&field.name)
-                        && !ctx.is_cluster_stopped()
-                        && let Value::List(ids) = table.comparable_value(field, object)
-                        && !ids.is_empty()
-                    {
-                        return styled_broker_ids(&ids, image);
-                    }
-                    let mut text = String::new();
-                    let mut writer =
-                        ValueWriter::new(&mut text, ValueFormat::Cell, table.reveal_secrets);
-                    field.write(object, Some(table.derived()), &mut writer);
-                    // The directory is the same for most files, and the name is what tells them
-                    // apart.
-                    if field.name == "path"
-                        && let Some((_, name)) = text.rsplit_once('/')
-                    {
-                        text = name.to_owned();
-                    }
-                    Line::from(if text == "-" {
-                        Span::styled(text, theme::DIM)
-                    } else {
-                        Span::raw(text)
-                    })
-                };
                 let status = match &node {
                     Node::Object(Id::Broker(id)) => brokers
                         .get(id)
@@ -197,7 +173,11 @@ impl TableView {
                 Some(GridRow {
                     status,
                     style,
-                    cells: self.column_fields.iter().map(cell).collect(),
+                    cells: self
+                        .column_fields
+                        .iter()
+                        .map(|field| cells::cell(field, object, table, ctx))
+                        .collect(),
                 })
             };
             let rows = (self.list.top()..self.len())
@@ -209,19 +189,9 @@ impl TableView {
     }
 }
 
-/// `1,2,3`, with the brokers that are down struck out.
-fn styled_broker_ids(ids: &[Value], image: &Image) -> Line<'static> {
-    let is_up = |id: &Value| {
-        let broker = id.as_i64().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
-        broker.is_some_and(|broker| !broker.fenced)
-    };
-    let spans = ids.iter().flat_map(|id| {
-        [
-            Span::raw(","),
-            Span::styled(id.to_line(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN }),
-        ]
-    });
-    spans.skip(1).collect()
+/// Quantities have a plural unit, such as bytes. Ids do not.
+fn is_quantity(field: &Field) -> bool {
+    field.value_type.is_numeric() && field.unit.ends_with('s')
 }
 
 /// The name of a field as people write it: `replicationFactor` is `RF`, `underMinIsr` is
@@ -344,11 +314,10 @@ impl View for TableView {
     /// Stays at the top unless the user has moved the cursor.
     fn sort(&mut self, column: usize) {
         let Some(&field) = self.column_fields.get(column) else { return };
-        // Counts have a plural unit, such as bytes, and start with the greatest; ids do not.
-        let is_count = field.value_type.is_numeric() && field.unit.ends_with('s');
+        // Quantities start with the greatest.
         let current = self.sort_field_and_descending.filter(|(by, _)| *by == field);
         self.sort_field_and_descending =
-            Some((field, current.map_or(is_count, |(_, descending)| !descending)));
+            Some((field, current.map_or(is_quantity(field), |(_, descending)| !descending)));
         self.should_select_first_row = self.list.cursor() == 0;
         self.needs_query = true;
     }
@@ -435,6 +404,10 @@ impl View for TableView {
         self.pre_filter_row = None;
         self.visible_rows.clear();
         self.needs_query = true;
+    }
+
+    fn rows_to_save(&self) -> Option<RowSource> {
+        Some(self.result.clone()?.into_row_source(self.column_fields.clone()))
     }
 
     fn command_line(&self, _: &Context) -> Vec<String> {

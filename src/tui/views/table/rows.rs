@@ -1,14 +1,19 @@
 //! Filters and sorts the rows of a table, and tracks the selection.
 
+use super::cells::{Health, health};
 use super::{SavedSelection, TableView};
 use crate::image::Progress as _;
-use crate::model::Id;
-use crate::query::table::{Filter, RowIndex, select, sort};
+use crate::model::{Field, Id, Kind};
+use crate::query::table::{Filter, RowIndex, Table, select, sort};
 use crate::query::tree::{Node, Tree};
 use crate::tui::data::context::{Context, OwnedTable};
+use crate::tui::data::table_file::RowSource;
+use crate::tui::task::TaskProgress;
+use rayon::prelude::*;
 use std::ops::Range;
 use std::sync::Arc;
 
+#[derive(Clone)]
 pub(super) struct QueryResult {
     pub(super) owned_table: Arc<OwnedTable>,
     /// The rows that were searched.
@@ -20,6 +25,27 @@ pub(super) struct QueryResult {
 }
 
 impl QueryResult {
+    pub(super) fn into_row_source(self, fields: Vec<&'static Field>) -> RowSource {
+        Box::new(move |_, file| {
+            file.write_header(fields.iter().map(|field| field.name))?;
+
+            let rows = self.matching_rows.unwrap_or_else(|| self.searched_range.collect());
+            self.owned_table.with_dependent(|_, table| {
+                let mut cursor = table.cursor();
+                for row in rows {
+                    let Some(object) = cursor.seek(row) else { continue };
+                    let mut values = Vec::new();
+                    for field in &fields {
+                        let value = field.value(object, Some(table.derived()));
+                        values.push(if table.reveal_secrets { value.revealed() } else { value });
+                    }
+                    file.write_row(&values)?;
+                }
+                Ok(())
+            })
+        })
+    }
+
     fn line_of_row(&self, row: RowIndex) -> Option<usize> {
         match &self.matching_rows {
             Some(rows) => rows.iter().position(|other| *other == row),
@@ -72,7 +98,11 @@ impl TableView {
         }
 
         self.task = ctx.spawn(move |ctx, progress| {
-            let owned_table = ctx.table(kind);
+            let owned_table = if OwnedTable::needs_replay(kind) {
+                ctx.with_derived_state(progress, |_| ctx.table(kind))?
+            } else {
+                ctx.table(kind)
+            };
             let advance = |done| progress.advance(done);
             owned_table.with_dependent(|_, table| {
                 let range = topic.map_or(table.rows(), |topic| table.topic_rows(topic));
@@ -91,6 +121,9 @@ impl TableView {
                     let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
                     progress.set_total(rows.len());
                     matching_rows = Some(sort(table, rows, &[sorted], &advance)?);
+                } else if matches!(kind, Kind::Topic | Kind::Partition | Kind::Broker) {
+                    let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
+                    matching_rows = Some(worst_first(table, &rows, progress)?);
                 }
                 let owned_table = owned_table.clone();
                 Some(QueryResult {
@@ -142,4 +175,31 @@ impl TableView {
         let path = tree.path(&tree.node_for_object(self.object_id_at_line(fallback_line)?));
         Some(SavedSelection { path, fallback_line })
     }
+}
+
+/// Rows that are equally well off keep their order. None if canceled.
+fn worst_first(
+    table: &Table<'_>,
+    rows: &[RowIndex],
+    progress: &TaskProgress,
+) -> Option<Vec<RowIndex>> {
+    const ROWS_PER_CHUNK: usize = 4096;
+
+    progress.set_total(rows.len());
+    let chunks = rows.par_chunks(ROWS_PER_CHUNK).map(|chunk| {
+        let mut cursor = table.cursor();
+        let mut healths = Vec::new();
+        for row in chunk {
+            healths.push(cursor.seek(*row).map_or(Health::Fine, |object| health(object, table)));
+        }
+        progress.advance(chunk.len()).then_some(healths)
+    });
+    let healths = chunks.collect::<Option<Vec<_>>>()?.concat();
+
+    let mut ordered = Vec::with_capacity(rows.len());
+    for wanted in [Health::Down, Health::UnderMinIsr, Health::Degraded, Health::Fine] {
+        let alike = rows.iter().zip(&healths).filter(|(_, health)| **health == wanted);
+        ordered.extend(alike.map(|(row, _)| *row));
+    }
+    Some(ordered)
 }

@@ -6,8 +6,8 @@
 //!  leader      3001━━━━━━━━━━━━━━━━━━━━━━━━━3002━━━━━━
 //!  broker 1    ━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━··━━━━
 //!  broker 2    ━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━━×××
-//!  offline                                         ███
-//!  changes     ▃▁      ▁       ▁  ▂         ▁   ▅▅ █
+//!  offline 0-1                                     ███
+//!  changes 0-9 ▃▁      ▁       ▁  ▂         ▁   ▅▅ █
 //!                                         12:36:02 ▲
 //! ```
 
@@ -275,16 +275,26 @@ fn draw_counts(
     line: usize,
     canvas: &mut Canvas<'_>,
 ) {
-    let max_count = counts.iter().copied().max().unwrap_or(0).max(4);
-    let levels =
-        counts.iter().map(|count| ((*count as f64 / max_count as f64).sqrt() * 8.0).ceil() as u64);
+    let peak = counts.iter().copied().max().unwrap_or(0);
+    let levels = counts
+        .iter()
+        .map(|count| ((*count as f64 / peak.max(1) as f64).sqrt() * 8.0).ceil() as u64);
     let area = Rect {
         x: canvas.area.x + LABEL_WIDTH as u16,
         y: canvas.area.y + line as u16,
         width: counts.len() as u16,
         height: 1,
     };
-    canvas.line_writer(line).write(&format!(" {name}"), theme::TEXT);
+
+    let scale = format_scale(peak);
+    let mut writer = canvas.line_writer(line);
+    writer.write_cell(
+        &format!(" {name}"),
+        LABEL_WIDTH.saturating_sub(scale.len() + 1),
+        theme::TEXT,
+    );
+    writer.write(&scale, theme::DIM);
+
     Sparkline::default()
         .data(levels)
         .max(8)
@@ -299,6 +309,16 @@ fn draw_counts(
         let mut writer = canvas.line_writer(line);
         writer.skip(LABEL_WIDTH + column);
         writer.write("?", theme::DIM);
+    }
+}
+
+/// From no bar to a full one: `0-112`, `0-12k`.
+fn format_scale(peak: u64) -> String {
+    match peak {
+        0 => "0".to_owned(),
+        1..10_000 => format!("0-{peak}"),
+        10_000..999_500 => format!("0-{:.0}k", peak as f64 / 1e3),
+        _ => format!("0-{:.1}M", peak as f64 / 1e6),
     }
 }
 

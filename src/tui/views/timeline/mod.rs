@@ -2,6 +2,7 @@
 //! both.
 
 mod lanes;
+pub(crate) mod outages;
 mod panels;
 
 pub(super) use panels::{open_latest_events, open_timeline_strip};
@@ -10,10 +11,12 @@ use super::records::record_at;
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape, zone_label};
+use crate::model::Value;
 use crate::render::time_axis::short_time;
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::{EventHistory, EventRow};
+use crate::tui::data::table_file::RowSource;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keymap::Command;
 use crate::tui::theme::{self, Status};
@@ -61,8 +64,12 @@ struct TimelineView {
 }
 
 pub(super) fn open() -> Box<dyn View> {
-    let grid = Grid::new(vec![Column::number(""), Column::text("")]);
+    let grid = Grid::new(event_columns());
     Box::new(TimelineView { grid, ..TimelineView::default() })
+}
+
+fn event_columns() -> Vec<Column> {
+    [Column::id("time"), Column::wrapped("event")].map(Column::with_hidden_title).into()
 }
 
 /// Why there are no events.
@@ -202,6 +209,22 @@ impl TimelineView {
         })
     }
 
+    fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
+        // The time decides how rows wrap, so its column first fits every row that may be visible.
+        let nearby = (self.list.cursor().saturating_sub(height)..).take(2 * height);
+        let nearby: Vec<GridRow> = nearby.map_while(|line| self.grid_row(line, ctx)).collect();
+        self.grid.widen_to_fit(&nearby);
+
+        let mut list = self.list;
+        list.resize_wrapped(self.listed_and_unfolded.len(), height, |line| {
+            self.grid_row(line, ctx).map_or(1, |row| self.grid.row_height(&row, self.width))
+        });
+        self.list = list;
+
+        let lines = (list.top()..).take(list.page_height(height));
+        self.visible_rows = lines.map_while(|line| self.grid_row(line, ctx)).collect();
+    }
+
     fn event_details(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
         let history = self.history.as_ref()?;
         // An effect is described by its event.
@@ -293,7 +316,13 @@ impl View for TimelineView {
     }
 
     fn own_commands(&self) -> &'static [Command] {
-        let commands = &[Command::ToggleFold, Command::Diff, Command::ZoomIn, Command::ZoomOut];
+        let commands = &[
+            Command::ToggleFold,
+            Command::Diff,
+            Command::ShowOutages,
+            Command::ZoomIn,
+            Command::ZoomOut,
+        ];
         if self.history.as_ref().is_some_and(|history| history.log_range.is_none()) {
             &[]
         } else {
@@ -327,6 +356,9 @@ impl View for TimelineView {
             (Command::Diff, _, Some((first, last))) => {
                 return Response::Go(Target::DiffBetween(first.plus(-1), last));
             }
+            (Command::ShowOutages, _, Some((first, last))) => {
+                return Response::Go(Target::OutagesBetween(first, last));
+            }
             (Command::ToggleFold, ..) => {
                 self.toggle_fold(height);
             }
@@ -353,6 +385,7 @@ impl View for TimelineView {
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
+        let line = self.grid.unwrapped_line(line, &self.visible_rows, &self.list, self.width);
         if line < self.lanes_height {
             column.checked_sub(LABEL_WIDTH).and_then(|column| self.move_to_column(column as isize));
         } else if self.list.try_select_screen_line(line) {
@@ -400,10 +433,7 @@ impl View for TimelineView {
         self.lanes_height = history
             .map_or(0, |history| room.min(NON_BROKER_LINES + history.lane_broker_ids.len() + 1));
         self.list.header_lines = self.lanes_height;
-        self.list.resize(self.listed_and_unfolded.len(), height);
-        let lines = (self.list.top()..).take(self.list.page_height(height));
-        self.visible_rows = lines.map_while(|line| self.grid_row(line, ctx)).collect();
-        self.grid.widen_to_fit(&self.visible_rows);
+        self.build_visible_rows(ctx, height);
         let index = self.listed_and_unfolded.get(self.list.cursor()).map(|(index, _)| *index);
         if index != self.details.as_ref().map(|(index, _)| *index) {
             self.details =
@@ -471,6 +501,27 @@ impl View for TimelineView {
     fn on_state_changed(&mut self, _: &Context) {
         // The handle of its record belongs to the old state.
         self.details = None;
+    }
+
+    fn rows_to_save(&self) -> Option<RowSource> {
+        let history = self.history.clone()?;
+        let listed = self.listed_and_unfolded.clone();
+
+        Some(Box::new(move |_, file| {
+            file.write_header(["time", "offset", "object", "event"])?;
+
+            // The text of an event includes its effects.
+            let rows = listed.iter().filter_map(|(index, _)| history.rows.get(*index));
+            for event in rows.filter(|row| row.event_title.is_some()) {
+                file.write_row(&[
+                    Value::Text(Rfc3339(event.start.time).to_string()),
+                    Value::Int(event.start.offset.0),
+                    event.object_selector.clone().map_or(Value::Null, Value::Text),
+                    Value::Text(event.folded_text.clone()),
+                ])?;
+            }
+            Ok(())
+        }))
     }
 
     fn command_line(&self, _: &Context) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! The latest events and the lanes as small panels, for the overview. Both lead to the timeline.
 
 use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
-use super::{empty_message, short_time};
+use super::{empty_message, event_columns, short_time};
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
 use crate::tui::theme;
@@ -9,34 +9,31 @@ use crate::tui::views::list_view::{ListRow, ListView, Listing};
 use crate::tui::views::{Response, Selection, Target, View, round_duration};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
-use crate::tui::widgets::grid::{Column, Grid};
+use crate::tui::widgets::grid::Grid;
 
 const MAX_EVENTS: usize = 100;
 
-/// The events up to the moment being shown, newest first.
+/// The last events up to the moment being shown, in the order of the timeline.
 pub(crate) fn open_latest_events() -> Box<dyn View> {
-    ListView::open(
-        "Latest events",
-        vec![Column::number(""), Column::text("")],
-        &[],
-        move |ctx, _, _| {
-            let events = ctx.event_history.iter().flat_map(|log| log.top_level_events().rev());
-            let rows = events
-                .filter(|event| event.start.offset <= ctx.log_position.offset)
-                .take(MAX_EVENTS)
-                .map(|event| {
-                    let row = ListRow::new(
-                        event.status,
-                        [&short_time(event.start.time, ctx.log_position.time), &event.folded_text],
-                    );
-                    row.with_cell_style(0, theme::DIM)
-                        .with_target(Target::TimelineEvent(event.start.offset))
-                });
-            // Without rows or a message the panel is hidden.
-            let empty = if ctx.has_log_history() { empty_message(ctx) } else { "" };
-            Some(Listing::new(rows.collect(), empty).with_summary(""))
-        },
-    )
+    ListView::open("Latest events", event_columns(), &[], |ctx, _, _| Some(list_latest_events(ctx)))
+}
+
+fn list_latest_events(ctx: &Context) -> Listing {
+    let events = ctx.event_history.iter().flat_map(|log| log.top_level_events().rev());
+    let past = events.filter(|event| event.start.offset <= ctx.log_position.offset);
+
+    let mut rows = Vec::new();
+    for event in past.take(MAX_EVENTS) {
+        let time = short_time(event.start.time, ctx.log_position.time);
+        let row =
+            ListRow::new(event.status, [&time, &event.folded_text]).with_cell_style(0, theme::DIM);
+        rows.push(row.with_target(Target::TimelineEvent(event.start.offset)));
+    }
+    rows.reverse();
+
+    // Without rows or a message the panel is hidden.
+    let empty = if ctx.has_log_history() { empty_message(ctx) } else { "" };
+    Listing { starts_at_end: true, ..Listing::new(rows, empty).with_summary("") }
 }
 
 #[derive(Debug, Default)]

@@ -112,7 +112,7 @@ impl TreeView {
         let text = truncate_end(&annotation.text, 1000);
         writer.write(
             &escape(&text),
-            if status == Status::Plain { theme::DIM } else { status.row_style() },
+            if status == Status::Plain { theme::DIM } else { status.text_style() },
         );
     }
 }

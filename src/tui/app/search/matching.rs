@@ -1,0 +1,195 @@
+//! Ranks names by how well they fit a text.
+
+use super::names::{Absence, LoggedNames, Meaning, Name, Names};
+use crate::model::Id;
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
+use nucleo_matcher::pattern::{AtomKind, CaseMatching, Normalization, Pattern};
+use nucleo_matcher::{Config, Matcher, Utf32Str};
+use std::cmp::Reverse;
+
+const MAX_MATCHES: usize = 50;
+/// Ids are random letters, so that a shorter or fuzzy text would match many by chance.
+const MIN_ID_PREFIX: usize = 5;
+
+/// How well a name fits. A better fit compares greater.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fit {
+    /// It has the letters in this order, with a score.
+    Fuzzy(u32),
+    Substring,
+    Prefix,
+    ExactButForCase,
+    Exact,
+}
+
+#[derive(Debug)]
+pub(super) struct Match {
+    pub(super) name: Name,
+    pub(super) fit: Fit,
+    /// None if the state on the screen has the name.
+    pub(super) absence: Option<Absence>,
+}
+
+impl Match {
+    /// The best match has the least key.
+    fn sort_key(&self) -> impl Ord + '_ {
+        // An ACL may still name a deleted topic, but the topic is what one looks for.
+        let is_secondary = match &self.name.meaning {
+            Meaning::Object(id) => matches!(id, Id::Config(..) | Id::Quota(..) | Id::Scram(..)),
+            meaning => matches!(meaning, Meaning::AclResource | Meaning::TreeNode(_)),
+        };
+        // What exists comes first, and then what was deleted last.
+        let last_seen = match self.absence {
+            None => i64::MAX,
+            Some(Absence::Removed(point)) => point.offset.0,
+            Some(Absence::AddedLater(_)) => i64::MIN,
+        };
+        (Reverse(self.fit), is_secondary, Reverse(last_seen), self.name.text.len(), &self.name)
+    }
+}
+
+/// A text to look for.
+struct Needle<'a> {
+    text: &'a str,
+    pattern: Pattern,
+    matcher: Matcher,
+}
+
+impl<'a> Needle<'a> {
+    fn new(text: &'a str) -> Self {
+        let text = text.trim();
+        let pattern =
+            Pattern::new(text, CaseMatching::Ignore, Normalization::Smart, AtomKind::Fuzzy);
+        Self { text, pattern, matcher: Matcher::new(Config::DEFAULT) }
+    }
+
+    fn fit(&mut self, name: &Name) -> Option<Fit> {
+        let full = name.text.as_str();
+        let short = match name.meaning {
+            Meaning::Principal => full.split_once(':').map_or(full, |(_, user)| user),
+            Meaning::Host(_) => full.rsplit_once(':').map_or(full, |(host, _)| host),
+            _ => full,
+        };
+        if self.text == full || self.text == short {
+            return Some(Fit::Exact);
+        }
+        if matches!(name.meaning, Meaning::Uuid { .. } | Meaning::ClusterId) {
+            let is_prefix = self.text.len() >= MIN_ID_PREFIX && full.starts_with(self.text);
+            return is_prefix.then_some(Fit::Prefix);
+        }
+
+        let score = self.pattern.score(Utf32Str::new(full, &mut Vec::new()), &mut self.matcher)?;
+        Some(if short.eq_ignore_ascii_case(self.text) {
+            Fit::ExactButForCase
+        } else if short.starts_with(self.text) {
+            Fit::Prefix
+        } else if full.contains(self.text) {
+            Fit::Substring
+        } else {
+            Fit::Fuzzy(score)
+        })
+    }
+}
+
+/// The ways to read what was typed.
+struct Query<'a> {
+    plain: Needle<'a>,
+    /// As a noun and a name: `broker 2`.
+    with_noun: Option<(&'a str, Needle<'a>)>,
+    /// As a topic and a partition: `ord 3`.
+    with_partition: Option<(Needle<'a>, i32)>,
+}
+
+impl<'a> Query<'a> {
+    fn new(text: &'a str) -> Self {
+        let mut query = Self { plain: Needle::new(text), with_noun: None, with_partition: None };
+
+        let mut partition_name = text;
+        if let Some((noun, name)) = text.split_once([' ', ':']) {
+            query.with_noun = Some((noun.strip_suffix('s').unwrap_or(noun), Needle::new(name)));
+            if noun == "partition" {
+                partition_name = name;
+            }
+        }
+        if let Some((topic, number)) = partition_name.rsplit_once([' ', '-', '/'])
+            && !topic.is_empty()
+            && let Ok(number) = number.parse()
+        {
+            query.with_partition = Some((Needle::new(topic), number));
+        }
+        query
+    }
+
+    fn fit(&mut self, name: &Name) -> Option<Fit> {
+        let plain = self.plain.fit(name);
+        match &mut self.with_noun {
+            Some((noun, needle)) if noun.eq_ignore_ascii_case(name.meaning.noun()) => {
+                plain.max(needle.fit(name))
+            }
+            _ => plain,
+        }
+    }
+
+    /// The partition that was asked for, if this is the name of its topic.
+    fn partition(&mut self, name: &Name, absence: Option<Absence>, ctx: &Context) -> Option<Match> {
+        let (needle, number) = self.with_partition.as_mut()?;
+        let Meaning::Object(Id::Topic(id)) = name.meaning else { return None };
+        let fit = needle.fit(name)?;
+
+        // The partitions of a deleted topic are on its page.
+        let Some(topic) = ctx.state.image().topics().by_id(id) else {
+            return Some(Match { name: name.clone(), fit: fit.min(Fit::Prefix), absence });
+        };
+        topic.partition(*number)?;
+        let meaning = Meaning::Object(Id::Partition(id, *number));
+        Some(Match {
+            name: Name { meaning, text: format!("{}-{number}", name.text) },
+            fit,
+            absence,
+        })
+    }
+}
+
+/// The best matches, the best one first. None if canceled.
+pub(super) fn find_matches(
+    text: &str,
+    current: &Names,
+    logged: &LoggedNames,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Vec<Match>> {
+    let present = current.0.iter().map(|name| (name, None));
+    let absent = logged
+        .changes
+        .iter()
+        .filter(|(name, _)| !current.0.contains(*name))
+        .map(|(name, changes)| (name, changes.absence_at(ctx.log_position.offset)))
+        .filter(|(_, absence)| absence.is_some());
+
+    let mut query = Query::new(text);
+    let mut matches = Vec::new();
+    for (name, absence) in present.chain(absent) {
+        progress.continue_unless_canceled()?;
+        if let Some(fit) = query.fit(name) {
+            matches.push(Match { name: name.clone(), fit, absence });
+        }
+        matches.extend(query.partition(name, absence, ctx));
+
+        if matches.len() > 4 * MAX_MATCHES {
+            keep_best(&mut matches);
+        }
+    }
+    keep_best(&mut matches);
+
+    // Beside a name that has the text, those that only have its letters are noise.
+    if matches.first().is_some_and(|best| best.fit >= Fit::Substring) {
+        matches.retain(|found| found.fit >= Fit::Substring);
+    }
+    Some(matches)
+}
+
+fn keep_best(matches: &mut Vec<Match>) {
+    matches.sort_unstable_by(|one, other| one.sort_key().cmp(&other.sort_key()));
+    matches.truncate(MAX_MATCHES);
+}

@@ -1,0 +1,283 @@
+//! The names that the prompt searches: those of a state, and those that came or went in the log.
+//! One function names an object for both, so that a deleted object is found as it was before.
+
+use crate::base::ids::Offset;
+use crate::history::PointInTime;
+use crate::image::{Change, EventFilter, Observer, RecordResolver, ReplayPass};
+use crate::kafka::codes::ConfigResourceType;
+use crate::log::{BaseSnapshot, Log};
+use crate::model::access::Authorizer;
+use crate::model::effective_configs::BrokerConfigs;
+use crate::model::{FieldType, Id, Kind, Object, ObjectData, Value, for_each_changed_object, ids};
+use crate::query::tree::Node;
+use crate::source::RecordRef;
+use crate::tui::data::context::Context;
+use crate::tui::task::TaskProgress;
+use foldhash::{HashMap, HashSet};
+use std::sync::Arc;
+
+/// Partitions are found through their topics. The other kinds are derived from these.
+const SEARCHED_KINDS: [Kind; 10] = [
+    Kind::Topic,
+    Kind::Broker,
+    Kind::Controller,
+    Kind::Voter,
+    Kind::Feature,
+    Kind::Config,
+    Kind::Quota,
+    Kind::Acl,
+    Kind::Scram,
+    Kind::Token,
+];
+
+/// A text that a screen shows, raw, and what it names.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(super) struct Name {
+    pub(super) meaning: Meaning,
+    pub(super) text: String,
+}
+
+/// What a name refers to. Among equally good matches, the earlier ones come first.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(super) enum Meaning {
+    Object(Id),
+    Principal,
+    /// The host of an endpoint of a node.
+    Host(Id),
+    Rack,
+    /// An id of an object or of a part of it. A topic has its name with it.
+    Uuid {
+        object: Id,
+        topic: Option<Arc<str>>,
+    },
+    ClusterId,
+    BrokerConfigKey,
+    DynamicConfigKey,
+    AclResource,
+    AclHost,
+    /// A file or a directory of the tree.
+    TreeNode(Node),
+}
+
+impl Meaning {
+    /// One word, which may also be typed before the name: `broker 2`, `user:billing`.
+    pub(super) fn noun(&self) -> &'static str {
+        match self {
+            Self::Object(id) | Self::Uuid { object: id, .. } | Self::TreeNode(Node::Object(id)) => {
+                id.kind().name()
+            }
+            Self::Principal => "user",
+            Self::Host(_) | Self::AclHost => "host",
+            Self::Rack => "rack",
+            Self::ClusterId => "cluster",
+            Self::BrokerConfigKey | Self::DynamicConfigKey => "config",
+            Self::AclResource => "acl",
+            Self::TreeNode(_) => "tree",
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Names(pub(super) HashSet<Name>);
+
+impl Names {
+    /// The names of the state on the screen. None if canceled.
+    pub(super) fn read(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
+        let image = ctx.state.image();
+        let mut names = Self::default();
+        for id in SEARCHED_KINDS.into_iter().flat_map(|kind| ids(&ctx.state, kind)) {
+            progress.continue_unless_canceled()?;
+            if let Some(object) = Object::find(&ctx.state, id) {
+                names.add_object(&object);
+            }
+        }
+
+        // Only the configs of the brokers name the super users.
+        let files = &ctx.input.server_properties;
+        for principal in &Authorizer::new(image, files).settings.super_users {
+            names.add(Meaning::Principal, principal.as_str());
+        }
+        let configs = BrokerConfigs::new(image, files);
+        for broker in image.cluster().brokers().keys() {
+            progress.continue_unless_canceled()?;
+            for key in configs.keys(*broker) {
+                names.add(Meaning::BrokerConfigKey, &*key);
+            }
+        }
+
+        if let Some(id) = image.log().side_files().cluster_id() {
+            names.add(Meaning::ClusterId, id);
+        }
+        for directory in [Node::Root, Node::Image, Node::Objects(Kind::File)] {
+            for child in ctx.tree().children(&directory) {
+                names.add(Meaning::TreeNode(child.node), child.name);
+            }
+        }
+        Some(names)
+    }
+
+    fn add(&mut self, meaning: Meaning, text: impl Into<String>) {
+        self.0.insert(Name { meaning, text: text.into() });
+    }
+
+    fn add_field(&mut self, meaning: Meaning, object: &Object<'_>, field: &str) {
+        if let Some(Value::Text(text)) = object.get(field) {
+            self.add(meaning, text);
+        }
+    }
+
+    fn add_object(&mut self, object: &Object<'_>) {
+        let id = object.id();
+        self.add_uuids(object);
+
+        // An ACL has no name of its own, and a voter has that of its controller.
+        if !matches!(id, Id::Acl(_) | Id::Voter(_)) {
+            let topic = object.topic().map(|topic| &**topic.name());
+            self.add(Meaning::Object(id.clone()), name_without_noun(id, topic));
+        }
+
+        match id {
+            Id::Broker(_) | Id::Controller(_) => {
+                self.add_field(Meaning::Rack, object, "rack");
+                for (_, host, port, _) in object.endpoints() {
+                    self.add(Meaning::Host(id.clone()), format!("{}:{port}", host.to_str()));
+                }
+            }
+            Id::Config(resource, key) if resource.kind != ConfigResourceType::BROKER.0 => {
+                self.add(Meaning::DynamicConfigKey, &**key);
+            }
+            Id::Acl(_) => {
+                self.add_field(Meaning::Principal, object, "principal");
+                self.add_field(Meaning::AclResource, object, "resourceName");
+                self.add_field(Meaning::AclHost, object, "host");
+            }
+            Id::Scram(_, user) => self.add(Meaning::Principal, format!("User:{user}")),
+            Id::Token(_) => self.add_field(Meaning::Principal, object, "owner"),
+            Id::Quota(entity, _) => {
+                if let Some(Some(user)) = entity.part_name("user") {
+                    self.add(Meaning::Principal, format!("User:{user}"));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add_uuids(&mut self, object: &Object<'_>) {
+        for field in object.id().kind().fields() {
+            if !matches!(field.value_type, FieldType::Uuid | FieldType::Uuids) {
+                continue;
+            }
+            let values = match field.value(object, None) {
+                Value::Null => continue,
+                Value::List(values) => values,
+                value => vec![value],
+            };
+            for value in values {
+                let topic = object.topic().map(|topic| topic.name().clone());
+                self.add(Meaning::Uuid { object: object.id().clone(), topic }, value.to_line());
+            }
+        }
+    }
+}
+
+/// The description of an object without its noun: `retention.ms of topic orders`.
+fn name_without_noun(id: &Id, topic: Option<&str>) -> String {
+    let description = id.describe(topic);
+    match description.split_once(' ') {
+        Some((noun, name)) if noun == id.kind().name() => name.to_owned(),
+        _ => description,
+    }
+}
+
+/// When objects got and lost a name, in log order.
+#[derive(Debug, Default)]
+pub(super) struct NameChanges {
+    additions: Vec<PointInTime>,
+    removals: Vec<PointInTime>,
+}
+
+/// Why the state on the screen lacks a name.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Absence {
+    Removed(PointInTime),
+    AddedLater(PointInTime),
+}
+
+impl NameChanges {
+    pub(super) fn absence_at(&self, offset: Offset) -> Option<Absence> {
+        if let Some(removal) = self.removals.iter().rfind(|point| point.offset <= offset) {
+            return Some(Absence::Removed(*removal));
+        }
+        let addition = self.additions.iter().find(|point| point.offset > offset)?;
+        Some(Absence::AddedLater(*addition))
+    }
+}
+
+/// The names that came or went anywhere in the log.
+#[derive(Debug, Default)]
+pub(super) struct LoggedNames {
+    pub(super) changes: HashMap<Name, NameChanges>,
+    /// The end of the log that was read, since a log that is followed grows.
+    pub(super) end_offset: Option<Offset>,
+}
+
+impl LoggedNames {
+    /// Replays the oldest files, without their partitions. None if canceled.
+    pub(super) fn read(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
+        let state_log = ctx.state.image().log();
+        if !ctx.has_log_history() {
+            return Some(Self { end_offset: state_log.end_offset(), ..Self::default() });
+        }
+        let longest = state_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
+        let log = Arc::new(longest.unwrap_or_else(|_| state_log.with_cutoff(None)));
+
+        let mut pass = ReplayPass::new(&log, Recorder { log: &log, changes: HashMap::default() });
+        if !pass.read_unless_canceled(0..log.batch_count(), progress) {
+            return None;
+        }
+        let (_, recorder) = pass.finish_with_observer();
+        let end_offset = log.end_offset().max(state_log.end_offset());
+        Some(Self { changes: recorder.changes, end_offset })
+    }
+}
+
+struct Recorder<'a> {
+    log: &'a Log,
+    changes: HashMap<Name, NameChanges>,
+}
+
+impl Recorder<'_> {
+    fn names(&self, id: &Id, data: Option<ObjectData<'_>>) -> HashSet<Name> {
+        let mut names = Names::default();
+        if let Some(data) = data
+            && SEARCHED_KINDS.contains(&id.kind())
+        {
+            names.add_object(&Object::new(self.log, id.clone(), data));
+        }
+        names.0
+    }
+}
+
+impl Observer for Recorder<'_> {
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::NoPartitions
+    }
+
+    fn on_change(&mut self, record: RecordRef, change: &Change) {
+        let Some(origin) = self.log.origin(record).filter(|origin| !origin.in_snapshot) else {
+            return;
+        };
+        let point = PointInTime { offset: origin.offset, time: origin.time };
+
+        for_each_changed_object(change, RecordResolver::from_log(self.log), &mut |change| {
+            let before = self.names(&change.id, change.before);
+            let after = self.names(&change.id, change.after);
+            for name in before.difference(&after) {
+                self.changes.entry(name.clone()).or_default().removals.push(point);
+            }
+            for name in after.difference(&before) {
+                self.changes.entry(name.clone()).or_default().additions.push(point);
+            }
+        });
+    }
+}

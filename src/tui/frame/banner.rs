@@ -1,0 +1,92 @@
+//! The text above the panels: the verdict, or what is true of all rows.
+
+use crate::base::text::{PadRight, Thousands, capitalize, escape};
+use crate::diff::format_ids;
+use crate::tui::data::context::Context;
+use crate::tui::theme::{self, Status};
+use crate::tui::views::{ScreenId, short_time};
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+/// Columns for the symbol before a text, and the space after it.
+const MARGINS: usize = 4;
+
+struct Banner {
+    lines: Vec<Line<'static>>,
+    width: usize,
+}
+
+/// The lines for a screen that is `width` columns wide.
+pub(crate) fn lines(screen: ScreenId, ctx: &Context, width: usize) -> Vec<Line<'static>> {
+    let mut banner = Banner { lines: Vec::new(), width: width.saturating_sub(MARGINS).max(1) };
+    match screen {
+        ScreenId::Overview => banner.add_verdict(ctx),
+        ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes if ctx.is_cluster_stopped() => {
+            let text = "Shut down, so no partition has a leader. Press L to see the state before.";
+            banner.add(Status::Warning, text, theme::WARNING);
+        }
+        ScreenId::Topics | ScreenId::Partitions => banner.add_brokers_down(ctx),
+        _ => {}
+    }
+    banner.lines
+}
+
+impl Banner {
+    /// Adds a raw text. Its style fills the lines.
+    fn add(&mut self, status: Status, text: &str, style: Style) {
+        let options =
+            textwrap::Options::new(self.width).word_splitter(textwrap::WordSplitter::NoHyphenation);
+        let mut symbol = status.symbol();
+        for part in textwrap::wrap(&escape(text), options) {
+            let line = format!(" {symbol} {} ", PadRight(&part, self.width));
+            self.lines.push(Span::styled(line, style).into());
+            symbol = " ";
+        }
+    }
+
+    fn add_verdict(&mut self, ctx: &Context) {
+        let Some(diagnosis) = &ctx.diagnosis else {
+            self.add(Status::Plain, "Checking the cluster …", theme::DIM);
+            self.lines.push(Line::default());
+            return;
+        };
+        self.add(diagnosis.status, &diagnosis.verdict, diagnosis.status.verdict_style());
+
+        let mut copies = ctx.input.copies_if_several.iter();
+        if let Some(error) = copies.find_map(|copy| copy.last_record.as_ref().err()) {
+            self.add(Status::Error, &format!("Not read: {error}"), theme::ERROR);
+        }
+
+        // Advice for an earlier moment must not be followed today.
+        let position = &ctx.log_position;
+        if position.is_end {
+            self.add(Status::Plain, &diagnosis.next_step, theme::TEXT);
+            return;
+        }
+        let moment = match position.time {
+            Some(time) => short_time(time, Some(time)),
+            None => format!("offset {}", position.offset),
+        };
+        let text = format!("This is the cluster at {moment}. Press E to go to the end of the log.");
+        self.add(Status::Plain, &text, theme::TEXT);
+    }
+
+    fn add_brokers_down(&mut self, ctx: &Context) {
+        let image = ctx.state.image();
+        let fenced = image.cluster().brokers().values().filter(|broker| broker.fenced);
+        let ids: Vec<i64> = fenced.map(|broker| broker.id.into()).collect();
+        if ids.is_empty() {
+            return;
+        }
+
+        let counts = image.topics().partition_counts();
+        let text = format!(
+            "{} {} down. Partitions in the cluster: {} offline, {} out of sync.",
+            capitalize(&format_ids("broker", &ids)),
+            if ids.len() == 1 { "is" } else { "are" },
+            Thousands(counts.offline as u64),
+            Thousands(counts.under_replicated as u64),
+        );
+        self.add(Status::Warning, &text, theme::TITLE);
+    }
+}

@@ -1,0 +1,136 @@
+//! The text and the color of a cell, and how badly off the object of a row is.
+
+use crate::base::text::humanize_config_value;
+use crate::image::{BrokerState, Image, Partition};
+use crate::model::{Field, Id, Object, ObjectData, Value, ValueFormat, ValueWriter};
+use crate::query::table::Table;
+use crate::tui::data::context::Context;
+use crate::tui::theme;
+use ratatui::style::Style;
+use ratatui::text::{Line, Span};
+
+/// The state of an object, in the order in which rows are listed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Health {
+    /// A partition without a leader, a topic with one, or a fenced broker.
+    Down,
+    UnderMinIsr,
+    /// Out of sync, or shutting down.
+    Degraded,
+    Fine,
+}
+
+pub(super) fn health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
+    let partitions: &[Partition] = match object.data() {
+        ObjectData::Topic(topic) => topic.partitions(),
+        ObjectData::Partition(_, partition) => std::slice::from_ref(partition),
+        ObjectData::Broker(broker) => {
+            return match broker.state() {
+                BrokerState::Active => Health::Fine,
+                BrokerState::ShuttingDown => Health::Degraded,
+                BrokerState::Fenced | BrokerState::Unregistered => Health::Down,
+            };
+        }
+        _ => return Health::Fine,
+    };
+
+    let min_isr = table.derived().min_isr();
+    let topic_override = object.topic().and_then(|topic| min_isr.topic_override(topic));
+    let mut worst = Health::Fine;
+    for partition in partitions {
+        if partition.is_offline() {
+            return Health::Down;
+        }
+        let (required, _) = min_isr.resolve(topic_override, partition.leader().0);
+        if partition.isr_count() < usize::try_from(required).unwrap_or(0) {
+            worst = Health::UnderMinIsr;
+        } else if partition.is_under_replicated() {
+            worst = worst.min(Health::Degraded);
+        }
+    }
+    worst
+}
+
+pub(super) fn cell<'a>(
+    field: &Field,
+    object: &Object<'a>,
+    table: &Table<'a>,
+    ctx: &Context,
+) -> Line<'static> {
+    let is_running = !ctx.is_cluster_stopped();
+    if is_running
+        && field.name == "replicas"
+        && let Value::List(ids) = table.comparable_value(field, object)
+        && !ids.is_empty()
+    {
+        return styled_broker_ids(&ids, ctx.state.image());
+    }
+
+    let mut text = String::new();
+    let mut writer = ValueWriter::new(&mut text, ValueFormat::Cell, table.reveal_secrets);
+    field.write(object, Some(table.derived()), &mut writer);
+
+    // The directory is the same for most files, and the name is what tells them apart.
+    if field.name == "path"
+        && let Some((_, name)) = text.rsplit_once('/')
+    {
+        return Line::raw(name.to_owned());
+    }
+    if let Some(amount) = value_with_unit(field, object.id(), &text) {
+        return Span::raw(amount) + Span::styled(format!(" ({text})"), theme::DIM);
+    }
+
+    let is_nothing = ["-", "0", "no"].contains(&text.as_str());
+    let style = match field.name {
+        "leader" if is_running && object.partition().is_some_and(Partition::is_offline) => {
+            return Span::styled("none", theme::ERROR).into();
+        }
+        _ if text == "-" => theme::DIM,
+        _ if !is_running => theme::TEXT,
+        "offline" | "underMinIsr" if !is_nothing => theme::ERROR,
+        "outOfSync" if !is_nothing => theme::WARNING,
+        "isr" | "state" => health(object, table).style(),
+        _ => theme::TEXT,
+    };
+    Span::styled(text, style).into()
+}
+
+impl Health {
+    fn style(self) -> Style {
+        match self {
+            Self::Down | Self::UnderMinIsr => theme::ERROR,
+            Self::Degraded => theme::WARNING,
+            Self::Fine => theme::TEXT,
+        }
+    }
+}
+
+/// `7 days`, for the value of a config or quota whose key implies a unit.
+fn value_with_unit(field: &Field, id: &Id, text: &str) -> Option<String> {
+    match id {
+        Id::Config(_, key)
+        | Id::StaticConfig(_, key)
+        | Id::EffectiveConfig(_, key)
+        | Id::Quota(_, key)
+            if ["value", "default"].contains(&field.name) =>
+        {
+            humanize_config_value(key, text)
+        }
+        _ => None,
+    }
+}
+
+/// `1,2,3`, with the brokers that are down struck out.
+fn styled_broker_ids(ids: &[Value], image: &Image) -> Line<'static> {
+    let is_up = |id: &Value| {
+        let broker = id.as_i64().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
+        broker.is_some_and(|broker| !broker.fenced)
+    };
+    let spans = ids.iter().flat_map(|id| {
+        [
+            Span::raw(","),
+            Span::styled(id.to_line(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN }),
+        ]
+    });
+    spans.skip(1).collect()
+}

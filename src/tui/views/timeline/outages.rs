@@ -1,0 +1,97 @@
+//! The topics that outages have hit, a row for each topic and outage.
+//!
+//! ```text
+//!    topic  was      from                 for up to     cause
+//!  ✗ audit  offline  2026-12-07 16:57:02  48m, ongoing  broker 2 down
+//! ```
+
+use crate::base::ids::Offset;
+use crate::base::text::{Thousands, UtcNoSuffix, counted};
+use crate::history::{Interval, IntervalKind};
+use crate::render::subject::Subject;
+use crate::tui::data::context::Context;
+use crate::tui::data::event_history::EventHistory;
+use crate::tui::task::TaskProgress;
+use crate::tui::theme::Status;
+use crate::tui::views::list_view::{ListRow, ListView, Listing, MAX_ROWS};
+use crate::tui::views::{View, round_duration};
+use crate::tui::widgets::grid::Column;
+use std::collections::HashSet;
+use std::ops::RangeInclusive;
+
+/// The outages that began at these offsets, or all of them.
+pub(crate) fn open(offsets: Option<RangeInclusive<Offset>>) -> Box<dyn View> {
+    let columns = vec![
+        Column::untruncated("topic"),
+        Column::text("was").with_status_color(),
+        Column::text("from"),
+        Column::text("for up to"),
+        Column::text("cause"),
+    ];
+    ListView::open("Outages", columns, &[], move |ctx, _, progress| {
+        // The list is loaded again when the history arrives.
+        let history = ctx.event_history.as_ref()?;
+        let listing = load(history, offsets.as_ref(), ctx, progress)?;
+        Some(listing.with_command_line("history --intervals"))
+    })
+}
+
+fn load(
+    history: &EventHistory,
+    offsets: Option<&RangeInclusive<Offset>>,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Listing> {
+    let mut outages: Vec<&Interval> = history.intervals.iter().collect();
+    outages.retain(|outage| offsets.is_none_or(|offsets| offsets.contains(&outage.start.offset)));
+    outages.sort_by_key(|outage| !outage.is_ongoing);
+
+    let mut rows = Vec::new();
+    let mut topics = HashSet::new();
+    for outage in outages {
+        let Some(affected) = outage.affected_partitions() else { continue };
+        let cause =
+            history.outage_causes.get(&outage.start.offset).map_or("unknown", |cause| cause);
+        for topic in &affected.topics {
+            progress.continue_unless_canceled()?;
+            topics.insert(topic);
+            if rows.len() < MAX_ROWS {
+                rows.push(
+                    outage_row(topic, outage, cause).with_page(Subject::Topic(topic.clone()), ctx),
+                );
+            }
+        }
+    }
+
+    let mut summary = counted(Thousands(topics.len() as u64), "topic was hit", "topics were hit");
+    if rows.len() == MAX_ROWS {
+        summary.push_str(", not all rows are listed");
+    }
+    let empty = if history.log_range.is_none() {
+        summary.clear();
+        "A snapshot without a log does not show outages."
+    } else if offsets.is_some() {
+        "No partition went offline or began to refuse writes in this event. :outages lists all."
+    } else {
+        "No partition was offline or refused writes in the time that these files cover."
+    };
+    Some(Listing::new(rows, empty).with_summary(summary))
+}
+
+fn outage_row(topic: &str, outage: &Interval, cause: &str) -> ListRow {
+    let state = match outage.kind {
+        IntervalKind::WritesRefused(_) => "under min ISR",
+        _ => "offline",
+    };
+    let before = if outage.began_before_log { "before " } else { "" };
+    let from = format!("{before}{}", UtcNoSuffix(outage.start.time));
+
+    // An outage ends with its last partition, so that a topic may have been back earlier.
+    let mut duration = round_duration(outage.duration().ms).to_string();
+    let mut status = Status::Plain;
+    if outage.is_ongoing {
+        duration.push_str(", ongoing");
+        status = Status::Error;
+    }
+    ListRow::new(status, [topic, state, &from, &duration, cause])
+}
