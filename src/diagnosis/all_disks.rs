@@ -25,7 +25,9 @@ fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
         });
     let gone =
         outcome.loss.messages.iter().map(|loss| loss.gone.count()).fold(0, u64::saturating_add);
-    if has_segment || gone == 0 {
+    // A repair leaves the metadata without segments.
+    let was_repaired = cluster.log_dirs().any(|disk| !disk.recovery_backup_dirs.is_empty());
+    if has_segment || was_repaired || gone == 0 {
         return None;
     }
 

@@ -205,6 +205,9 @@ impl Group<'_> {
             let messages = count_messages(endangered);
             sentences
                 .push(format!("Kafka can lose up to {messages} that {}", self.describe_holders()));
+        } else if self.replicas().any(|replica| replica.blocks_consumers) {
+            sentences
+                .push("Consumers stop at the invalid bytes, and miss all new messages".to_owned());
         } else if self.replicas().any(|replica| replica.recovery == ReplicaRecovery::AtRisk) {
             sentences.push("Kafka can lose messages that other brokers may still have".to_owned());
         }
@@ -260,6 +263,9 @@ impl Group<'_> {
             ReplicaFault::StaleTimeIndex => "deletes those segments at its next retention check",
             ReplicaFault::Diverged => "truncates them as soon as this replica follows the leader",
             ReplicaFault::NoTopicId => "renames the directory to -stray, and begins an empty one",
+            _ if self.replicas().all(|replica| replica.blocks_consumers) => {
+                "trusts the log after a clean shutdown, and appends after the invalid bytes"
+            }
             _ if can_erase => {
                 "can elect such a replica after a cold start, and the others then truncate to \
                  match it"

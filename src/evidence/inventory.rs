@@ -189,8 +189,10 @@ impl<'a> BrokerInventory<'a> {
     /// Whether a disk has all the partitions that the original has. People often copy only
     /// `meta.properties` and the metadata log.
     fn is_complete_listing(&self, disk: &LogDir) -> bool {
+        // Nobody would copy what `apply` set aside, but not the partitions.
+        let was_repaired = !disk.recovery_backup_dirs.is_empty();
         let is_unformatted = disk.is_empty() && disk.meta_properties == Ok(None);
-        !disk.partitions.is_empty() || self.is_wiped || is_unformatted
+        !disk.partitions.is_empty() || self.is_wiped || is_unformatted || was_repaired
     }
 
     /// Whether a disk that it needs was not given. Before 3.7-IV2, only its replicas show that.

@@ -1,6 +1,7 @@
 //! What one replica lacks, why, and what follows from that at a start.
 
 use super::{PartitionStart, first_recovered_damage, offsets_after_start};
+use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
 use crate::evidence::inventory::{BrokerInventory, Presence};
 use crate::evidence::log_dirs::{DamageKind, TopicIdFile};
@@ -27,6 +28,8 @@ pub struct IncompleteReplica {
     /// The offsets that a disk has now, and that a start can lose because of it.
     #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub endangers: OffsetSet,
+    /// Whether it keeps invalid bytes at which consumers stop, so that they miss new messages too.
+    pub blocks_consumers: bool,
     /// Whether it gets back what it lacks.
     pub recovery: ReplicaRecovery,
     /// A harmless explanation that the files cannot rule out.
@@ -140,7 +143,12 @@ impl PartitionStart<'_> {
             endangers = endangers.union(&copy.diverged);
         }
 
-        let recovery = if !endangers.is_empty() {
+        let blocked_from = copy.and_then(first_blocking_offset);
+        if let Some(offset) = blocked_from {
+            endangers = endangers.union(&self.existing.at_or_above(offset));
+        }
+
+        let recovery = if !endangers.is_empty() || blocked_from.is_some() {
             ReplicaRecovery::AtRisk
         } else if can_lead || !never_fetched.is_empty() {
             self.recovery_without_known_source(&lacks)
@@ -155,6 +163,7 @@ impl PartitionStart<'_> {
             fault,
             lacks,
             endangers,
+            blocks_consumers: blocked_from.is_some(),
             recovery,
             doubt: None,
             path: copy.map(ReplicaCopy::path),
@@ -260,6 +269,9 @@ impl PartitionStart<'_> {
         broker: &BrokerInventory<'_>,
         copy: Option<&ReplicaCopy<'_>>,
     ) -> Option<Doubt> {
+        if replica.blocks_consumers {
+            return None;
+        }
         match (replica.fault, copy) {
             (ReplicaFault::NoDirectory, _)
                 if !self.inventory.has_partitions() && broker.node.log.dir().is_some() =>
@@ -342,14 +354,16 @@ fn never_fetched(copy: &ReplicaCopy<'_>, lacks: &OffsetSet) -> OffsetSet {
     if let Some(damage) = first_recovered_damage(copy) {
         return lacks.below(damage.offsets.start);
     }
-    // Without a recovery, Kafka appends after the invalid bytes, where no reader gets.
-    if copy
-        .summary
-        .damage
-        .last()
-        .is_some_and(|damage| damage.kind == DamageKind::Torn && damage.offsets.start >= copy.end)
-    {
-        return lacks.clone();
-    }
     lacks.below(copy.end.max(copy.corrupt.end().unwrap_or_default()))
+}
+
+/// Where a directory has invalid bytes that Kafka leaves in place, and appends after.
+// Checked with Kafka 4.4.0: after a clean shutdown, neither the messages behind a corrupt batch nor
+// new ones behind a torn tail could be read.
+fn first_blocking_offset(copy: &ReplicaCopy<'_>) -> Option<Offset> {
+    let first = copy.summary.damage.iter().find(|damage| damage.kind != DamageKind::Missing)?;
+    let is_being_written = copy.disk.is_locked && first.offsets.start >= copy.end;
+    let is_removed =
+        first_recovered_damage(copy) == Some(first) || copy.dir.topic_id == TopicIdFile::Missing;
+    if is_being_written || is_removed { None } else { Some(first.offsets.start) }
 }

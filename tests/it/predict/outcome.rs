@@ -415,3 +415,18 @@ fn directory_that_is_removed_after_reading_is_judged_as_it_was_read() {
     drop(temp);
     assert_eq!(assess_only(found, &Default::default()).plan.loss.offsets, []);
 }
+
+#[test]
+fn torn_tail_blocks_consumers_only_after_a_clean_shutdown() {
+    for (name, safety) in
+        [("stopped-in-order", Safety::DoNotStart), ("copied-while-running", Safety::Safe)]
+    {
+        let answer = assess_changed(&case("disks/copy-of-a-running-broker").join(name), |root| {
+            for node in ["n1", "n2", "n3"] {
+                let segment = root.join(node).join("orders-0/00000000000000000000.log");
+                change_file(&segment, |log| log.extend([0; 18]));
+            }
+        });
+        assert_eq!(answer.plan.safety, safety, "{}", describe(&answer));
+    }
+}
