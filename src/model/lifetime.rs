@@ -173,6 +173,9 @@ impl<'a> DerivedState<'a> {
             });
         }
 
+        // Without a record there is nothing to date, and no reason to read the log again.
+        object.origin_record()?;
+
         let changes = &self.lifetimes()?.changes;
         let Some(replayed) = self.replayed_object(object) else {
             return upper_bounds(object);
