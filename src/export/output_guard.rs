@@ -1,8 +1,11 @@
 //! The guard that every output passes before a file is created.
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::evidence::log_dirs::OFFSET_CHECKPOINTS;
 use crate::evidence::{Cluster, Manifest};
+use crate::log::METADATA_DIR;
 use crate::source::Storage;
+use rustix::fs::{fstat, stat};
 use std::path::{Component, Path, PathBuf};
 
 /// The files and directories that an output must stay out of. `--force` could replace an input,
@@ -85,6 +88,18 @@ impl OutputGuard {
                 )));
             }
         }
+
+        if let Some(dir) =
+            places.iter().flat_map(|place| place.ancestors()).find(|dir| is_kafka_dir(dir))
+        {
+            return Err(usage_error(format!(
+                "the output would be in {}, which belongs to Kafka: choose another place",
+                dir.display()
+            )));
+        }
+        if is_file_on_stdin(out) {
+            return Err(usage_error("the output would replace the file on standard input"));
+        }
         Ok(())
     }
 }
@@ -106,4 +121,18 @@ fn real_places(absolute: &Path) -> Vec<PathBuf> {
         }
     }
     places
+}
+
+/// Whether this is a log directory or a metadata directory, of any node. A `meta.properties` by
+/// itself may be a copy that somebody keeps among other things.
+fn is_kafka_dir(dir: &Path) -> bool {
+    let has = |name: &str| Storage::Disk.size(&dir.join(name)).is_some();
+    let is_formatted = has("meta.properties") && (has(METADATA_DIR) || has("bootstrap.checkpoint"));
+    is_formatted || dir.ends_with(METADATA_DIR) || OFFSET_CHECKPOINTS.into_iter().any(has)
+}
+
+fn is_file_on_stdin(path: &Path) -> bool {
+    let Ok(input) = fstat(std::io::stdin()) else { return false };
+    let Ok(file) = stat(path) else { return false };
+    Storage::Disk.is_file(path) && file.st_dev == input.st_dev && file.st_ino == input.st_ino
 }

@@ -135,3 +135,34 @@ fn signal_leaves_no_hidden_file() {
         }
     }
 }
+
+#[test]
+fn no_output_goes_into_a_log_directory_that_was_not_given() {
+    let drill = crate::recover::Drill::healthy();
+    let metadata = crate::support::walk(&drill.path("broker-4/data/__cluster_metadata-0"));
+    let segment = metadata.iter().find(|path| arg(path).ends_with(".log")).unwrap();
+
+    for name in ["report", "export"] {
+        for place in ["broker-4/data", "broker-4/data/orders-0", "controller-1/data", "broker-4"] {
+            let out = drill.path(place).join(name);
+            let ran = kraftlens([name, arg(segment), "--out", arg(&out), "--force"]);
+            assert_eq!(out.exists(), place == "broker-4", "{name} {place}: {}", ran.err);
+        }
+    }
+}
+
+#[test]
+fn file_on_stdin_is_not_replaced() {
+    let drill = crate::recover::Drill::healthy();
+    let input = drill.path("in.tar.gz");
+    kraftlens(["bundle", arg(&drill.path("broker-4")), "--out", arg(&input)]);
+    let before = fs::read(&input).unwrap();
+
+    for (out, status) in [(&input, 2), (&drill.path("other"), 0)] {
+        let mut command = crate::cli::command();
+        command.args(["report", "-", "--force", "--out", arg(out)]);
+        command.stdin(fs::File::open(&input).unwrap());
+        assert_eq!(command.output().unwrap().status.code(), Some(status));
+    }
+    assert_eq!(fs::read(&input).unwrap(), before);
+}
