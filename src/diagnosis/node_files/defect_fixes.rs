@@ -65,6 +65,9 @@ fn advise_on_code(defect: &Defect) -> Option<&'static str> {
             "recreate meta.properties with version=1, this node's node.id, the cluster.id of \
              another node, and the directory.id from its registration or the voter set"
         }
+        Code::ZeroTail if defect.severity == Severity::Error => {
+            "look for an intact copy, on another node or in a backup, before this node starts"
+        }
         Code::NoMetadataVersion if defect.severity == Severity::Error => {
             "look for a copy that has the record; going through Kafka 3.9 does not help"
         }

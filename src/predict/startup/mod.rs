@@ -256,15 +256,15 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let index = location.file.as_ref().map(|file| file.with_extension("index"));
     let index =
         index.filter(|index| truncation.deleted_segment_count > 0 && !log.storage().is_file(index));
-    let exception = index.map_or_else(String::new, |index| {
-        format!(
-            " (without {}, as here, it keeps the later segments, after missing records)",
+    let consequence = match index {
+        Some(index) => format!(
+            ", and keeps the later segments because {} is missing: the log then has a gap",
             file_name(&index)
-        )
-    });
-    let deletions = truncation.describe_deletions();
+        ),
+        None => format!("{}{loss}", truncation.describe_deletions()),
+    };
     let name = location.file.as_deref().map(file_name).unwrap_or_default();
-    let description = format!("truncates {name} at byte {position}{deletions}{loss}{exception}");
+    let description = format!("truncates {name} at byte {position}{consequence}");
     let event = StartupEvent::new(
         StartupEffect::Truncates,
         Code::CrcMismatch,

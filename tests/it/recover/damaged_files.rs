@@ -209,3 +209,13 @@ fn empty_cluster_id_is_kept() {
     assert_eq!(recovery.plan.cluster_id, "");
     assert_eq!(subjects(&recovery, NoteCode::Identity), [""; 0]);
 }
+
+#[test]
+fn zeroed_segment_is_not_called_harmless() {
+    let temp = tempfile::tempdir().unwrap();
+    fs::write(temp.path().join(writer::segment_name(Offset(0))), [0; 4096]).unwrap();
+
+    let cluster = crate::cli::only_cluster(&["audit", crate::cli::arg(temp.path())]);
+    assert_eq!(crate::cli::codes(&cluster)[0], Code::ZeroTail.as_str());
+    assert!(!cluster.to_string().contains("Nothing needs"), "{cluster}");
+}
