@@ -114,6 +114,7 @@ pub fn diagnose(
         severity_ranking::adjust_severity(cause, cluster, &situation);
     }
     let mut causes = links::move_symptoms_under_causes(causes);
+    node_files::report_interrupted_applies(cluster, &mut causes);
     severity_ranking::sort_by_harm(&mut causes, &outcome);
     if let Some(first) = causes.first_mut() {
         first.impact = headline::describe_impact(first, cluster, &outcome);

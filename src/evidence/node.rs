@@ -248,6 +248,12 @@ impl Node {
             .or_else(|| self.config.as_ref()?.node_id().map(NodeId))
     }
 
+    /// A log directory that `apply` has left half done.
+    pub(crate) fn interrupted_apply_dir(&self) -> Option<&Path> {
+        let dir = self.log_dirs.iter().find(|dir| dir.has_interrupted_apply())?;
+        Some(&dir.path)
+    }
+
     pub(crate) fn cluster_id(&self) -> Option<&str> {
         self.log.side_files().cluster_id()
     }

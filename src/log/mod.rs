@@ -632,4 +632,9 @@ impl Log {
     pub fn side_files(&self) -> &SideFiles {
         &self.side_files
     }
+
+    /// Whether this is the state that a recovery plan would install, which no node has yet.
+    pub(crate) fn is_recovery_plan(&self) -> bool {
+        self.side_files.recovery_plan.is_some()
+    }
 }

@@ -7,11 +7,20 @@ use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset};
 use crc32c::crc32c_append;
 use serde::Deserialize;
+use std::path::Path;
+use std::sync::Arc;
 
 /// How a plan of any version begins.
 pub(super) const PLAN_MAGIC: &str = "kraftlens recovery plan ";
 const VERSION: u32 = 2;
 pub(crate) const DAMAGED_PLAN_MESSAGE: &str = "the plan is damaged or was edited";
+
+/// What a plan has in place of a node's side files.
+#[derive(Clone, Debug)]
+pub(crate) struct PlanIdentity {
+    pub path: Arc<Path>,
+    pub cluster_id: String,
+}
 
 pub(crate) struct PlanContainer<'a> {
     /// JSON, without a line break.
@@ -46,18 +55,20 @@ impl<'a> PlanContainer<'a> {
         [self.first_line().as_bytes(), self.header, self.snapshot].join(&b'\n')
     }
 
-    /// What the snapshot's file name will say once the plan is applied.
-    pub(super) fn snapshot_kind(&self) -> Result<FileKind, &'static str> {
+    /// What the snapshot's file name will say once the plan is applied, and the cluster id.
+    pub(super) fn snapshot_kind_and_cluster_id(&self) -> Result<(FileKind, String), &'static str> {
         #[derive(Deserialize)]
         #[serde(rename_all = "camelCase")]
-        struct SnapshotId {
+        struct Header {
+            cluster_id: String,
             end_offset: i64,
             epoch: i32,
         }
 
         match serde_json::from_slice(self.header) {
-            Ok(SnapshotId { end_offset: end @ 0.., epoch: epoch @ 0.. }) => {
-                Ok(FileKind::Snapshot { snapshot_end: Offset(end), epoch: Epoch(epoch) })
+            Ok(Header { cluster_id, end_offset: end @ 0.., epoch: epoch @ 0.. }) => {
+                let kind = FileKind::Snapshot { snapshot_end: Offset(end), epoch: Epoch(epoch) };
+                Ok((kind, cluster_id))
             }
             _ => Err(DAMAGED_PLAN_MESSAGE),
         }

@@ -231,7 +231,7 @@ impl Loss {
 impl Plan {
     /// What matters most, in a sentence. `None` if the steps speak for themselves.
     pub(crate) fn do_not_start_warning(&self, cluster: &Cluster) -> Option<String> {
-        if cluster.partly_applied_recovery().is_some() {
+        if cluster.has_unfinished_recovery() {
             return Some(
                 "Do not start any node until the recovery plan is applied on all, or undone."
                     .to_owned(),

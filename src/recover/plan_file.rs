@@ -7,8 +7,8 @@ use super::{Reason, Refusal};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::text::Hex;
 use crate::log::writer::snapshot_name;
-use crate::log::{DAMAGED_PLAN_MESSAGE, PlanContainer};
-use crate::plan::repair::{META_PROPERTIES, name_without_suffix};
+use crate::log::{DAMAGED_PLAN_MESSAGE, Log, PlanContainer};
+use crate::plan::repair::{META_PROPERTIES, name_without_suffix, refuse_unreadable};
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -127,6 +127,15 @@ impl DiskPlan {
         self.restore.iter().filter_map(|name| Some((name.as_str(), name_without_suffix(name)?)))
     }
 
+    /// Whether it writes a `meta.properties` that says anything but the ids of this cluster, its
+    /// node and a directory.
+    fn writes_other_identity(&self, cluster_id: &str) -> bool {
+        let Some(text) = self.files.get(META_PROPERTIES) else { return false };
+        let expected = format!("version=1\ncluster.id={cluster_id}\nnode.id={}\n", self.node);
+        let Some(rest) = text.strip_prefix(&expected) else { return true };
+        !rest.split_terminator(['\n', '\r']).all(|line| line.starts_with("directory.id="))
+    }
+
     fn is_valid(&self) -> bool {
         use Entry::{
             Index, MetaProperties, OffsetCheckpoint, PartitionDir, PartitionTextFile, Segment,
@@ -167,6 +176,31 @@ impl RecoveryPlan {
     /// The content of its file.
     pub fn to_bytes(&self) -> Vec<u8> {
         PlanContainer { header: &self.json_header(), snapshot: &self.snapshot }.to_bytes()
+    }
+
+    /// The plan that `log` was read from, checked as far as `apply` can without a disk. `None` for
+    /// any other log.
+    pub(crate) fn from_log(log: &Log) -> Result<Option<Self>, Refusal> {
+        let Some(file) = &log.side_files().recovery_plan else { return Ok(None) };
+        let read = log.storage().head_and_size(&file.path, u64::MAX);
+        let (bytes, _) = read.map_err(|error| refuse_unreadable(&file.path, error))?;
+
+        let plan = Self::parse(&bytes)?;
+        plan.check_new_files()?;
+        Ok(Some(plan))
+    }
+
+    /// Checks the snapshot and the identities that it would install.
+    pub(super) fn check_new_files(&self) -> Result<(), Refusal> {
+        let is_intact = |log: Log| log.snapshot().is_some() && !log.defects().has_damage_errors();
+        let message = if !self.open_snapshot().is_ok_and(is_intact) {
+            "the snapshot in the plan is damaged"
+        } else if self.disks.iter().any(|disk| disk.writes_other_identity(&self.cluster_id)) {
+            "the plan writes the meta.properties of another cluster or node"
+        } else {
+            return Ok(());
+        };
+        Err(Reason::BadPlan.refuse(message, "run `kraftlens recover` again"))
     }
 
     /// Reads the content of a plan file.

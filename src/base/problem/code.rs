@@ -396,7 +396,7 @@ codes! {
     ];
 
     [Quorum]
-    /// A recovery plan that is applied on some nodes, and not on others.
+    /// A recovery plan that is applied only on some nodes, or only in part.
     PartlyAppliedPlan = "partly-applied-plan", Error;
     /// Two groups of nodes that each continued with their own log.
     SplitBrain = "split-brain", Error, ["Found duplicate TopicRecord*with a different ID"];

@@ -85,7 +85,8 @@ impl Code {
                 "The file system had reserved the space, and the data was not written before a \
                  crash or a power cut.",
                 "Kafka truncates the zero bytes at startup.",
-                NO_ACTION_NEEDED,
+                "Nothing needs to be done at the end of the newest segment. Elsewhere, or if the \
+                 whole file is zeros, look for an intact copy before the node starts.",
             )
             .multi_controller_advice("The node fetches the missing records from the leader."),
             Self::NotABatch => help(
@@ -568,10 +569,12 @@ impl Code {
                  Delete nothing.",
             ),
             Self::PartlyAppliedPlan => help(
-                "`kraftlens apply` has not been run on every node, or it was undone on some.",
+                "`kraftlens apply` was interrupted, has not run on every node, or was undone on \
+                 some.",
                 "A node without the plan starts on its old metadata, and can stray or truncate \
                  its partitions.",
-                "Start no node. Apply the plan on the others, or undo it everywhere.",
+                "Start no node. Run `kraftlens apply` where it has not finished, or undo it \
+                 everywhere.",
             ),
             Self::SplitBrain => help(
                 "Two groups of nodes each had a leader, usually after controller.quorum.voters \

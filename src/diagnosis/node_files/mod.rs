@@ -7,6 +7,7 @@ pub(super) mod metadata_files;
 mod obstacles;
 mod partitions;
 
+use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity};
 use crate::base::text::{counted, join_with_noun};
@@ -29,6 +30,24 @@ pub(super) fn check_log_dirs(cluster: &Cluster, outcome: &Outcome) -> Vec<Proble
         check_node_log_dirs(cluster, index, metadata, outcome)
     });
     checked.collect()
+}
+
+/// Reports each interrupted `apply` in place of all that was concluded from its half-moved files.
+/// Above all, nobody must recreate `meta.properties`: its absence keeps Kafka from starting on
+/// them.
+pub(super) fn report_interrupted_applies(cluster: &Cluster, causes: &mut Vec<Cause>) {
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        let Some(dir) = node.interrupted_apply_dir() else { continue };
+        causes.retain(|cause| {
+            let is_elsewhere = cause.scope == Scope::Files && !cause.nodes.contains(&index);
+            is_elsewhere || matches!(cause.problem.code, Code::PartlyAppliedPlan | Code::BadArchive)
+        });
+
+        let summary = "`kraftlens apply` was interrupted";
+        let advice = "run `kraftlens apply` again, with or without --undo; change no file by hand";
+        let problem = Problem::new(Code::PartlyAppliedPlan, Location::file(dir), summary);
+        causes.insert(0, Cause::new(problem.fix(Fix::new(advice)), Scope::Node, [index]));
+    }
 }
 
 fn check_node_log_dirs(

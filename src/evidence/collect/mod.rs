@@ -172,6 +172,9 @@ impl Collector<'_> {
             let log_dir = self.take_parent_log_dir(path, &mut dirs);
             nodes.extend(self.load_node(Some(path), log_dir.into_iter().collect()));
         }
+        if nodes.len() + dirs.len() > 1 {
+            self.ignore_recovery_plans(&mut nodes);
+        }
         self.assign_data_disks(dirs, &mut nodes);
         if let [node] = nodes.as_mut_slice() {
             self.add_sibling_disks(node);
@@ -184,6 +187,16 @@ impl Collector<'_> {
             nodes.extend(self.load_unformatted_node(&path, &nodes));
         }
         nodes
+    }
+
+    /// Among copies of the metadata, a plan would pass for the newest one, and hide every loss.
+    fn ignore_recovery_plans(&mut self, nodes: &mut Vec<Node>) {
+        for plan in nodes.iter().filter(|node| node.log.is_recovery_plan()) {
+            let message = "a recovery plan is not a copy of a node; give it alone to review it";
+            let error = Error::io(io::Error::other(message), plan.path());
+            self.evidence.non_kafka_path_errors.push(error);
+        }
+        nodes.retain(|node| !node.log.is_recovery_plan());
     }
 
     fn read_log_dirs(&mut self, paths: Vec<PathBuf>) -> Vec<LogDir> {

@@ -222,6 +222,12 @@ impl Cluster {
         ids
     }
 
+    /// Whether a recovery plan is half applied, on one node or across the nodes.
+    pub(crate) fn has_unfinished_recovery(&self) -> bool {
+        self.log_dirs().any(LogDir::has_interrupted_apply)
+            || self.partly_applied_recovery().is_some()
+    }
+
     /// A recovery plan that is applied on a node that has not started since, and the nodes on which
     /// it is not.
     pub(crate) fn partly_applied_recovery(&self) -> Option<(&str, Vec<NodeIndex>)> {

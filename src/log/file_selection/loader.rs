@@ -14,7 +14,7 @@ use crate::log::checks::segments::{check_empty_last_segment, check_log_start, ch
 use crate::log::checks::snapshot::{check_and_find_replay_start, check_snapshot};
 use crate::log::discovery::file_type::{FileContent, classify};
 use crate::log::file::file_name;
-use crate::log::plan_container::{PLAN_MAGIC, PlanContainer};
+use crate::log::plan_container::{PLAN_MAGIC, PlanContainer, PlanIdentity};
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
@@ -112,10 +112,12 @@ impl LogLoader {
         let invalid = |reason| Error::io(io::Error::other(reason), path);
         let packed = log.storage.load(&log.buffers, path, log.options.mmap, &mut log.defects)?;
         let plan = PlanContainer::parse(log.buffers.bytes(packed)).map_err(invalid)?;
+        let (kind, cluster_id) = plan.snapshot_kind_and_cluster_id().map_err(invalid)?;
+        log.side_files.recovery_plan = Some(PlanIdentity { path: path.into(), cluster_id });
 
         let buffer = log.buffers.add(plan.snapshot.to_vec());
         let mut file = ScannedFile::scan(&log.buffers, buffer, path, limits, (Position(0), None));
-        file.kind = plan.snapshot_kind().map_err(invalid)?;
+        file.kind = kind;
         salvage_tail(&mut file, log.options.trust == TrustMode::AllReadable, limits);
         Ok(file)
     }
@@ -273,11 +275,14 @@ impl LogLoader {
                 Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path))
             })?);
         }
-        let side_dir = log.dir().or_else(|| enclosing_metadata_dir(&log.storage, &log.path));
-        log.defects
-            .push_all(side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)));
-        log.side_files =
-            SideFiles::load(&log.storage, log.dir.as_deref(), &log.path, &mut log.defects);
+        if !log.is_recovery_plan() {
+            let side_dir = log.dir().or_else(|| enclosing_metadata_dir(&log.storage, &log.path));
+            log.defects.push_all(
+                side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)),
+            );
+            log.side_files =
+                SideFiles::load(&log.storage, log.dir.as_deref(), &log.path, &mut log.defects);
+        }
         log.add_files(snapshot.into_iter().chain(segments).collect());
         Ok(log)
     }

@@ -11,6 +11,7 @@ use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::parse_properties;
 use crate::log::batch::header::{BatchHeader, Codec};
 use crate::log::file::{file_name, has_metadata_dir_name};
+use crate::log::plan_container::PlanIdentity;
 use crate::source::Storage;
 use serde_json::Value;
 use std::path::Path;
@@ -27,6 +28,8 @@ pub struct SideFiles {
     pub leader_epochs: Option<LeaderEpochs>,
     /// The topic id of the directory.
     pub partition_metadata: Option<PartitionMetadata>,
+    /// Set if the file is a recovery plan, which has none of the others.
+    pub(crate) recovery_plan: Option<PlanIdentity>,
 }
 
 /// `meta.properties`.
@@ -114,8 +117,11 @@ impl LeaderEpochs {
 }
 
 impl SideFiles {
-    /// The cluster id from `meta.properties`, if available.
+    /// The cluster id from `meta.properties` or a recovery plan, if available.
     pub(crate) fn cluster_id(&self) -> Option<&str> {
+        if let Some(plan) = &self.recovery_plan {
+            return Some(&plan.cluster_id);
+        }
         self.meta_properties.as_ref()?.cluster_id.as_deref()
     }
 
@@ -154,6 +160,7 @@ impl SideFiles {
         }
         Self {
             meta_properties,
+            recovery_plan: None,
             quorum_state: load_or_report(
                 storage,
                 &dir.join("quorum-state"),

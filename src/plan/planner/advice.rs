@@ -39,6 +39,20 @@ impl Planner<'_> {
         }
     }
 
+    /// Any other fix would change files that the recovery plan depends on.
+    pub(super) fn add_steps_to_finish_apply(&mut self) {
+        for (cause_index, cause) in self.diagnosis.causes.iter().enumerate() {
+            if cause.problem.code != Code::PartlyAppliedPlan {
+                continue;
+            }
+            for fix in &cause.problem.fixes {
+                let action =
+                    Action::Fix { cause_index, fix: fix.clone(), nodes: cause.nodes.clone() };
+                self.push(action, None);
+            }
+        }
+    }
+
     /// `None` if the numbered steps have the same one already.
     fn fix_step(&self, cause_index: usize, fix: Fix) -> Option<Step> {
         let cause = &self.diagnosis.causes[cause_index];

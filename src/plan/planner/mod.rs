@@ -29,9 +29,10 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         nodes_covered_by_steps: Vec::new(),
         plan: Plan::default(),
     };
-    if cluster.partly_applied_recovery().is_some() {
+    if cluster.has_unfinished_recovery() {
         planner.plan.safety = Safety::DoNotStart;
         planner.push(Action::Stop { nodes: planner.present_nodes.clone() }, None);
+        planner.add_steps_to_finish_apply();
         return planner.plan;
     }
 

@@ -5,15 +5,13 @@ use crate::base::ids::Uuid;
 use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{
     LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile,
-    UNFINISHED_APPLY_MARKER,
 };
 use crate::evidence::partition_assessment::ReplicaCopy;
 use crate::evidence::{Cluster, Node, RunState};
-use crate::log::{BACKUP_DIR_PREFIX, LogOptions, ServerProperties, file_name};
+use crate::log::{LogOptions, ServerProperties};
 use itertools::Itertools as _;
 use std::collections::HashSet;
 use std::ops::Range;
-use std::path::Path;
 use std::sync::Arc;
 
 pub(crate) const META_PROPERTIES: &str = "meta.properties";
@@ -217,23 +215,9 @@ pub(crate) fn read_summaries(disk: &LogDir) -> Result<Vec<&PartitionSummary>, Re
 
 /// Some of the node's entries would be in a backup directory, where a repair does not see them.
 fn check_no_unfinished_apply(node: &Node) -> Result<(), Refusal> {
-    let paths = node.log_dirs.iter().map(|dir| &*dir.path).chain([node.path()]);
-    for path in paths.unique() {
-        if has_unfinished_apply(path, node.log.options()) {
-            let message = format!("`kraftlens apply` was interrupted in {}", path.display());
-            let hint = "run it again there, with or without --undo";
-            return Err(Reason::Inconsistent.refuse(message, hint));
-        }
-    }
-    Ok(())
-}
-
-fn has_unfinished_apply(dir: &Path, options: &LogOptions) -> bool {
-    let Ok(storage) = options.open_storage(dir) else { return false };
-    storage.list(dir).unwrap_or_default().iter().any(|entry| {
-        file_name(entry).starts_with(BACKUP_DIR_PREFIX)
-            && storage.is_file(&entry.join(UNFINISHED_APPLY_MARKER))
-    })
+    let Some(path) = node.interrupted_apply_dir() else { return Ok(()) };
+    let message = format!("`kraftlens apply` was interrupted in {}", path.display());
+    Err(Reason::Inconsistent.refuse(message, "run it again there, with or without --undo"))
 }
 
 fn note_earlier_backups(disk: &LogDir, options: &LogOptions, notes: &mut Notes) {

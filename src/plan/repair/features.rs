@@ -30,6 +30,16 @@ impl FeatureLevels {
                 let message = "the metadata still has its feature levels";
                 return Err(Reason::InvalidOption.refuse(message, "leave out --release"));
             }
+            (None, None) if options.source_copy.is_some() => {
+                let message = if copies.is_metadata_lost() {
+                    "the copy that --source names has none of the topics on the disks, so its \
+                     metadata.version may not be the cluster's"
+                } else {
+                    "the copy that --source names has no metadata.version"
+                };
+                let hint = "give the Kafka release that the nodes run with --release VERSION";
+                return Err(Reason::NeedsOption.refuse(message, hint));
+            }
             (None, None) => {
                 let message = "no copy of the metadata shows the cluster's metadata.version";
                 let hint = "give a copy with --backup if there is one, or else the Kafka release \

@@ -87,6 +87,16 @@ impl Repair<'_> {
     }
 }
 
+/// The state in an earlier plan looks complete, whatever that plan lost or guessed.
+fn check_no_recovery_plan(clusters: &[Cluster]) -> Result<(), Refusal> {
+    let mut nodes = clusters.iter().flat_map(|cluster| &cluster.nodes);
+    let Some(plan) = nodes.find(|node| node.log.is_recovery_plan()) else { return Ok(()) };
+
+    let message = format!("{} is a recovery plan, not a copy of a node", plan.path().display());
+    let hint = "give the files that it was made from, or carry it out with `kraftlens apply`";
+    Err(Reason::InvalidOption.refuse(message, hint))
+}
+
 /// Chooses the repair of the nodes in `clusters`, which can look like several after formatting.
 /// `backups` only supply further copies of the metadata. The same input gives the same repair.
 pub(crate) fn choose_repair<'a>(
@@ -94,6 +104,9 @@ pub(crate) fn choose_repair<'a>(
     backups: &'a [Cluster],
     options: &RecoverOptions,
 ) -> Result<Repair<'a>, Refusal> {
+    check_no_recovery_plan(clusters)?;
+    check_no_recovery_plan(backups)?;
+
     let mut notes = Notes::default();
     let mut disks = Disks::find(clusters, &mut notes)?;
     let dirs = topic_ids::index_by_topic(&mut disks, clusters, backups, &mut notes)?;

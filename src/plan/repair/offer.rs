@@ -26,7 +26,7 @@ pub enum SimplerRepair {
 pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     let cluster = &assessment.cluster;
     if !assessment.steps_fall_short()
-        || cluster.partly_applied_recovery().is_some()
+        || cluster.has_unfinished_recovery()
         || cluster.log_dirs().next().is_none()
     {
         return;

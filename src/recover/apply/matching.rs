@@ -7,7 +7,7 @@ use crate::evidence::log_dirs::{LogDir, PartitionSummary};
 use crate::kafka::levels;
 use crate::log::{
     BACKUP_DIR_PREFIX, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, LogOptions, METADATA_DIR,
-    ReadDepth, ServerProperties,
+    MetaProperties, ReadDepth, ServerProperties,
 };
 use crate::plan::repair::{META_PROPERTIES, name_without_suffix, refuse_unreadable};
 use crate::recover::checksums::{combine_checksums, entry_checksums};
@@ -61,6 +61,7 @@ pub(super) fn lock_and_match<'a>(
         let disk =
             DiskRepair { plan: chosen.plan, backup_name: chosen.backup_name, lock, checksums };
         disk.check_matches_plan(plan, disk.checksums.clone())?;
+        check_kept_identity(&disk, plan)?;
         disks.push(disk);
     }
 
@@ -148,6 +149,32 @@ fn choose(
 fn configured_position(config: &ServerProperties, dir: &Path) -> Option<usize> {
     let real_path = Storage::Disk.canonical(dir);
     config.metadata_and_log_dirs().iter().position(|dir| Storage::Disk.canonical(dir) == real_path)
+}
+
+/// The checksum ties a disk to its part of the plan, but not to the ids that the operator is shown.
+fn check_kept_identity(disk: &DiskRepair<'_>, plan: &RecoveryPlan) -> Result<(), Refusal> {
+    if disk.plan.files.contains_key(META_PROPERTIES) {
+        return Ok(());
+    }
+
+    let node = disk.plan.node;
+    let dir = &disk.dir().path;
+    for place in [dir.clone(), dir.join(&disk.backup_name).join("old")] {
+        let path = place.join(META_PROPERTIES);
+        let Ok(Some(kept)) = MetaProperties::load(&Storage::Disk, &path) else { continue };
+        if kept.cluster_id.as_ref() != Some(&plan.cluster_id)
+            || kept.node_id.map(|id| id.0) != Some(node)
+        {
+            let message = format!(
+                "the plan is for node {node} of cluster {}, but {} has other ids",
+                plan.cluster_id,
+                path.display()
+            );
+            let hint = "the plan was edited: run `kraftlens recover` again";
+            return Err(Reason::BadPlan.refuse(message, hint));
+        }
+    }
+    Ok(())
 }
 
 fn check_node_id(config: &ServerProperties, node: i32) -> Result<(), Refusal> {

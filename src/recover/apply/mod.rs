@@ -24,7 +24,7 @@ mod startup_check;
 pub use disk::Move;
 
 use super::{DiskPlan, Reason, RecoveryPlan, Refusal};
-use crate::log::{Log, ServerProperties};
+use crate::log::ServerProperties;
 use crate::plan::repair::META_PROPERTIES;
 use disk::DiskRepair;
 use owner::Owner;
@@ -105,11 +105,7 @@ impl<'a> NodeRepair<'a> {
         dirs: &[PathBuf],
         config: Option<ServerProperties>,
     ) -> Result<Self, Refusal> {
-        let is_intact = |log: Log| log.snapshot().is_some() && !log.defects().has_damage_errors();
-        if !plan.open_snapshot().is_ok_and(is_intact) {
-            let message = "the snapshot in the plan is damaged";
-            return Err(Reason::BadPlan.refuse(message, "run `kraftlens recover` again"));
-        }
+        plan.check_new_files()?;
 
         let disks = matching::lock_and_match(plan, node, dirs, config.as_ref())?;
         let owner = Owner::decide(&disks)?;

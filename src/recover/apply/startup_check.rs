@@ -3,7 +3,6 @@
 use super::disk::DiskRepair;
 use super::lock::options_that_keep_the_lock;
 use super::owner::Owner;
-use crate::base::problem::{Code, Severity};
 use crate::base::text::shell_quote;
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::collect;
@@ -64,14 +63,14 @@ pub(super) fn find_obstacle(dirs: &[PathBuf], configs: &[ServerProperties]) -> O
 }
 
 fn first_obstacle(diagnosis: &Diagnosis) -> Option<String> {
-    for problem in diagnosis.actionable_causes().flat_map(|cause| cause.problems()) {
-        // With these the process may come up, but without a disk or outside its quorum.
-        let is_misconfigured = problem.severity == Severity::Error
-            && [Code::WrongOwner, Code::SERVER_PROPERTIES].contains(&problem.code);
-        if problem.startup_effect.is_some() || is_misconfigured {
-            return Some(problem.summary.clone());
+    for start in &diagnosis.outcome.nodes {
+        // One that only takes a log directory offline counts too.
+        if let Some(obstacle) = start.obstacles.first() {
+            return Some(obstacle.defect.summary.clone());
+        }
+        if let Some(event) = start.metadata.events.first() {
+            return Some(format!("it {}", event.description));
         }
     }
-    let event = diagnosis.outcome.nodes.iter().find_map(|start| start.metadata.events.first())?;
-    Some(format!("it {}", event.description))
+    None
 }

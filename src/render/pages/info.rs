@@ -297,6 +297,7 @@ fn describe_node(node: &Node, image: &Image) -> String {
     let name = match (node.id(), roles(node, image).as_slice()) {
         (Some(id), []) => format!("node {id}"),
         (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
+        (None, _) if node.log.is_recovery_plan() => "the state after the recovery plan".to_owned(),
         (None, _) => "unknown node (no readable meta.properties)".to_owned(),
     };
     let name = if node.log.is_masked() { format!("{name}, masked") } else { name };

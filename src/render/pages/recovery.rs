@@ -1,6 +1,6 @@
 //! The pages of `recover` and `apply`.
 
-use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::base::text::{Thousands, Utc, counted, join_and, shell_quote};
 use crate::kafka::levels::MetadataVersionText;
 use crate::recover::{DiskPlan, Note, NoteSection, Recovery, RecoveryPlan, SimplerRepair};
 use crate::render::{Page, Row, Tone};
@@ -32,8 +32,38 @@ fn note_rows(note: &Note, verbose: bool) -> Vec<Row> {
         .collect()
 }
 
-fn format_node_ids(plan: &RecoveryPlan) -> String {
-    plan.disks.iter().map(|disk| disk.node).dedup().join(", ")
+fn node_ids(plan: &RecoveryPlan) -> Vec<i32> {
+    plan.disks.iter().map(|disk| disk.node).unique().collect()
+}
+
+/// What to do with a saved plan. `path` is quoted.
+fn next_step_rows(Recovery { plan, source, .. }: &Recovery, path: &str) -> Vec<Row> {
+    let mut rows = vec![
+        Row::new("review", "what it does to each disk, and the cluster after the repair"),
+        Row::command("", format!("kraftlens verify {path}")),
+        Row::command("", format!("kraftlens list {path} acls")),
+    ];
+    if let Some(source) = source {
+        let source = shell_quote(&source.path);
+        rows.push(Row::command("", format!("kraftlens diff {source} {path} --untrusted")));
+    }
+
+    match node_ids(plan).as_slice() {
+        [node] => rows.extend([
+            Row::new("step 1", format!("run this on node {node}")),
+            Row::command("", format!("kraftlens apply {path} --node {node} LOG_DIR...")),
+            Row::new("step 2", "start the node, then restart the clients"),
+        ]),
+        nodes => rows.extend([
+            Row::new(
+                "step 1",
+                format!("run this on nodes {}, and start none of them yet", join_and(nodes)),
+            ),
+            Row::command("", format!("kraftlens apply {path} --node ID LOG_DIR...")),
+            Row::new("step 2", "start all nodes together, then restart the clients"),
+        ]),
+    }
+    rows
 }
 
 /// `audit_command` is that command for the same paths, and `saved_plan_path` the quoted path of the
@@ -115,17 +145,7 @@ pub(crate) fn recovery_page(
         ),
         Some(path) => {
             page.line(format!("Plan {} is saved. It contains secrets.", plan.id()), Tone::Heading);
-            let nodes = format_node_ids(plan);
-            page.rows(vec![
-                Row::new("review", "every command reads the plan as the cluster after the repair"),
-                Row::command("", format!("kraftlens list acls {path}")),
-                Row::new(
-                    "step 1",
-                    format!("run this on each of the nodes {nodes}, and start none of them yet"),
-                ),
-                Row::command("", format!("kraftlens apply {path} --node ID LOG_DIR...")),
-                Row::new("step 2", "start all nodes together, then restart the clients"),
-            ]);
+            page.rows(next_step_rows(recovery, path));
         }
     }
     page
@@ -168,6 +188,27 @@ pub(crate) fn apply_preview_page(
     page
 }
 
+impl Page {
+    pub(crate) fn add_recovery_plan_heading(&mut self, plan: &RecoveryPlan) {
+        let heading =
+            format!("This is recovery plan {} for cluster {}.", plan.id(), plan.cluster_id);
+        self.line(heading, Tone::Heading);
+    }
+
+    /// All that `apply` would do, on every node.
+    pub(crate) fn add_disk_changes(&mut self, plan: &RecoveryPlan) {
+        for disk in &plan.disks {
+            let mut rows = vec![Row::new(
+                format!("node {}", disk.node),
+                format!("log directory {}", disk.name),
+            )];
+            rows.extend(change_rows(plan, disk));
+            self.paragraph(rows);
+        }
+        self.blank_line();
+    }
+}
+
 fn change_rows(plan: &RecoveryPlan, disk: &DiskPlan) -> Vec<Row> {
     let mut rows = Vec::new();
     if disk.has_metadata {
@@ -196,13 +237,16 @@ pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -
         page.line(format!("Node {node} is as it was before plan {}.", plan.id()), Tone::Heading);
     } else {
         page.line(format!("Plan {} is applied to node {node}.", plan.id()), Tone::Heading);
-        page.line(
-            format!(
-                "Start no node until the same plan is applied to all of them: {}.",
-                format_node_ids(plan)
-            ),
-            None,
-        );
+        let nodes = node_ids(plan);
+        if nodes.len() > 1 {
+            let nodes = join_and(&nodes);
+            page.line(
+                format!("Start no node until the same plan is applied to nodes {nodes}."),
+                None,
+            );
+        } else {
+            page.line("It is the only node in the plan, so you can start it now.", None);
+        }
     }
     page
 }

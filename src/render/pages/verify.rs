@@ -72,8 +72,8 @@ impl Page {
         Assessment { cluster, diagnosis, .. }: &Assessment,
     ) {
         for (index, node) in cluster.nodes.iter().enumerate() {
-            let files = node.log.files().len() + node.log.snapshot_paths().count()
-                - usize::from(node.snapshot_end().is_some_and(|end| end.0 > 0));
+            let loaded = node.log.files().iter().map(|file| &file.path);
+            let files = loaded.chain(node.log.snapshot_paths()).unique().count();
             let size =
                 ByteSize(crate::evidence::snapshots_and_epochs::log_and_snapshots_size(&node.log));
             let batches = counted(Thousands(node.log.batch_count() as u64), "batch", "batches");

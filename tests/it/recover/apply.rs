@@ -356,3 +356,30 @@ fn apply_fails_while_kafka_could_not_start() {
     drill.edit("broker-4/server.properties", |text| text + "\nnum.io.threads=0\n");
     assert_eq!(kraftlens(args).status, 2);
 }
+
+#[test]
+fn audit_advises_only_apply_after_any_interruption() {
+    for (name, node) in [("truncated-snapshot", 0), ("several-disks", 0), ("several-disks", 4)] {
+        let drill = Drill::new(name);
+        let plan = drill.recover(&none()).plan;
+        let (id, dirs) = &drill.nodes()[node];
+        let repair = NodeRepair::lock_and_check(&plan, *id, dirs, None).unwrap();
+
+        let mut has_checked = false;
+        for step in repair.remaining_steps().unwrap() {
+            repair.execute(&step).unwrap();
+            if dirs.iter().all(|dir| dir.join("meta.properties").exists()) {
+                continue;
+            }
+
+            let cluster = crate::cli::only_cluster(&["audit", arg(drill.root())]);
+            assert_eq!(crate::cli::codes(&cluster)[0], "partly-applied-plan", "{name} {step:?}");
+            assert_eq!(cluster["plan"]["safety"], "do-not-start");
+            assert!(cluster["plan"].to_string().contains("kraftlens apply"));
+            assert!(!cluster.to_string().contains("recreate"), "{name} {step:?}");
+            assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
+            has_checked = true;
+        }
+        assert!(has_checked);
+    }
+}

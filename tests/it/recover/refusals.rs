@@ -166,3 +166,14 @@ fn linked_partition_directory_is_refused_as_a_link() {
     std::os::unix::fs::symlink(&target, &partition).unwrap();
     assert_eq!(drill.refusal(&none()), Reason::Link);
 }
+
+#[test]
+fn chosen_backup_without_the_topics_needs_only_the_release() {
+    let drill = Drill::new("metadata-lost");
+    let backup = project().join("sample-snapshots/broken/node-1/data");
+    let backups = collect(std::slice::from_ref(&backup), &[], &LogOptions::default());
+    let options = RecoverOptions { source_copy: Some(backup), ..none() };
+
+    let hint = recover(&drill.evidence(), &backups, &options).err().unwrap().hint;
+    assert!(hint.contains("--release") && !hint.contains("--backup"), "{hint}");
+}

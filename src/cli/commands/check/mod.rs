@@ -23,6 +23,7 @@ use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::plan::{Assessment, Plan, Safety, assess};
+use crate::recover::RecoveryPlan;
 use crate::render::formats::rows::RowFormat;
 use args::{CheckArgs, CheckFormat};
 use std::path::{Path, PathBuf};
@@ -49,6 +50,8 @@ struct CheckRequest<'a> {
 /// The answer for all clusters in the paths.
 struct CheckReport<'a> {
     request: &'a CheckRequest<'a>,
+    /// Set if the input is a recovery plan.
+    recovery_plan: Option<RecoveryPlan>,
     clusters: Vec<Assessment>,
     cluster_id_collisions: Vec<IdCollision>,
     read_errors: Vec<Error>,
@@ -77,7 +80,17 @@ impl<'a> CheckRequest<'a> {
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
         let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } =
             assess_paths(&self.check_args.paths, &self.options, global)?;
-        Ok(CheckReport { request: self, clusters, cluster_id_collisions, read_errors })
+        let recovery_plan = match clusters.first() {
+            Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
+            None => None,
+        };
+        Ok(CheckReport {
+            request: self,
+            recovery_plan,
+            clusters,
+            cluster_id_collisions,
+            read_errors,
+        })
     }
 
     fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {

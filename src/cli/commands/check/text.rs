@@ -16,6 +16,12 @@ const MAX_SHOWN_CAUSES: usize = 10;
 
 pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
     let mut page = Page::default();
+    if let Some(plan) = &report.recovery_plan {
+        page.add_recovery_plan_heading(plan);
+        if report.request.command == CheckCommand::Verify {
+            page.add_disk_changes(plan);
+        }
+    }
     if report.request.command == CheckCommand::Info {
         add_info_page(report, global, &mut page);
         return page;

@@ -16,7 +16,7 @@ use crate::render::pages::recovery::recovery_page;
 use clap::Args;
 use serde::Serialize;
 use std::io::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Plan how to bring a dead cluster back, with its data
 ///
@@ -110,6 +110,10 @@ pub(crate) fn run(
              how files are read",
         ));
     }
+    if args.out.as_deref() == Some(Path::new("-")) {
+        return Err(usage_error("a plan contains secrets and is not printed: give --out a file"));
+    }
+
     let options = RecoverOptions {
         topics_to_undelete: args.undelete.clone(),
         keep_topic_ids: args.keep.clone(),
