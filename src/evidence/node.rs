@@ -250,8 +250,26 @@ impl Node {
 
     /// A log directory that `apply` has left half done.
     pub(crate) fn interrupted_apply_dir(&self) -> Option<&Path> {
-        let dir = self.log_dirs.iter().find(|dir| dir.has_interrupted_apply())?;
-        Some(&dir.path)
+        let marker = super::log_dirs::UNFINISHED_APPLY_MARKER;
+        for dir in &self.log_dirs {
+            let mut backups = dir.recovery_backup_dirs.iter();
+            if backups.any(|(_, backup)| dir.storage.is_file(&backup.join(marker))) {
+                return Some(&dir.path);
+            }
+        }
+        if !self.log_dirs.is_empty() {
+            return None;
+        }
+
+        // Without its meta.properties, the directory of a controller is not read as a log
+        // directory.
+        let dir = crate::source::default_to_current_dir(self.log.dir()?.parent()?);
+        let storage = self.log.storage();
+        let is_interrupted = storage.list(dir).ok()?.iter().any(|entry| {
+            crate::log::file_name(entry).starts_with(crate::log::BACKUP_DIR_PREFIX)
+                && storage.is_file(&entry.join(marker))
+        });
+        is_interrupted.then_some(dir)
     }
 
     pub(crate) fn cluster_id(&self) -> Option<&str> {

@@ -89,7 +89,11 @@ impl Collector<'_> {
     /// Whether a directory exists, and has nothing but what a new or wiped disk has.
     fn is_blank_disk(&self, dir: &Path) -> bool {
         let Ok(entries) = self.storage_for(dir).list(dir) else { return false };
-        entries.iter().all(|path| path.ends_with("lost+found") || path.ends_with(".lock"))
+        entries.iter().all(|path| {
+            // An interrupted `apply` leaves this on a blank disk.
+            let is_backup = crate::log::file_name(path).starts_with(crate::log::BACKUP_DIR_PREFIX);
+            is_backup || path.ends_with("lost+found") || path.ends_with(".lock")
+        })
     }
 
     /// Adds the unformatted and missing disks of a node's configuration. In a copy, blank ones are

@@ -224,7 +224,7 @@ impl Cluster {
 
     /// Whether a recovery plan is half applied, on one node or across the nodes.
     pub(crate) fn has_unfinished_recovery(&self) -> bool {
-        self.log_dirs().any(LogDir::has_interrupted_apply)
+        self.nodes.iter().any(|node| node.interrupted_apply_dir().is_some())
             || self.partly_applied_recovery().is_some()
     }
 

@@ -160,13 +160,6 @@ impl LogDir {
         self.partitions.sort_by(|a, b| key(a).cmp(&key(b)));
     }
 
-    /// Whether `apply` or its undo has begun here and not ended.
-    pub(crate) fn has_interrupted_apply(&self) -> bool {
-        let mut backups = self.recovery_backup_dirs.iter();
-        backups
-            .any(|(_, backup)| self.storage.is_file(&backup.join(super::UNFINISHED_APPLY_MARKER)))
-    }
-
     fn add_other_dirs(&mut self, entries: &[DirEntry]) {
         for entry in entries {
             let name = file_name(&entry.path);
