@@ -7,6 +7,7 @@
 //!     cargo bench --bench commands -- --export     # only `export`
 //!     cargo bench --bench commands -- --count      # instructions, against instructions.txt
 //!     cargo bench --bench commands -- --access     # only the commands about ACLs
+//!     cargo bench --bench commands -- --series     # only a year of nightly bundles
 //!
 //! Output is read from a pipe and dropped.
 
@@ -71,6 +72,9 @@ fn main() -> ExitCode {
     }
     if arguments.iter().any(|arg| arg == "--access") {
         return measure_access(dir.path());
+    }
+    if arguments.iter().any(|arg| arg == "--series") {
+        return measure_series(dir.path());
     }
     let with_kafka = arguments.iter().any(|arg| arg == "--kafka");
     if arguments.iter().any(|arg| arg == "--export") {
@@ -161,6 +165,42 @@ fn main() -> ExitCode {
         median_time(KRAFTLENS, &small, &["info", "PATH"]) * 1e3
     );
     measure_access(dir.path())
+}
+
+/// A year of nightly bundles, with a tenth of the NoOpRecords of a real cluster.
+fn measure_series(directory: &Path) -> ExitCode {
+    const NIGHTS: usize = 365;
+    const HISTORY: &[&str] = &["history", "PATH"];
+    const ONE_DAY: &[&str] = &["history", "PATH", "--from", "2026-07-01", "--to", "2026-07-02"];
+    let bundles = directory.join("bundles");
+    fs::create_dir(&bundles).unwrap();
+
+    let mut recent = Vec::new();
+    let mut unpacked_bytes = 0;
+    let mut one_by_one = 0.0;
+    for (number, day) in (1..=NIGHTS).zip(large::nights::days(17_280)) {
+        unpacked_bytes += 2 * day.segment.len() as u64;
+        recent.push(day);
+        recent.drain(..recent.len().saturating_sub(3));
+
+        let night = large::nights::write_night(directory, number, &recent);
+        let bundle = bundles.join(format!("day-{number:03}.tar.gz"));
+        run(KRAFTLENS, &night, &["bundle", "PATH", "--out", bundle.to_str().unwrap()]);
+        fs::remove_dir_all(night).unwrap();
+        one_by_one += run(KRAFTLENS, &bundle, READ);
+    }
+
+    let year = run(KRAFTLENS, &bundles, HISTORY);
+    let one_day = median_time(KRAFTLENS, &bundles, ONE_DAY);
+    let peak_mib = memory(&bundles, HISTORY);
+    let unpacked_mib = unpacked_bytes >> 20;
+    println!("{NIGHTS} bundles, {unpacked_mib} MiB unpacked: reading each once {one_by_one:.2} s");
+    println!("history of the year: {year:.2} s, {peak_mib} MiB; of one day: {one_day:.2} s");
+
+    if year > 2.0 * one_by_one || one_day > year / 10.0 || peak_mib > unpacked_mib / 10 {
+        return ExitCode::FAILURE;
+    }
+    ExitCode::SUCCESS
 }
 
 /// With ten times as many ACLs and topics, a quadratic command would take 100 times as long.

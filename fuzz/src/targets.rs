@@ -9,6 +9,7 @@ use kraftlens::internal::base::text;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::diff::{Selection, diff};
 use kraftlens::internal::evidence::collect;
+use kraftlens::internal::evidence::series::Catalog;
 use kraftlens::internal::export::bundle::{BundleContents, BundleOptions, write_bundle};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
@@ -744,17 +745,33 @@ pub fn archive(data: &[u8]) {
         update_tar_checksums(&mut bytes);
     }
     if choice & 16 != 0 {
-        let mut gzip = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+        let comment = if choice & 32 != 0 { "kraftlens bundle" } else { "other" };
+        let gzip = flate2::GzBuilder::new().comment(comment);
+        let mut gzip = gzip.write(Vec::new(), flate2::Compression::fast());
         gzip.write_all(&bytes).expect("writing to memory");
         bytes = gzip.finish().expect("writing to memory");
     }
     with_files(&[("archive".into(), bytes)], |dir| {
         let path = dir.join("archive");
+        read_as_series(&path, &options(choice));
         let evidence = collect(std::slice::from_ref(&path), &[], &options(choice));
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
             assert!(node.path().starts_with(&path), "{} is inside", node.path().display());
         }
     });
+}
+
+/// Reads the periods of a bundle, and joins the copies if there are several.
+fn read_as_series(path: &Path, options: &LogOptions) {
+    let catalog = Arc::new(Catalog::find(&[path.to_owned()], options));
+    let Some(series) = catalog.main_series() else { return };
+    assert!(series.newest_path().starts_with(path));
+
+    let base = log::BaseSnapshot::EarliestWithDeleted;
+    let options = LogOptions { base, series: Some(catalog.clone()), ..options.clone() };
+    if let Ok(log) = Log::open(series.newest_path(), &options) {
+        black_box(State::read(Arc::new(log)));
+    }
 }
 
 /// A path with wildcards, then names to match against it.

@@ -19,6 +19,8 @@ pub struct Coverage {
     pub stretches: Vec<Stretch>,
     /// The highest offset that is known to be lost. It matters if it is after the last stretch.
     last_lost_offset: Option<Offset>,
+    /// Whether its offsets only count snapshots.
+    has_ordinal_offsets: bool,
 }
 
 /// Every record after `start`, up to and including `end`. For a bare snapshot the two are equal.
@@ -53,7 +55,11 @@ impl Coverage {
     /// What a replay of `log` passes through: its base snapshot, and the batches that are applied.
     pub fn of_log(log: &Log) -> Self {
         let last_lost_offset = missing_offset_ranges(log).map(|(_, last, _)| last).max();
-        let mut coverage = Self { stretches: Vec::new(), last_lost_offset };
+        let mut coverage = Self {
+            stretches: Vec::new(),
+            last_lost_offset,
+            has_ordinal_offsets: log.has_ordinal_offsets(),
+        };
 
         if let Some(snapshot) = log.snapshot() {
             let offset = snapshot.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));
@@ -77,10 +83,10 @@ impl Coverage {
     fn push_batches(&mut self, log: &Log, from: Offset) {
         let cutoff = log.cutoff_offset().unwrap_or(Offset(i64::MAX));
         for batch in log.applicable_batches() {
-            let first = batch.header.base_offset.max(from);
+            let first = batch.first_covered_offset().max(from);
             let last = batch.header.last_offset().min(cutoff);
             let time = batch.header.max_timestamp;
-            if first <= last {
+            if first <= last || (batch.is_inferred() && last == batch.header.last_offset()) {
                 let start = PointInTime { offset: first.plus(-1), time };
                 self.push(Stretch { start, end: PointInTime { offset: last, time } });
             }
@@ -131,6 +137,13 @@ impl Coverage {
         let has_lost_tail = self.last_lost_offset > Some(last.end.offset);
         if period.reaches_past(last.end) || (has_lost_tail && period.ends_after(last.end)) {
             gaps.push(Gap::between(Some(last.end), None));
+        }
+
+        if self.has_ordinal_offsets {
+            for gap in &mut gaps {
+                gap.first_offset = None;
+                gap.last_offset = None;
+            }
         }
         gaps
     }
@@ -199,6 +212,18 @@ impl HistoryBounds {
 }
 
 impl Gap {
+    /// The gap between two copies that the time is in for which `log` was opened.
+    pub(crate) fn after_cutoff(log: &Log) -> Option<Self> {
+        let gap = log.gap_after_cutoff()?;
+        let has_offsets = log.end_offset().is_some();
+        Some(Self {
+            from: Some(gap.from),
+            to: Some(gap.to),
+            first_offset: has_offsets.then_some(gap.first_offset),
+            last_offset: has_offsets.then_some(gap.last_offset),
+        })
+    }
+
     /// From the end of one stretch to the start of the next.
     pub(crate) fn between(end: Option<PointInTime>, start: Option<PointInTime>) -> Self {
         Self {

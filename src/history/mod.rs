@@ -33,7 +33,7 @@ pub use object_event::ObjectEvent;
 pub(crate) use object_event::ObjectEventKind;
 
 use crate::base::ids::{Offset, Timestamp};
-use crate::log::Moment;
+use crate::log::{BridgedGap, Moment};
 use crate::model::access::Period;
 use std::cmp::Ordering;
 
@@ -61,10 +61,17 @@ impl HistoryBounds {
     pub(crate) fn may_overlap(self, period: Period) -> bool {
         let up_to_end = Self { from: None, ..self };
         let from_start = Self { to: None, ..self };
-        let has_begun = period
-            .since
-            .is_none_or(|it| !it.is_exact || up_to_end.contains(it.offset, Some(it.time)));
+        let has_begun = period.since.is_none_or(|since| match since.after {
+            Some(after) => up_to_end.contains(Offset(-1), Some(after)),
+            None => !since.is_exact || up_to_end.contains(since.offset, Some(since.time)),
+        });
         has_begun && period.until.is_none_or(|it| from_start.contains(it.offset, Some(it.time)))
+    }
+
+    /// Whether a change at an unknown point of a gap may be within the bounds.
+    pub(crate) fn overlaps_gap(self, gap: BridgedGap) -> bool {
+        let start = PointInTime { offset: gap.first_offset, time: gap.from };
+        self.overlaps(start, PointInTime { offset: gap.last_offset, time: gap.to })
     }
 
     /// Whether anything between two points is within the bounds.

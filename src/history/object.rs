@@ -237,7 +237,11 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             self.emit_log_events(Some(offset));
         }
         self.seen_event_count += 1;
-        if !self.bounds.contains(offset, time) {
+        let is_in_bounds = match self.log.gap_ending_at(offset) {
+            Some(gap) => self.bounds.overlaps_gap(gap),
+            None => self.bounds.contains(offset, time),
+        };
+        if !is_in_bounds {
             return;
         }
         let quorum_leader = origin

@@ -108,6 +108,11 @@ impl<'a> RecordResolver<'a> {
         levels::first_level_writing(Frame::parse(self.value(handle)?).ok()?.api_key, 0)
     }
 
+    /// Whether no leader wrote the record, and it only shows what changed in a gap between copies.
+    pub(crate) fn is_inferred(self, handle: RecordRef) -> bool {
+        self.0.batch_of_record(handle).is_some_and(|batch| batch.is_inferred())
+    }
+
     /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their
     /// names may be corrupt, so none of their values is safe to show.
     pub(crate) fn has_valid_crc(self, handle: RecordRef) -> bool {

@@ -46,26 +46,22 @@ impl Log {
                 ..point
             }));
         }
-        sort_by_key(&mut all, |range| (range.first, std::cmp::Reverse(range.last)));
-        let mut merged: Vec<OffsetRange> = Vec::new();
-        for range in all {
-            match merged.last_mut() {
-                Some(last) if range.first <= last.last.plus(1) => {
-                    if range.last > last.last {
-                        last.last = range.last;
-                        last.last_time = range.last_time;
-                    }
-                }
-                _ => merged.push(range),
-            }
+        merge_ranges(all)
+    }
+
+    /// Like [`Self::available_offsets`], with those of the older copies in its series.
+    pub(crate) fn available_offsets_in_series(&self) -> Vec<OffsetRange> {
+        let mut all = self.available_offsets();
+        if let Some(series) = self.options.usable_series() {
+            all.extend(series.available_offsets(&self.path));
         }
-        merged
+        merge_ranges(all)
     }
 
     fn contiguous_ranges(&self) -> Vec<OffsetRange> {
         let mut ranges: Vec<OffsetRange> = Vec::new();
         for batch in self.applicable_batches() {
-            let first = batch.header.base_offset;
+            let first = batch.first_covered_offset().min(batch.header.base_offset);
             let last = batch.header.last_offset();
             let time = Some(batch.header.max_timestamp);
             match ranges.last_mut() {
@@ -98,6 +94,24 @@ impl Log {
                 .ok()?
                 .then(|| (end, read_last_contained_time(&self.storage, &file.path)))
         });
-        used.into_iter().chain(others).collect()
+        let bridged = self.bridged_gaps().iter().map(|gap| (gap.last_offset.plus(1), Some(gap.to)));
+        used.into_iter().chain(others).chain(bridged).collect()
     }
+}
+
+fn merge_ranges(mut all: Vec<OffsetRange>) -> Vec<OffsetRange> {
+    sort_by_key(&mut all, |range| (range.first, std::cmp::Reverse(range.last)));
+    let mut merged: Vec<OffsetRange> = Vec::new();
+    for range in all {
+        match merged.last_mut() {
+            Some(last) if range.first <= last.last.plus(1) => {
+                if range.last > last.last {
+                    last.last = range.last;
+                    last.last_time = range.last_time;
+                }
+            }
+            _ => merged.push(range),
+        }
+    }
+    merged
 }

@@ -30,6 +30,7 @@ pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub(crate) use batch::torn_tail::Tail;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
+pub(crate) use discovery::listing::DirListing;
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
@@ -40,6 +41,8 @@ pub(crate) use file::{
     BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset,
 };
 pub use file::{FileKind, LogFile};
+pub(crate) use file_selection::joined::{BatchSource, BridgedGap, JoinedBatch, JoinedParts};
+pub use file_selection::joined::{CopySeries, MomentRange};
 pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
@@ -107,6 +110,11 @@ pub struct LogOptions {
     pub detects_running_nodes: bool,
     /// Changes to the files that exist only in memory.
     pub overlay: Option<Arc<Overlay>>,
+    /// Copies from other times. They serve [`BaseSnapshot::EarliestWithDeleted`], and a moment
+    /// before the log begins.
+    pub series: Option<Arc<dyn CopySeries>>,
+    /// The part of the history that is needed. Copies from other times than this are not read.
+    pub period: MomentRange,
 }
 
 /// Counts the partition directories that are read, from several threads.
@@ -165,6 +173,14 @@ pub enum BaseSnapshot {
 }
 
 impl LogOptions {
+    /// Questions about what one node does with its files are never answered from other copies.
+    pub(crate) fn usable_series(&self) -> Option<&dyn CopySeries> {
+        if self.follow || self.overlay.is_some() || self.trust != TrustMode::VerifiedOnly {
+            return None;
+        }
+        self.series.as_deref()
+    }
+
     /// Resolves a path to the disk or an archive.
     pub(crate) fn open_storage(&self, path: &Path) -> Result<Storage> {
         let options = ArchiveOptions {
@@ -199,6 +215,8 @@ impl Default for LogOptions {
             partition_progress: None,
             detects_running_nodes: false,
             overlay: None,
+            series: None,
+            period: MomentRange::default(),
         }
     }
 }
@@ -240,6 +258,12 @@ pub struct Log {
     defects: Defects,
     side_files: SideFiles,
     is_masked: OnceLock<bool>,
+
+    /// Set if it is joined from several copies.
+    join_index: Option<Arc<file_selection::joined::JoinIndex>>,
+    /// Whether a newer copy has later records.
+    is_continued_elsewhere: bool,
+    gap_after_cutoff: Option<BridgedGap>,
 }
 
 impl Log {
@@ -399,6 +423,9 @@ impl Log {
 
     /// Whether it has records after the last one that is part of the state.
     pub(crate) fn has_records_past_cutoff(&self) -> bool {
+        if self.is_continued_elsewhere {
+            return self.cutoff.is_some();
+        }
         self.cutoff
             .is_some_and(|cutoff| self.segments_end().is_some_and(|end| cutoff.plus(1) < end))
     }
@@ -620,6 +647,7 @@ impl Log {
             file: Arc::clone(path),
             position: reference.position(),
             in_snapshot: true,
+            after: None,
         })
     }
 

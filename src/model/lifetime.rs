@@ -94,7 +94,8 @@ impl Recorder<'_> {
 
         let first = match before.as_ref().and_then(Object::origin) {
             Some(origin) => EventTime::from(origin),
-            None => EventTime { is_exact: self.is_creation(&change.id), ..time },
+            None if self.is_creation(&change.id) => time,
+            None => EventTime { is_exact: false, after: None, ..time },
         };
         let lifetime =
             self.changes.by_object.entry(change.id).or_insert(Lifetime::unchanged(first));
@@ -166,9 +167,11 @@ impl<'a> DerivedState<'a> {
     /// Only partitions have one without `with_full_replay`.
     pub fn lifetime(&self, object: &Object<'a>) -> Option<Lifetime> {
         if object.partition().is_some() {
+            // After a gap, a partition that only changed has a new PartitionRecord too.
+            let created =
+                self.time_of_record(object, |it| Some(it.partition()?.creation_record()))?;
             return Some(Lifetime {
-                created: self
-                    .time_of_record(object, |it| Some(it.partition()?.creation_record()))?,
+                created: EventTime { after: None, ..created },
                 changed: self.time_of_record(object, |it| it.origin_record())?,
             });
         }

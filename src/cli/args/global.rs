@@ -7,7 +7,10 @@ use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
 use crate::cli::output::progress::PartitionBar;
-use crate::log::{LogOptions, Moment, ReadDepth, ServerProperties, TrustMode, file_name};
+use crate::evidence::series::Catalog;
+use crate::log::{
+    CopySeries, LogOptions, Moment, MomentRange, ReadDepth, ServerProperties, TrustMode, file_name,
+};
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
@@ -135,6 +138,18 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(super) chosen_copies: Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>,
 
+    /// The copies that were found in each list of paths.
+    #[arg(skip)]
+    pub(super) catalogs: Arc<Mutex<BTreeMap<Vec<PathBuf>, Arc<Catalog>>>>,
+
+    /// The older copies that a log reaches into.
+    #[arg(skip)]
+    pub(super) series: Option<Arc<dyn CopySeries>>,
+
+    /// The part of a series that the command needs.
+    #[arg(skip)]
+    pub(super) period: MomentRange,
+
     /// Notes for stderr.
     #[arg(skip)]
     notes: MessageQueue,
@@ -160,6 +175,8 @@ impl GlobalArgs {
             partition_depth: if self.deep { ReadDepth::EveryBatch } else { ReadDepth::SegmentEnds },
             partition_progress: Some(Arc::new(PartitionBar::default())),
             detects_running_nodes: true,
+            series: self.series.clone(),
+            period: self.period,
             ..defaults
         }
     }

@@ -4,11 +4,11 @@ use super::global::GlobalArgs;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::problem::Defects;
 use crate::base::text::{Utc, counted, join_and};
-use crate::evidence::{
-    Cluster, Evidence, ForkKind, Manifest, Node, collect, open_unless_damaged_bundle,
-};
+use crate::evidence::series::Catalog;
+use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, open_unless_damaged_bundle};
+use crate::history::Gap;
 use crate::image::State;
-use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
+use crate::log::{BaseSnapshot, Log, LogOptions, Moment, MomentRange};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
@@ -25,8 +25,89 @@ impl GlobalArgs {
         self.open_log_with_base(path, BaseSnapshot::Newest)
     }
 
-    /// Opens a log. If the path has several copies that agree, opens the newest intact one.
+    /// The copies in some paths, which are searched once.
+    pub(crate) fn catalog(&self, paths: &[PathBuf]) -> Arc<Catalog> {
+        let mut catalogs = self.catalogs.lock().unwrap_or_else(PoisonError::into_inner);
+        let catalog = catalogs
+            .entry(paths.to_vec())
+            .or_insert_with(|| Arc::new(Catalog::find(paths, &self.log_options())));
+        Arc::clone(catalog)
+    }
+
+    /// The same flags, for logs that reach into the older copies in these paths.
+    pub(crate) fn with_series(&self, paths: &[PathBuf]) -> Self {
+        let mut global = self.clone();
+        global.series = Some(self.catalog(paths));
+        global
+    }
+
+    /// The same flags, for a question that needs only the copies of this period.
+    pub(crate) fn with_period(&self, from: Option<Moment>, to: Option<Moment>) -> Self {
+        let mut global = self.clone();
+        global.period = MomentRange { from, to };
+        global
+    }
+
+    /// Names the copies that turned out not to be part of the history.
+    pub(crate) fn note_left_out_copies(&self, paths: &[PathBuf]) {
+        for note in self.catalog(paths).describe_left_out() {
+            self.queue_note(note);
+        }
+    }
+
+    /// Opens copies from different times as one log. `None` if the paths have no such copies.
+    pub(crate) fn open_series(
+        &self,
+        paths: &[PathBuf],
+        base: BaseSnapshot,
+    ) -> Result<Option<Arc<Log>>> {
+        let catalog = self.catalog(paths);
+        let Some(series) = catalog.main_series() else { return Ok(None) };
+
+        // A question about the past need not unpack the newest copies.
+        let is_past = series.repeats_a_node() && series.is_past(self.at.or(self.period.to));
+        let newest = if is_past || series.copy_count() == 1 {
+            series.newest_path().to_owned()
+        } else if let Some(path) = series.undisputed_newest_path() {
+            path.to_owned()
+        } else if let [path] = paths {
+            self.choose_copy_cached(path)?
+        } else {
+            choose_copy(paths, self)?
+        };
+
+        let log = self.with_series(paths).open_single_copy(&newest, base);
+        self.note_left_out_copies(paths);
+        for note in catalog.describe_other_clusters(series) {
+            self.queue_note(note);
+        }
+
+        let log = log?;
+        if series.repeats_a_node() {
+            let count = series.copy_count();
+            let mut note = format!("these are {count} copies from different times");
+            if self.period != MomentRange::default() {
+                note += "; only those around the period were read, so durations may be longer";
+            }
+            self.queue_note(note);
+        }
+        if let Some(gap) = Gap::after_cutoff(&log) {
+            self.queue_note(gap.to_string());
+        }
+        if log.has_ordinal_offsets() {
+            let note = "these snapshots have lost their names, so the offsets only count them";
+            self.queue_note(note.to_owned());
+        }
+        Ok(Some(log))
+    }
+
+    /// Opens a log. If the path has several copies that agree, opens the newest intact one, which
+    /// reaches into the older ones.
     pub(crate) fn open_log_with_base(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+        if let Some(log) = self.open_series(&[path.to_owned()], base)? {
+            return Ok(log);
+        }
+
         match self.open_single_copy(path, base) {
             Err(error)
                 if matches!(
@@ -71,10 +152,13 @@ impl GlobalArgs {
     /// Opens a log; fails if the path has several.
     fn open_single_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         let options = LogOptions { base, ..self.log_options() };
-        let files = open_unless_damaged_bundle(path, &options)?;
+        if self.series.is_none() {
+            open_unless_damaged_bundle(path, &options)?;
+        }
         let log = Log::open(path, &options)?;
-        if let Some(manifest) = Manifest::find_above(&files, log.dir().unwrap_or(log.path())) {
-            let checked = Manifest::load_and_verify_files(&files, &manifest);
+        let files = log.storage();
+        if let Some(manifest) = Manifest::find_above(files, log.dir().unwrap_or(log.path())) {
+            let checked = Manifest::load_and_verify_files(files, &manifest);
             checked.map_err(|message| Error::io(std::io::Error::other(message), &manifest))?;
         }
         self.check_offset_in_range(&log)?;
@@ -129,8 +213,7 @@ impl GlobalArgs {
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
 pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut read_errors, .. } = collect(
-        paths,
+    let Evidence { mut clusters, mut read_errors, .. } = global.catalog(paths).collect_newest(
         &[],
         &crate::log::LogOptions {
             partition_depth: crate::log::ReadDepth::Listing,

@@ -2,7 +2,6 @@
 
 use super::global::GlobalArgs;
 use crate::base::error::{Error, Result};
-use crate::evidence::collect;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, ReadDepth, discover};
@@ -69,7 +68,7 @@ impl GlobalArgs {
             return files;
         }
 
-        let evidence = collect(&[path.to_owned()], &[], &options);
+        let evidence = self.catalog(&[path.to_owned()]).collect_newest(&[], &options);
         let cluster = evidence.clusters.iter().find(|cluster| cluster.best_node().has_records());
         for found in cluster.map(|cluster| cluster.server_properties(&[])).unwrap_or_default() {
             if files.iter().all(|given| given.node_id() != found.node_id()) {

@@ -2,6 +2,7 @@
 
 mod best_copy;
 mod commit_point;
+pub(super) mod node_names;
 
 use super::log_dirs::LogDir;
 use super::node::{Node, NodeIndex, normalize_cluster_id};
@@ -33,6 +34,8 @@ pub struct Cluster {
     pub damaged_headers: BTreeMap<NodeIndex, Location>,
     /// The copy to keep: the newest intact one of the history that has the best claim.
     pub best_node_index: NodeIndex,
+    /// How many older copies of a series were given too, and are not among the nodes.
+    pub superseded_copy_count: usize,
 }
 
 /// Nodes whose logs differ only in length.
@@ -108,6 +111,7 @@ impl Cluster {
             non_overlapping_pairs,
             damaged_headers: BTreeMap::new(),
             best_node_index: 0,
+            superseded_copy_count: 0,
         };
         // There is nothing to compare, and so no reason to replay the log yet.
         if cluster.nodes.len() == 1 {
@@ -194,6 +198,10 @@ impl Cluster {
     /// Whether a node is here at several times of one history, as in nightly backups. Only its
     /// newest copy is judged.
     pub(crate) fn is_series(&self) -> bool {
+        if self.superseded_copy_count > 0 {
+            return true;
+        }
+
         if !self.forks.is_empty() {
             return false;
         }

@@ -118,7 +118,7 @@ fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &
 }
 
 /// Masking replaces bytes in place, and a mask matches any byte.
-fn eq_ignoring_masks(x: &[u8], y: &[u8]) -> bool {
+pub(crate) fn eq_ignoring_masks(x: &[u8], y: &[u8]) -> bool {
     let is_mask = |byte: &u8| [MASK_BYTE, 0xff].contains(byte);
     let frame_version =
         usize::from([x, y].iter().any(|value| value.first() == Some(&Frame::MASKED_FRAME_VERSION)));

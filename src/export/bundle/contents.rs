@@ -3,6 +3,7 @@
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Severity};
+use crate::evidence::series::CopyPeriod;
 use crate::evidence::{Node, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
@@ -38,6 +39,8 @@ pub struct BundleContents {
     /// The places of each log directory that is missing or has no identity, and of the first log
     /// directory of its node.
     pub(super) unformatted_and_first_dirs: Vec<[PathBuf; 2]>,
+    /// What each log covers, by its place.
+    pub(super) periods: BTreeMap<PathBuf, CopyPeriod>,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
@@ -140,6 +143,10 @@ impl BundleContents {
         let mut dir = log.dir();
         if dir.is_none() && needs_dir {
             dir = enclosing_metadata_dir(log.storage(), log.path());
+        }
+
+        if let Some((dir, period)) = log.dir().zip(CopyPeriod::of_log(log)) {
+            self.periods.insert(normalize_path(dir), period);
         }
 
         match (dir, log.files().first()) {

@@ -15,6 +15,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Code, Defects};
 use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_APPLY_MARKER};
+use crate::evidence::series::BUNDLE_PERIODS;
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
@@ -29,6 +30,7 @@ use archive::ArchiveWriter;
 use contents::PartKind;
 use mask_side_files::{LEFT_OUT_PLACEHOLDER, mask_server_properties};
 use rayon::prelude::*;
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
@@ -103,6 +105,7 @@ pub fn write_bundle(
         summary: BundleSummary::default(),
     };
     let base = contents.common_ancestor();
+    packer.pack_periods(contents, &base)?;
     for ((part, bundled_path), path) in &contents.source_path_by_part {
         let name = bundled_path.strip_prefix(&base).unwrap_or(bundled_path);
         packer.storage = options.log_options.open_storage(path)?;
@@ -143,6 +146,20 @@ struct Packer<'a> {
 impl Packer<'_> {
     fn advance_progress(&self, bytes: usize) -> io::Result<()> {
         if self.progress.advance(bytes) { Ok(()) } else { Err(io::Error::other("stopped")) }
+    }
+
+    /// Comes first, so that a reader can stop there. A bundle without it is searched instead.
+    fn pack_periods(&mut self, contents: &BundleContents, base: &Path) -> io::Result<()> {
+        let mut periods = BTreeMap::new();
+        for (part, place) in contents.source_path_by_part.keys() {
+            if !matches!(part, PartKind::MetadataDir | PartKind::LogFile) {
+                continue;
+            }
+            let name = place.strip_prefix(base).ok().and_then(Path::to_str);
+            let Some((name, period)) = name.zip(contents.periods.get(place)) else { return Ok(()) };
+            periods.insert(name, period);
+        }
+        self.archive.add_file(Path::new(BUNDLE_PERIODS), None, &serde_json::to_vec(&periods)?)
     }
 
     /// Comes before the files of a directory, so that even a part of a bundle has it.

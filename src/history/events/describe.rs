@@ -1,6 +1,6 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use crate::base::text::{HumanDuration, Thousands, UtcNoSuffix, counted, join_and};
+use crate::base::text::{HumanDuration, Thousands, Utc, UtcNoSuffix, counted, join_and};
 use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::events::fold::node_id;
@@ -263,9 +263,13 @@ impl ClusterEvent {
 
     /// The title and the details on one line.
     pub(crate) fn summary(&self) -> String {
-        match self.details() {
+        let summary = match self.details() {
             details if details.is_empty() => self.title(),
             details => format!("{}: {}", self.title(), details.join("; ")),
+        };
+        match self.not_before {
+            Some(time) => format!("{summary} (between {} and {})", Utc(time), Utc(self.end.time)),
+            None => summary,
         }
     }
 }

@@ -43,6 +43,9 @@ pub struct ClusterEvent {
     pub start: PointInTime,
     /// Its last record.
     pub end: PointInTime,
+    /// If it only shows in a snapshot after a gap, when that gap begins. It happened between then
+    /// and `start`.
+    pub not_before: Option<Timestamp>,
     pub effects: PartitionEffects,
     /// How long the broker stayed down, the leader led, or the restart took. `None` for events
     /// without a duration.
@@ -241,6 +244,7 @@ impl ClusterEvent {
             kind,
             start: point,
             end: point,
+            not_before: None,
             effects: PartitionEffects::default(),
             duration: None,
             children: Vec::new(),

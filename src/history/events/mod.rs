@@ -12,7 +12,7 @@ pub(super) mod subject;
 use super::Coverage;
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
-use crate::base::ids::{Offset, Timestamp, Uuid};
+use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::diff::{
     Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff,
 };
@@ -23,7 +23,7 @@ use crate::history::events::fold::fold;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{BaseSnapshot, Batch, Log};
+use crate::log::{BaseSnapshot, Batch, BridgedGap, Log};
 use crate::model::{Id, Kind, ObjectKey, RecordSubject, TopicNames, Value};
 use crate::source::RecordRef;
 use nodes::NodeTracker;
@@ -103,7 +103,7 @@ impl HistoryRecorder {
     /// Creates an observer for a pass over `log`.
     pub(crate) fn new(log: &Arc<Log>, options: HistoryOptions) -> Self {
         let first = log.batches().find(|batch| !batch.in_snapshot() && batch.is_applied());
-        let first = first.map(|batch| batch.header.max_timestamp);
+        let first = first.filter(|it| !it.is_inferred()).map(|batch| batch.header.max_timestamp);
         let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
         Self {
             empty_image: Image::empty(Arc::clone(log)),
@@ -174,13 +174,35 @@ impl HistoryRecorder {
     fn select_and_fold(&self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let selects_partitions = self.options.selection.can_select(Kind::Partition);
         events.retain(|event| {
-            self.options.bounds.overlaps(event.start, event.end)
+            let gap = self.log().gap_ending_at(event.start.offset);
+            let bounds = self.options.bounds;
+            (bounds.overlaps(event.start, event.end)
+                || gap.is_some_and(|it| bounds.overlaps_gap(it)))
                 && (event.is_object_selected
                     || !event.children.is_empty()
                     || (selects_partitions && !event.effects.is_empty()))
         });
         events.sort_by_key(|event| event.start.offset);
-        fold(events)
+        let mut events = fold(events);
+        self.mark_inferred(&mut events);
+        events
+    }
+
+    fn mark_inferred(&self, events: &mut [ClusterEvent]) {
+        for event in events {
+            event.not_before = self.log().gap_ending_at(event.start.offset).map(|gap| gap.from);
+            self.mark_inferred(&mut event.children);
+        }
+    }
+
+    /// Begins the changes that are inferred for a gap between two copies.
+    fn cross_gap(&mut self, gap: BridgedGap, epoch: Epoch) {
+        self.flush_transitions();
+        let start = PointInTime { offset: gap.first_offset, time: gap.from };
+        let end = PointInTime { offset: gap.last_offset, time: gap.to };
+        let unknown = self.open_interval(IntervalKind::ClusterStateUnknown, start);
+        self.close_interval(unknown, end);
+        self.end_leadership_in_gap(epoch, start, end);
     }
 
     fn selects_interval(&self, interval: &Interval) -> bool {
@@ -400,7 +422,11 @@ impl Observer for HistoryRecorder {
         }
         let now = PointInTime { offset: header.last_offset(), time: header.max_timestamp };
         self.emit_missing_offsets(PointInTime { offset: header.base_offset, ..now });
-        self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch);
+        match self.log().gap_ending_at(now.offset) {
+            Some(gap) if self.current_batch_end != Some(now) => self.cross_gap(gap, header.epoch),
+            Some(_) => {}
+            None => self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch),
+        }
         self.previous_batch_end = self.current_batch_end.replace(now);
         if self.partitions.has_expired_transitions(now) {
             self.flush_transitions();

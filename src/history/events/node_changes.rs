@@ -52,12 +52,14 @@ impl BrokerLife {
             }
         });
 
+        // A clean shutdown may be among the records that no copy has.
+        let is_inferred = after.is_some_and(|broker| records.is_inferred(broker.registration));
         let change = match (before, after, state) {
             _ if is_initial_state => None,
             (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
             (None, ..) => Some(BrokerChange::FirstRegistered),
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
-            _ if has_started && old_state == Some(BrokerPhase::Up) => {
+            _ if has_started && old_state == Some(BrokerPhase::Up) && !is_inferred => {
                 Some(BrokerChange::StartedUncleanly)
             }
             _ if has_started => Some(BrokerChange::Started),

@@ -2,7 +2,7 @@
 
 use super::HistoryRecorder;
 use super::node_changes::{BrokerLife, controller_change};
-use crate::base::ids::NodeId;
+use crate::base::ids::{Epoch, NodeId};
 use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime,
@@ -206,6 +206,28 @@ impl HistoryRecorder {
                 self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.history_start);
             self.nodes.leader = Some(Leadership { id, interval_index, election_event_index: None });
         }
+    }
+
+    /// After a gap with an election in it, the leader is unknown.
+    pub(super) fn end_leadership_in_gap(
+        &mut self,
+        epoch: Epoch,
+        start: PointInTime,
+        end: PointInTime,
+    ) {
+        let intervals = &self.intervals;
+        let deposed = self.nodes.leader.take_if(|leader| {
+            intervals[leader.interval_index].kind
+                != IntervalKind::QuorumLeader { id: leader.id, epoch }
+        });
+        let Some(old) = deposed else { return };
+        self.close_interval(old.interval_index, start);
+        self.set_duration(old.election_event_index, start, false);
+
+        let interval_index =
+            self.open_interval(IntervalKind::QuorumLeader { id: None, epoch }, end);
+        self.nodes.leader =
+            Some(Leadership { id: None, interval_index, election_event_index: None });
     }
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {

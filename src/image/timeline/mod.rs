@@ -90,6 +90,10 @@ impl Timeline {
             pending_divergence: None,
         };
         let log = timeline.open_at(at)?;
+        if at.is_some() && log.is_in_series() {
+            // An older copy does not know where the history ends.
+            timeline.add_cache(timeline.open_at(None)?, None);
+        }
         if timeline.options.follow {
             timeline.follower = Some(LogFollower::new(&log, &timeline.options)?);
         }
@@ -113,8 +117,8 @@ impl Timeline {
     /// Adds a cache for a log that was opened for an offset, or for the end.
     fn add_cache(&mut self, log: Log, requested: Option<Offset>) {
         if self.caches.len() >= MAX_CACHES {
-            // When following, keep the cache that covers the end of the log.
-            let evicted = usize::from(self.follower.is_some());
+            // When following, and in a series, keep the cache that covers the end of the log.
+            let evicted = usize::from(self.follower.is_some() || self.log().is_in_series());
             self.caches.remove(evicted);
         }
         let complete = Arc::new(log.with_cutoff(None));
@@ -129,6 +133,10 @@ impl Timeline {
     /// The offset ranges for which a state is available.
     pub(crate) fn available_ranges(&self) -> &[OffsetRange] {
         self.available_ranges.get_or_init(|| {
+            if self.spans_copies() {
+                return self.log().available_offsets_in_series();
+            }
+
             let mut ranges = self.log().available_offsets();
             let older = self
                 .reopen_with_deleted_files()
@@ -143,6 +151,11 @@ impl Timeline {
             }
             ranges
         })
+    }
+
+    /// Whether it reaches into older copies. Snapshots without names have no offsets to go to.
+    fn spans_copies(&self) -> bool {
+        self.log().is_in_series() && self.last_offset().is_some()
     }
 
     /// The log with its `*.deleted` files, if it has any.
@@ -165,6 +178,10 @@ impl Timeline {
         let ranges = self.available_ranges();
         let too_early = || self.out_of_range_error(Some(moment));
         let last = self.last_offset().unwrap_or(Offset(-1));
+        if self.spans_copies() {
+            return Ok(self.open_at(Some(moment))?.cutoff_offset().unwrap_or(last).min(last));
+        }
+
         let offset = match moment {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
@@ -249,7 +266,7 @@ impl Timeline {
                 let is_end = Some(offset) == self.last_offset();
                 let at = (!is_end).then_some(Moment::Offset(offset));
                 let log = self.open_at(at)?;
-                if !log.is_continuation_of(self.log()) {
+                if !self.spans_copies() && !log.is_continuation_of(self.log()) {
                     return Err(Error::new(ErrorKind::LogReplaced, Location::file(&*self.path)));
                 }
                 self.add_cache(log, at.and(Some(offset)));

@@ -3,7 +3,7 @@
 use super::Timeline;
 use crate::base::ids::Offset;
 use crate::image::Progress;
-use crate::log::{Batch, Record};
+use crate::log::{BaseSnapshot, Batch, Record};
 use itertools::Either;
 
 /// How far a step goes.
@@ -26,7 +26,12 @@ impl Timeline {
         forward: bool,
         progress: &dyn Progress,
     ) -> Option<Offset> {
-        let log = self.log();
+        let mut joined = None;
+        if self.spans_copies() {
+            joined = self.log().reopen(None, BaseSnapshot::EarliestWithDeleted).ok();
+        }
+        let log = joined.as_ref().unwrap_or(self.log());
+
         let start = log.segments().first().map(|file| file.batch_indexes.start);
         let end = log.batch_count();
         let (beyond, _) = log.split_batches_at_offset(from);

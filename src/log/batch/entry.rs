@@ -225,7 +225,8 @@ impl<'a> Batch<'a> {
 
     /// Its file, position and base offset.
     pub fn location(&self) -> Location {
-        Location::new(&self.file.path, self.entry.position, self.header.base_offset)
+        let position = self.position_in_file(self.entry.position);
+        Location::new(&self.file.path, position, self.header.base_offset)
     }
 
     pub(crate) fn origin_offset(&self, record: &Record<'_>) -> Offset {
@@ -257,11 +258,12 @@ impl<'a> Batch<'a> {
         let time = self.origin_time(record);
         Origin {
             file: Arc::clone(&self.file.path),
-            position,
+            position: self.position_in_file(position),
             offset,
             epoch,
             time,
             in_snapshot: self.in_snapshot(),
+            after: self.log.gap_ending_at(offset).map(|gap| gap.from),
         }
     }
 
@@ -286,6 +288,8 @@ pub struct Origin {
     pub time: Timestamp,
     /// Whether the record is in a snapshot.
     pub in_snapshot: bool,
+    /// Set if the record is only inferred from two states: the time of the earlier one.
+    pub after: Option<Timestamp>,
 }
 
 impl Origin {

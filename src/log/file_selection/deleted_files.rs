@@ -116,6 +116,7 @@ impl Log {
     /// Whether [`BaseSnapshot::EarliestWithDeleted`] may begin earlier than this log does.
     pub(crate) fn may_have_unread_history(&self) -> bool {
         !self.starts_from_earliest_base()
+            || self.is_in_series()
             || (self.first_applied_offset.0 > 0 && self.has_unread_deleted_files())
     }
 

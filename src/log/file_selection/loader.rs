@@ -71,6 +71,9 @@ impl LogLoader {
             defects: storage.archive_defects(dir.unwrap_or(path)),
             side_files: SideFiles::default(),
             is_masked: OnceLock::new(),
+            join_index: None,
+            is_continued_elsewhere: false,
+            gap_after_cutoff: None,
         };
         Self { log, limits }
     }

@@ -3,6 +3,7 @@
 
 mod deleted_files;
 mod errors;
+pub(super) mod joined;
 pub(super) mod loader;
 pub(super) mod snapshot_probe;
 mod snapshot_selection;
@@ -32,6 +33,13 @@ impl Log {
     /// On an I/O error, or when the file is not metadata, there is not exactly one metadata
     /// directory, or the directory keeps changing.
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
+        if let Some(log) = options.usable_series().and_then(|series| series.open(path, options)) {
+            let mut log = log?;
+            log.options.series.clone_from(&options.series);
+            log.options.period = options.period;
+            return Ok(log);
+        }
+
         let storage = options.open_storage(path)?;
         open_in_storage(&storage, path, options).map_err(|error| {
             match storage

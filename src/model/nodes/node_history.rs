@@ -36,8 +36,8 @@ impl From<&Origin> for EventTime {
         Self {
             offset: origin.offset,
             time: origin.time,
-            is_exact: !origin.in_snapshot,
-            after: None,
+            is_exact: !origin.in_snapshot && origin.after.is_none(),
+            after: origin.after,
         }
     }
 }

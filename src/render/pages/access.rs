@@ -59,6 +59,9 @@ fn describe_time(when: EventTime) -> String {
     if when.time.0 < 0 {
         return "unknown".to_owned();
     }
+    if let Some(after) = when.after {
+        return format!("between {} and {}", UtcNoSuffix(after), UtcNoSuffix(when.time));
+    }
     let bound = if when.is_exact { "" } else { "before " };
     format!("{bound}{}", UtcNoSuffix(when.time))
 }

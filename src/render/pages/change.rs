@@ -5,6 +5,7 @@ use crate::diff::Action;
 use crate::history::{ObjectEvent, ObjectEventKind};
 use crate::image::METADATA_VERSION;
 use crate::kafka::levels::MetadataVersionText;
+use crate::model::nodes::EventTime;
 use crate::model::{FieldChange, Id, Kind, Value};
 use crate::render::{Page, Row, Tone};
 
@@ -77,6 +78,16 @@ pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
 /// An event in the history of an object on one line, unescaped:
 /// `partition orders-0 changed: leader 3 -> 2`.
 pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
+    let summary = summary_without_time(event, reveal);
+    match &event.origin {
+        Some(origin) if origin.after.is_some() => {
+            format!("{summary} ({})", EventTime::from(origin))
+        }
+        _ => summary,
+    }
+}
+
+fn summary_without_time(event: &ObjectEvent<'_>, reveal: bool) -> String {
     const MAX_FIELDS: usize = 4;
     if !event.kind.is_object_event() {
         return event.note.clone().unwrap_or_default();

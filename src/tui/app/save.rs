@@ -3,6 +3,7 @@
 use super::{Effect, Model};
 use crate::base::error::Result;
 use crate::base::text::{Thousands, counted, escape};
+use crate::evidence::series::Catalog;
 use crate::export::{OutputFile, OutputGuard, OutputOptions};
 use crate::log::ReadDepth;
 use crate::query::tree::Secrets;
@@ -115,7 +116,11 @@ fn protect_inputs(mut guard: OutputGuard, inputs: &[PathBuf], ctx: &Context) -> 
     for path in inputs {
         guard.protect_file(path);
     }
-    let evidence = ctx.input.options.collect_evidence(inputs, ReadDepth::Listing);
+    let catalog = Catalog::find(inputs, &ctx.input.options.log);
+    for dir in catalog.copy_dirs() {
+        guard.protect(dir);
+    }
+    let evidence = ctx.input.options.collect_evidence(&catalog, ReadDepth::Listing);
     guard.protect_found(&evidence.clusters, &evidence.read_errors);
     guard
 }

@@ -3,7 +3,8 @@
 use crate::base::error::Error;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
-use crate::evidence::{Cluster, Evidence, Node, collect};
+use crate::evidence::series::Catalog;
+use crate::evidence::{Cluster, Evidence, Node};
 use crate::image::{State, Timeline, TimelinePoint};
 use crate::log::{LogOptions, ReadDepth, ServerProperties};
 use crate::tui::task::TaskProgress;
@@ -25,13 +26,13 @@ pub(crate) struct ReadOptions {
 impl ReadOptions {
     pub(crate) fn collect_evidence(
         &self,
-        paths: &[PathBuf],
+        catalog: &Catalog,
         partition_depth: ReadDepth,
     ) -> Evidence {
         // A bar on stderr would draw over the screen.
         let options =
             LogOptions { at: None, partition_depth, partition_progress: None, ..self.log.clone() };
-        collect(paths, &self.server_properties, &options)
+        catalog.collect_newest(&self.server_properties, &options)
     }
 
     /// As `info` reads: a running broker is spared, unless `--deep` was given.
@@ -55,6 +56,7 @@ pub(crate) struct Inputs {
     pub(crate) options: ReadOptions,
     /// None for a state without time travel.
     pub(crate) timeline: Option<SharedTimeline>,
+    catalog: Option<Arc<Catalog>>,
     /// What opening found, until the first diagnosis takes it.
     preloaded_cluster: Mutex<Option<Cluster>>,
 }
@@ -78,8 +80,9 @@ impl Inputs {
         options: &ReadOptions,
         progress: &TaskProgress,
     ) -> Result<(Self, TimelinePoint), Error> {
+        let catalog = Arc::new(Catalog::find(paths, &options.log));
         // The first screen does not wait for the segments of the partitions.
-        let mut evidence = options.collect_evidence(paths, ReadDepth::Listing);
+        let mut evidence = options.collect_evidence(&catalog, ReadDepth::Listing);
         if evidence.clusters.is_empty() && !evidence.read_errors.is_empty() {
             return Err(evidence.read_errors.remove(0));
         }
@@ -106,8 +109,8 @@ impl Inputs {
             .map(|copy| &copy.path)
             .or(paths.first())
             .map_or(Path::new(""), PathBuf::as_path);
-        let (timeline, point) =
-            Timeline::open(copy.unwrap_or(newest), options.log.clone(), progress)?;
+        let log_options = LogOptions { series: Some(catalog.clone()), ..options.log.clone() };
+        let (timeline, point) = Timeline::open(copy.unwrap_or(newest), log_options, progress)?;
         if copies.len() == 1 {
             copies.clear();
         }
@@ -136,6 +139,7 @@ impl Inputs {
                 server_properties,
                 options,
                 timeline,
+                catalog: Some(catalog),
                 preloaded_cluster,
             },
             point,
@@ -148,8 +152,9 @@ impl Inputs {
         let opened = self.preloaded_cluster.lock().ok().and_then(|mut cluster| cluster.take());
         let current = is_end.then(|| {
             let depth = self.options.depth_for_diagnosis();
-            opened
-                .or_else(|| find_cluster(self.options.collect_evidence(&self.paths, depth), state))
+            opened.or_else(|| {
+                find_cluster(self.options.collect_evidence(self.catalog.as_ref()?, depth), state)
+            })
         });
         current.flatten().unwrap_or_else(|| {
             Cluster::new(vec![Arc::new(Node::from_log(state.image().log().clone()))])

@@ -190,8 +190,13 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
         .map_or("unknown".into(), |(level, _)| metadata_version_name(level));
     let bytes = ByteSize(log.files().iter().map(|file| file.size).sum());
     let copies = ctx.input.copies_if_several.len();
-    let copies =
-        if copies > 1 { format!("{copies}; C opens the next") } else { "only this one".to_owned() };
+    let copies = if copies > 1 {
+        format!("{copies}; C opens the next")
+    } else if log.is_in_series() {
+        "from different times".to_owned()
+    } else {
+        "only this one".to_owned()
+    };
     let no_log = (!ctx.has_log_history())
         .then(|| ("log", "no log, so no timeline".to_owned(), ScreenId::Files));
     let facts = [

@@ -10,4 +10,6 @@ mod coverage;
 #[cfg(feature = "cli")]
 mod same_facts;
 #[cfg(feature = "cli")]
+mod series;
+#[cfg(feature = "cli")]
 mod time_zone;

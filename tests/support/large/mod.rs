@@ -4,6 +4,8 @@
 pub(crate) mod acls;
 #[allow(dead_code, reason = "only benchmarks use it")]
 pub(crate) mod busy;
+#[allow(dead_code, reason = "not every benchmark uses it")]
+pub(crate) mod nights;
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};

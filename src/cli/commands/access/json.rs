@@ -82,11 +82,15 @@ struct RightRow<'a> {
     since_offset: Option<Offset>,
     /// If false, it began then or earlier.
     since_is_exact: Option<bool>,
+    /// If it began in a gap between two copies, when that gap begins.
+    since_after: Option<Timestamp>,
     /// Null if it has not ended.
     until: Option<Timestamp>,
     until_offset: Option<Offset>,
     /// If false, it ended then or earlier.
     until_is_exact: Option<bool>,
+    /// If it ended in a gap between two copies, when that gap begins.
+    until_after: Option<Timestamp>,
 }
 
 impl<'a> RightRow<'a> {
@@ -116,9 +120,11 @@ impl<'a> RightRow<'a> {
             since: period.since.map(|since| since.time),
             since_offset: period.since.map(|since| since.offset),
             since_is_exact: period.since.map(|since| since.is_exact),
+            since_after: period.since.and_then(|since| since.after),
             until: period.until.map(|until| until.time),
             until_offset: period.until.map(|until| until.offset),
             until_is_exact: period.until.map(|until| until.is_exact),
+            until_after: period.until.and_then(|until| until.after),
         }
     }
 }

@@ -112,8 +112,15 @@ pub(crate) fn run(
     } else {
         AccessReview::for_state(&history, &filter, &coverage)
     };
+    let gap_at_moment = Gap::after_cutoff(state.image().log());
+    review.gaps.extend(gap_at_moment);
     if is_incomplete(&state) {
         review.notes.push(INCOMPLETE_ACLS_NOTE.to_owned());
+    }
+    if gap_at_moment.is_some() {
+        review.summary =
+            format!("Unknown: no copy covers this time. Before it: {}", review.summary);
+        review.answer = None;
     }
     review.notes.extend(access_notes(&history, state.image(), &filter));
 
@@ -136,7 +143,7 @@ pub(crate) fn run(
     }
 
     let mut outcome = Outcome::new(state.defects());
-    outcome.has_failed = !coverage.covers_any(bounds);
+    outcome.has_failed = !coverage.covers_any(bounds) || gap_at_moment.is_some();
     if let Some(answer) = review.answer {
         // A record that was not read may be an ALLOW or a DENY, so neither answer is safe.
         let has_doubts = is_incomplete(&state) || !history.authorizer.describe_doubts().is_empty();
@@ -159,7 +166,7 @@ impl<'a> AccessReview<'a> {
 
         // A right may have been interrupted in a gap. Where the history begins shows in `since`.
         review.gaps = coverage.gaps(HistoryBounds::default());
-        review.gaps.retain(|gap| gap.first_offset.is_some());
+        review.gaps.retain(|gap| gap.first_offset.is_some() || gap.from.is_some());
 
         let scope = &filter.scope;
         if let Some(operation) = filter.operation

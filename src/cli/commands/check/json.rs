@@ -6,6 +6,7 @@ use crate::base::problem::{Problem, Severity};
 use crate::diagnosis::{BackupStatus, Cause, Situation};
 use crate::evidence::RunState;
 use crate::evidence::inventory::Presence;
+use crate::evidence::series::Receipt;
 use crate::evidence::{CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::{Loss, StartupEvent};
@@ -24,6 +25,8 @@ struct Document<'a> {
     collisions: &'a [IdCollision],
     /// Paths that may hold a node, but could not be read, each with the reason.
     unreadable: Vec<String>,
+    /// From `verify`, for each cluster that is here in bundles or in copies from different times.
+    receipts: &'a [Receipt],
 }
 
 #[derive(Serialize)]
@@ -50,6 +53,8 @@ struct ClusterEntry<'a> {
     not_seen: &'a [String],
     /// The index of the copy to keep. The state of the cluster is read from it.
     best: NodeIndex,
+    /// How many older copies were given too, and were not judged.
+    superseded_copies: usize,
     /// Empty if they are unknown.
     voters: Vec<NodeId>,
     /// Voters of which no disk is here.
@@ -167,6 +172,7 @@ impl<'a> ClusterEntry<'a> {
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
             not_seen: &diagnosis.evidence_gaps,
             best: cluster.best_node_index,
+            superseded_copies: cluster.superseded_copy_count,
             voters: cluster.voters().ids,
             absent_voters: cluster.absent_voters(),
             histories: &cluster.lineages,
@@ -224,7 +230,15 @@ pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
     let clusters =
         report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
     let unreadable = report.read_errors.iter().map(ToString::to_string).collect();
-    json::print(&Document { clusters, collisions: &report.cluster_id_collisions, unreadable }, out)
+    json::print(
+        &Document {
+            clusters,
+            collisions: &report.cluster_id_collisions,
+            unreadable,
+            receipts: &report.receipts,
+        },
+        out,
+    )
 }
 
 /// One row of `-o jsonl`.

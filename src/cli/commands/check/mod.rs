@@ -5,11 +5,13 @@ mod args;
 mod json;
 mod junit;
 pub(super) mod premises;
+mod receipt;
 mod text;
 
 pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
+use crate::base::problem::Severity;
 
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
@@ -19,9 +21,10 @@ use crate::cli::exit_status::{
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Scope, diagnose};
-use crate::evidence::{Cluster, Evidence, IdCollision, collect};
+use crate::evidence::series::{CopyReceipt, Receipt};
+use crate::evidence::{Cluster, Evidence, IdCollision};
 use crate::image::State;
-use crate::log::ServerProperties;
+use crate::log::{BaseSnapshot, ServerProperties};
 use crate::plan::{Assessment, Plan, Safety, assess};
 use crate::recover::RecoveryPlan;
 use crate::render::formats::rows::RowFormat;
@@ -55,6 +58,8 @@ struct CheckReport<'a> {
     clusters: Vec<Assessment>,
     cluster_id_collisions: Vec<IdCollision>,
     read_errors: Vec<Error>,
+    /// Only `verify` has these.
+    receipts: Vec<Receipt>,
 }
 
 impl<'a> CheckRequest<'a> {
@@ -84,12 +89,17 @@ impl<'a> CheckRequest<'a> {
             Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
             None => None,
         };
+        let mut receipts = Vec::new();
+        if self.command == CheckCommand::Verify && global.at.is_none() {
+            receipts = global.catalog(&self.check_args.paths).receipts(global.reveal);
+        }
         Ok(CheckReport {
             request: self,
             recovery_plan,
             clusters,
             cluster_id_collisions,
             read_errors,
+            receipts,
         })
     }
 
@@ -166,8 +176,14 @@ fn collect_evidence(
     if !options.always_reads_every_record && !global.deep {
         log_options.partition_depth = crate::log::ReadDepth::NewestSegment;
     }
+    if global.at.is_none() {
+        return Ok(global.catalog(paths).collect_newest(configs, &log_options));
+    }
+    if let Some(log) = global.open_series(paths, BaseSnapshot::Newest)? {
+        return Ok(Evidence::from_log(log, configs.first().cloned()));
+    }
+
     let path = match paths {
-        _ if global.at.is_none() => return Ok(collect(paths, configs, &log_options)),
         [path] => path.clone(),
         _ => crate::cli::args::open_input::choose_copy(paths, global)?,
     };
@@ -243,8 +259,12 @@ impl CheckReport<'_> {
     /// The exit status of all three commands.
     fn outcome(&self) -> Outcome {
         let fail_on = self.request.fail_on;
-        let is_negative_verdict =
-            self.all_selected_causes().any(|(_, cause)| fail_on.includes(cause.problem.severity));
+        let mut copies = self.receipts.iter().flat_map(|receipt| &receipt.copies);
+        let has_bad_copy = copies.any(CopyReceipt::has_undiagnosed_problem);
+        let is_negative_verdict = (has_bad_copy && fail_on.includes(Severity::Error))
+            || self
+                .all_selected_causes()
+                .any(|(_, cause)| fail_on.includes(cause.problem.severity));
         // What a filter looks for may be in the records that cannot be read.
         let mut hidden =
             self.clusters.iter().flat_map(|assessment| self.causes_hidden_by_filter(assessment));

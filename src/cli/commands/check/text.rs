@@ -26,6 +26,8 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
         add_info_page(report, global, &mut page);
         return page;
     }
+
+    super::receipt::add_headline(&report.receipts, &mut page);
     if report.clusters.len() > 1 {
         page.line(
             format!("These are {} different clusters.", report.clusters.len()),
@@ -41,6 +43,9 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
             page.line(render::cluster_label(assessment, &report.clusters), Tone::Dim);
         }
         add_check_page(report, assessment, global, &mut page);
+    }
+    for receipt in &report.receipts {
+        super::receipt::add_receipt(receipt, report.request.check_args.verbose, &mut page);
     }
     page
 }

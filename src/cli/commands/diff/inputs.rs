@@ -23,11 +23,11 @@ impl DiffInput<'_> {
         damage_defects(&self.state).next().is_some()
     }
 
-    /// The gap after the last record, if the requested moment is in it.
+    /// The gap after the last record of the state, if the requested moment is in it.
     fn gap_at_end(&self, moment: Option<Moment>, is_start: bool) -> Option<Gap> {
         let log = self.state.image().log();
         if log.has_records_past_cutoff() {
-            return None;
+            return Gap::after_cutoff(log);
         }
 
         let period = match moment? {
@@ -106,7 +106,8 @@ impl<'a> DiffInputs<'a> {
             (Err(error), Some(Moment::Time(_)))
                 if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) =>
             {
-                let earliest = *global.open_log(first)?.available_offsets().first().ok_or(error)?;
+                let earliest =
+                    *global.open_log(first)?.available_offsets_in_series().first().ok_or(error)?;
                 let start = earliest.first;
                 if start.0 > 0 {
                     gaps.push(Gap {

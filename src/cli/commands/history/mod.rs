@@ -109,6 +109,7 @@ pub(crate) fn run(
     }
 
     let bounds = args.bounds.resolve(&args.path, global)?;
+    let global = &global.with_period(bounds.from, bounds.to);
     let options = HistoryOptions { bounds, selection, reveals_secrets: global.reveal };
     global.print_queued_messages(console.err);
 

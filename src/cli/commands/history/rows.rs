@@ -66,6 +66,8 @@ pub(crate) struct EventRow<'a> {
     /// Of its first record.
     offset: Offset,
     time: Timestamp,
+    /// Set if it happened in a gap between two copies, at some point from this time to `time`.
+    not_before: Option<Timestamp>,
     /// Of its last record.
     end_offset: Offset,
     #[serde(flatten)]
@@ -160,12 +162,13 @@ impl<'a> EventRow<'a> {
         ("after", T::Text, |row, to| to.put(row.after)),
         ("id", T::Number, |row, to| to.put(row.id)),
         ("parent", T::Number, |row, to| to.put(row.parent)),
+        ("notBefore", T::Time, |row, to| to.put(row.not_before)),
     ];
 
     pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,\
         durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,\
         parent,principal,permissionType,operation,resourceType,resource,patternType,host,\
-        clientId,name";
+        clientId,name,notBefore";
 }
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and
@@ -181,6 +184,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 event: event.kind_name(),
                 offset: event.start.offset,
                 time: event.start.time,
+                not_before: event.not_before,
                 end_offset: event.end.offset,
                 object: event.subject(),
                 summary: event.summary(),
@@ -310,6 +314,9 @@ pub(super) struct ChangeRow<'a> {
     offset: Offset,
     /// Null if only a snapshot has the object, which does not say when it was set.
     time: Option<Timestamp>,
+    /// Set if it happened in a gap between two copies, at some point from this time to `time`.
+    #[serde(rename = "notBefore")]
+    not_before: Option<Timestamp>,
     /// Absent for a snapshot, missing offsets and a truncation.
     #[serde(flatten)]
     object: Option<EventSubject>,
@@ -331,7 +338,7 @@ impl<'a> ChangeRow<'a> {
     pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,record,\
         originEpoch,originLeader,before,after,\
         principal,permissionType,operation,resourceType,resource,patternType,host,\
-        clientId,name";
+        clientId,name,notBefore";
 
     pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
         let setting =
@@ -343,6 +350,7 @@ impl<'a> ChangeRow<'a> {
             after: setting.and_then(|field| field.after.clone()).map(shown),
             offset: event.offset,
             time: if event.kind == ObjectEventKind::InSnapshot { None } else { event.time },
+            not_before: event.origin.as_ref().and_then(|origin| origin.after),
             object: event.subject_fields(),
             summary: crate::render::event_summary(event, reveal),
             fields: changed_fields(&event.field_changes, reveal),

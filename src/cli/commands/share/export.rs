@@ -84,7 +84,7 @@ pub(crate) fn run(
         ));
     }
     let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
-    admit_output(&args.out, args.paths.iter().chain(&global.properties_paths), &assessed, global)?;
+    admit_output(&args.out, &args.paths, &assessed, global)?;
     if assessed.clusters.len() > 1
         && (args.cluster_id.is_some() || !global.server_properties.is_empty())
     {
@@ -108,6 +108,7 @@ pub(crate) fn run(
             Err(failure) => return Err(failure),
         }
     }
+    global.note_left_out_copies(&args.paths);
     Ok(outcome)
 }
 

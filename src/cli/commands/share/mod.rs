@@ -18,7 +18,8 @@ fn assess_redacting_crcs(
 
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
-    let mut assessed = assess_paths(paths, &DiagnoseOptions::default(), global)?;
+    let mut assessed =
+        assess_paths(paths, &DiagnoseOptions::default(), &global.with_series(paths))?;
     let causes =
         assessed.clusters.iter_mut().flat_map(|assessment| &mut assessment.diagnosis.causes);
     let problems =
@@ -33,12 +34,15 @@ fn assess_redacting_crcs(
 /// Fails if `out` would change the `given` files, or anything that was assessed.
 fn admit_output<'a>(
     out: &Path,
-    given: impl IntoIterator<Item = &'a PathBuf>,
+    given: &'a [PathBuf],
     assessed: &AssessedClusters,
     global: &'a GlobalArgs,
 ) -> Result<(), Failure> {
     let mut guard = output_guard(given, global);
     let clusters = assessed.clusters.iter().map(|assessment| &assessment.cluster);
     guard.protect_found(clusters, &assessed.read_errors);
+    for dir in global.catalog(given).copy_dirs() {
+        guard.protect(dir);
+    }
     admit(&guard, out)
 }

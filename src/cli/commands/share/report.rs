@@ -87,6 +87,7 @@ pub(crate) fn run(
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }
+    global.note_left_out_copies(&args.paths);
     let report = Report {
         clusters,
         id_collision_notes: describe_id_collisions(
@@ -101,7 +102,7 @@ pub(crate) fn run(
         console.out.write_all(report.to_html().as_bytes())?;
         return Ok(outcome);
     }
-    admit_output(&args.out, args.paths.iter().chain(&global.properties_paths), &assessed, global)?;
+    admit_output(&args.out, &args.paths, &assessed, global)?;
     let mut file = OutputFile::create(
         &args.out,
         OutputOptions { overwrite: args.force, has_secrets: global.reveal },

@@ -1,7 +1,7 @@
 //! What the nodes of a cluster are called in messages.
 
-use super::{Cluster, NodeIndex};
 use crate::base::text::{join_and, join_with_noun};
+use crate::evidence::{Cluster, NodeIndex};
 use std::path::Path;
 
 impl Cluster {

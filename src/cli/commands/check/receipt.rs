@@ -1,0 +1,79 @@
+//! The receipt of `verify` for bundles and for copies from different times.
+
+use crate::base::text::{Utc, counted};
+use crate::evidence::series::{CopyReceipt, Receipt};
+use crate::render::{Page, Row, Tone};
+
+/// More copies and gaps than this are listed only with `-v`.
+const MAX_LISTED: usize = 5;
+
+/// The first line, if the diagnosis of the newest copies is not the whole answer.
+pub(super) fn add_headline(receipts: &[Receipt], page: &mut Page) {
+    let copies = receipts.iter().flat_map(|receipt| &receipt.copies);
+    let count = copies.filter(|copy| copy.has_undiagnosed_problem()).count();
+    if count > 0 {
+        let subject = counted(count, "older copy is", "older copies are");
+        page.line(format!("{subject} damaged or not part of this history."), Tone::Error);
+        page.blank_line();
+        page.line("The newest copy:", Tone::Dim);
+    }
+}
+
+pub(super) fn add_receipt(receipt: &Receipt, is_verbose: bool, page: &mut Page) {
+    let copies = counted(receipt.copies.len(), "copy", "copies");
+    let cluster = receipt.cluster_id.as_ref().map(|id| format!(" of cluster {id}"));
+    page.blank_line();
+    page.line(format!("Receipt for {copies}{}", cluster.unwrap_or_default()), Tone::Heading);
+
+    let limit = if is_verbose { usize::MAX } else { MAX_LISTED };
+    let mut rows = coverage_rows(receipt, limit);
+    let bundled = receipt.copies.iter().filter(|copy| copy.packed.is_some()).count();
+    if bundled > 0 {
+        let mut text = "every file matches the manifest of its bundle".to_owned();
+        if bundled < receipt.copies.len() {
+            text += &format!(", in {bundled} of {copies}");
+        }
+        rows.push(Row::new("hashes", text));
+    }
+    for copy in &receipt.copies {
+        if receipt.copies.len() <= limit || copy.problem.is_some() {
+            add_copy_rows(copy, &mut rows);
+        }
+    }
+    page.rows(rows);
+
+    if receipt.copies.len().max(receipt.gaps.len()) > limit {
+        page.line("-v lists every copy and every gap.", Tone::Dim);
+    }
+}
+
+fn coverage_rows(receipt: &Receipt, limit: usize) -> Vec<Row> {
+    let mut rows = Vec::new();
+    if let Some((first, last)) = receipt.covered.first().zip(receipt.covered.last()) {
+        let gaps = match receipt.gaps.len() {
+            0 => "without a gap".to_owned(),
+            count => format!("with {}", counted(count, "gap", "gaps")),
+        };
+        let text = format!("{} to {}, {gaps}", Utc(first.start.time), Utc(last.end.time));
+        rows.push(Row::new("period", text));
+    }
+    for gap in receipt.gaps.iter().take(limit) {
+        rows.push(Row::new("gap", gap.to_string()).with_tone(Tone::Warning));
+    }
+    rows
+}
+
+fn add_copy_rows(copy: &CopyReceipt, rows: &mut Vec<Row>) {
+    let label = copy.node_id.map_or_else(|| "copy".to_owned(), |id| format!("node {id}"));
+    rows.push(Row::new(&label, copy.path.clone()));
+
+    let packed = copy.packed.as_ref().map(|time| format!(", packed {time}"));
+    let period = format!("{} to {}{}", Utc(copy.from), Utc(copy.to), packed.unwrap_or_default());
+    rows.push(Row::new("", period));
+    if let Some(hash) = &copy.sha256 {
+        rows.push(Row::new("", format!("SHA-256 {hash}")));
+    }
+    if let Some(problem) = &copy.problem {
+        rows.push(Row::new("", problem.clone()).with_tone(Tone::Error));
+    }
+}

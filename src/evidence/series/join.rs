@@ -1,0 +1,330 @@
+//! Takes from each copy what the newer ones lack, and puts that together as one log.
+
+use super::bridge::infer_batches;
+use super::lineage::{Lineage, Relation, snapshot_ids};
+use super::period::StatePoint;
+use super::reader::CopyReader;
+use super::{LogCopy, Series};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::offset_set::OffsetSet;
+use crate::base::sort::sort_by_key;
+use crate::image::State;
+use crate::log::{
+    Batch, BatchHeader, BatchSource, BridgedGap, FileKind, JoinedBatch, JoinedParts, Log, LogFile,
+    Moment, MomentRange,
+};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::path::Path;
+use std::sync::Arc;
+
+/// One NoOpRecord is kept in this time, so that an offset still has roughly its time.
+const KEPT_NO_OP_INTERVAL_MS: i64 = 600_000;
+
+/// The history of some copies.
+#[derive(Debug)]
+pub(super) struct JoinedHistory {
+    pub log: Log,
+    /// The indexes of the copies of which every record is history.
+    pub ancestors: BTreeSet<usize>,
+}
+
+/// What was taken from the copies.
+#[derive(Default)]
+struct Harvest {
+    newest: Option<Arc<Log>>,
+    batches: Vec<JoinedBatch>,
+    offsets: OffsetSet,
+    /// By exclusive end. The last of each is in the copy that was opened last.
+    snapshots: BTreeMap<Offset, Vec<Arc<Path>>>,
+    ancestors: BTreeSet<usize>,
+    unrelated: Vec<(usize, String)>,
+    has_unreadable_copy: bool,
+}
+
+impl Series {
+    /// Joins the copy at index `newest` and the older ones, as far as `period` needs them.
+    pub(super) fn join(&self, newest: usize, period: MomentRange) -> Result<JoinedHistory> {
+        // One copy beyond the period shows whether its last records were overwritten.
+        let later_count =
+            self.copies.iter().take_while(|copy| copy.begins_after(period.to)).count();
+        let first = later_count.saturating_sub(1).max(newest);
+
+        let mut harvest = self.harvest(first, period, &mut |_, _| {});
+        if first > newest && (harvest.has_unreadable_copy || !harvest.unrelated.is_empty()) {
+            // Only the way back from the newest copy shows which side of a fork is history.
+            harvest = self.harvest(newest, period, &mut |_, _| {});
+        }
+        self.assemble(harvest)
+    }
+
+    /// Joins all copies, and shows each that can be read to `inspect`.
+    pub(super) fn join_all(
+        &self,
+        inspect: &mut dyn FnMut(&LogCopy, &Arc<Log>),
+    ) -> Result<JoinedHistory> {
+        self.assemble(self.harvest(0, MomentRange::default(), inspect))
+    }
+
+    fn harvest(
+        &self,
+        first: usize,
+        period: MomentRange,
+        inspect: &mut dyn FnMut(&LogCopy, &Arc<Log>),
+    ) -> Harvest {
+        let mut harvest = Harvest::default();
+        let mut lineage = Lineage::default();
+        for (index, copy) in self.copies.iter().enumerate().skip(first) {
+            let Some(log) = self.open_or_leave_out(copy) else {
+                harvest.has_unreadable_copy = true;
+                continue;
+            };
+            inspect(copy, &log);
+
+            let end = match lineage.add(&log, &copy.period) {
+                Relation::Ancestor => {
+                    harvest.ancestors.insert(index);
+                    Offset(i64::MAX)
+                }
+                Relation::OverwrittenFrom(offset) => offset,
+                Relation::Unrelated(reason) => {
+                    harvest.unrelated.push((index, reason));
+                    continue;
+                }
+            };
+            harvest.take_batches(&log, end, period.to);
+            harvest.note_snapshots(copy, &log);
+            harvest.newest.get_or_insert(log);
+
+            let start = copy.period.latest.first;
+            if copy.period.is_intact && period.from.is_some_and(|from| start.is_before(from)) {
+                break;
+            }
+        }
+        harvest
+    }
+
+    fn assemble(&self, mut harvest: Harvest) -> Result<JoinedHistory> {
+        for (index, reason) in harvest.unrelated {
+            self.reader.leave_out(&self.copies[index].path, reason);
+        }
+        let Some(newest) = harvest.newest else {
+            let path = &*self.copies[0].path;
+            self.reader.open(path)?;
+            return Err(Error::new(ErrorKind::NoMetadata, Location::file(path)));
+        };
+
+        sort_by_key(&mut harvest.batches, |batch| batch.last_offset);
+        let mut assembler = Assembler {
+            newest: &newest,
+            pending: harvest.batches.into(),
+            parts: JoinedParts::default(),
+            stretch_snapshot: None,
+            stretch: Vec::new(),
+        };
+        assembler.extend_stretch();
+        for (end, paths) in &harvest.snapshots {
+            if *end > assembler.stretch_end()
+                && let Some(snapshot) = open_intact_snapshot(&self.reader, paths)
+            {
+                assembler.begin_stretch(snapshot, *end);
+                assembler.extend_stretch();
+            }
+        }
+
+        let parts =
+            JoinedParts { has_ordinal_offsets: self.has_ordinal_offsets, ..assembler.finish() };
+        Ok(JoinedHistory { log: newest.join(parts), ancestors: harvest.ancestors })
+    }
+}
+
+impl Harvest {
+    /// Copies the batches below `end` that no newer copy had. The last one up to `moment` is kept
+    /// in any case.
+    fn take_batches(&mut self, log: &Log, end: Offset, moment: Option<Moment>) {
+        let snapshot_ends: BTreeSet<_> = snapshot_ids(log).map(|(end, _)| end).collect();
+        let known = &self.offsets;
+        let mut wanted = log
+            .applicable_batches()
+            .filter(|batch| batch.header.next_offset() <= end && !is_known(known, batch))
+            .peekable();
+
+        let mut taken: Vec<JoinedBatch> = Vec::new();
+        let mut first_skipped = None;
+        let mut is_after_no_op = false;
+        while let Some(batch) = wanted.next() {
+            let header = &batch.header;
+            let next = wanted.peek().filter(|next| next.header.base_offset == header.next_offset());
+            let is_before_no_op =
+                next.is_some_and(|next| is_no_op(next) && !is_between(&batch, moment, next));
+            let is_due = taken.last().is_none_or(|last| {
+                header.max_timestamp.millis_since(last.time) >= KEPT_NO_OP_INTERVAL_MS
+            });
+
+            // The ends of an idle time show how long there was no leader.
+            let is_inside_idle_time = is_after_no_op && is_before_no_op;
+            is_after_no_op = is_before_no_op && is_no_op(&batch);
+            if is_inside_idle_time && !is_due && !snapshot_ends.contains(&header.base_offset) {
+                first_skipped.get_or_insert(header.base_offset);
+                continue;
+            }
+
+            let first_offset = first_skipped.take().unwrap_or(header.base_offset);
+            taken.push(JoinedBatch {
+                file: Arc::clone(&batch.file.path),
+                source: BatchSource { position: batch.position(), first_offset },
+                last_offset: header.last_offset(),
+                time: header.max_timestamp,
+                bytes: batch.bytes().into(),
+            });
+        }
+        drop(wanted);
+
+        let added = taken.iter().map(|batch| batch.source.first_offset..batch.last_offset.plus(1));
+        self.offsets = self.offsets.union(&added.collect());
+        self.batches.append(&mut taken);
+    }
+
+    fn note_snapshots(&mut self, copy: &LogCopy, log: &Log) {
+        if log.dir().is_none() {
+            let end = copy.period.end().offset.plus(1);
+            self.snapshots.entry(end).or_default().push(copy.path.as_path().into());
+            return;
+        }
+        for path in log.snapshot_paths() {
+            let kind = FileKind::from_finished_snapshot_path(path);
+            if let Some(end) = kind.and_then(FileKind::snapshot_end) {
+                self.snapshots.entry(end).or_default().push(Arc::clone(path));
+            }
+        }
+    }
+}
+
+fn is_known(offsets: &OffsetSet, batch: &Batch<'_>) -> bool {
+    let ranges = offsets.ranges();
+    let index = ranges.partition_point(|range| range.end <= batch.header.base_offset);
+    ranges.get(index).is_some_and(|range| range.start <= batch.header.last_offset())
+}
+
+fn is_no_op(batch: &Batch<'_>) -> bool {
+    !batch.header.is_control() && batch.records().all(|it| it.is_ok_and(|it| it.is_no_op()))
+}
+
+fn is_between(batch: &Batch<'_>, moment: Option<Moment>, next: &Batch<'_>) -> bool {
+    let Some(moment) = moment else { return false };
+    let [start, next_start] = [batch, next]
+        .map(|it| StatePoint::new(it.header.base_offset, Some(it.header.max_timestamp)));
+    !start.is_after(moment) && next_start.is_after(moment)
+}
+
+/// What a damaged snapshot lacks would look like a deletion, so it is never used.
+fn open_intact_snapshot(reader: &CopyReader, paths: &[Arc<Path>]) -> Option<Log> {
+    for path in paths.iter().rev() {
+        match reader.open(path) {
+            Ok(log) if is_intact_snapshot(&log) => return Some(log),
+            Ok(_) => reader.leave_out(path, "the snapshot is damaged".to_owned()),
+            Err(error) => reader.leave_out(path, error.kind().to_string()),
+        }
+    }
+    None
+}
+
+fn is_intact_snapshot(log: &Log) -> bool {
+    log.snapshot().is_some_and(|file| file.has_footer) && log.find_record_loss_defect().is_none()
+}
+
+/// Goes forward through the stretches: a snapshot or offset 0, and the records that follow it.
+struct Assembler<'a> {
+    newest: &'a Log,
+    pending: VecDeque<JoinedBatch>,
+    /// All that precedes the records of the current stretch.
+    parts: JoinedParts,
+    stretch_snapshot: Option<LogFile>,
+    stretch: Vec<JoinedBatch>,
+}
+
+impl Assembler<'_> {
+    /// Exclusive.
+    fn stretch_end(&self) -> Offset {
+        let snapshot_end = self.stretch_snapshot.as_ref().and_then(|it| it.kind.snapshot_end());
+        let records_end = self.stretch.last().map(|batch| batch.last_offset.plus(1));
+        records_end.or(snapshot_end).unwrap_or_default()
+    }
+
+    fn extend_stretch(&mut self) {
+        while let Some(mut batch) = self.pending.pop_front() {
+            let end = self.stretch_end();
+            if batch.source.first_offset > end {
+                self.pending.push_front(batch);
+                return;
+            }
+            if batch.last_offset >= end {
+                if let Ok(header) = BatchHeader::parse(&batch.bytes) {
+                    batch.source.first_offset = end.min(header.base_offset);
+                }
+                self.stretch.push(batch);
+            }
+        }
+    }
+
+    /// Ends the current stretch, and leads across the gap to a snapshot with this exclusive end.
+    fn begin_stretch(&mut self, snapshot: Log, end: Offset) {
+        let Some(mut file) = snapshot.snapshot().cloned() else { return };
+        let epoch = file.kind.epoch().unwrap_or_default();
+        file.kind = FileKind::Snapshot { snapshot_end: end, epoch };
+
+        let before = self.read_committed_state();
+        let snapshot_time = self.stretch_snapshot.as_ref().and_then(|it| it.last_contained_time);
+        match self.stretch.last().map(|batch| batch.time).or(snapshot_time) {
+            None => self.parts.snapshot = Some(file.clone()),
+            Some(from) => {
+                let gap = BridgedGap {
+                    first_offset: self.stretch_end(),
+                    last_offset: end.plus(-1),
+                    from,
+                    to: file.last_contained_time.unwrap_or(Timestamp(-1)),
+                };
+                let after = State::read(Arc::new(snapshot));
+                if after.defects().has_damage_errors() {
+                    self.parts.defects.extend(after.defects().clone());
+                }
+                self.parts.batches.append(&mut self.stretch);
+                self.parts.batches.extend(infer_batches(before.image(), after.image(), &file, gap));
+                self.parts.gaps.push(gap);
+            }
+        }
+        self.stretch_snapshot = Some(file);
+    }
+
+    /// The state at the end of the stretch. A transaction that is open there becomes part of the
+    /// gap, since it is unknown how it ended.
+    fn read_committed_state(&mut self) -> State {
+        loop {
+            let parts = JoinedParts {
+                snapshot: self.stretch_snapshot.clone(),
+                batches: self.stretch.clone(),
+                ..JoinedParts::default()
+            };
+            let log = Arc::new(self.newest.join(parts));
+            let state = State::read(Arc::clone(&log));
+
+            let open = state.open_transaction();
+            let Some(begin) = open.and_then(|it| log.batch_of_record(it.begin_record)) else {
+                return state;
+            };
+            self.stretch.retain(|batch| batch.last_offset < begin.header.last_offset());
+        }
+    }
+
+    /// Damage to the newest copy counts as in that copy alone, unless other copies made up for it.
+    fn finish(mut self) -> JoinedParts {
+        let end = self.stretch_end();
+        let mut defects = self.newest.defects().clone();
+        defects.retain_stored(|defect| defect.lost_offsets().is_none_or(|(_, last)| last >= end));
+        self.parts.defects.extend(defects);
+
+        self.parts.batches.append(&mut self.stretch);
+        self.parts.batches.extend(self.pending);
+        self.parts
+    }
+}

@@ -1,0 +1,340 @@
+//! Copies of one cluster from different times, such as nightly backups, as one history.
+//!
+//! A [`Catalog`] knows the period of each copy. As [`LogOptions::series`] it makes the newest copy
+//! reach back through the older ones, so no command has to know about them. A diagnosis is about
+//! the present, and gets only the newest copies.
+
+mod bridge;
+mod join;
+mod lineage;
+mod open;
+mod period;
+mod reader;
+mod receipt;
+
+pub(crate) use period::{BUNDLE_PERIODS, CopyPeriod};
+pub(crate) use receipt::{CopyReceipt, Receipt};
+
+use super::{Evidence, collect};
+use crate::base::ids::Offset;
+use crate::base::sort::sort_by_key;
+use crate::log::{Log, LogOptions, METADATA_DIR, Moment, ServerProperties};
+use itertools::Itertools as _;
+use join::JoinedHistory;
+use lineage::{Lineage, Relation};
+use reader::CopyReader;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap, HashSet};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+/// The copies of the metadata in some paths, by cluster.
+#[derive(Debug)]
+pub struct Catalog {
+    paths: Vec<PathBuf>,
+    reader: Arc<CopyReader>,
+    series: Vec<Series>,
+    /// The index of the series and of the copy, in each series that has more than its newest copy.
+    extended_copies: HashMap<PathBuf, (usize, usize)>,
+}
+
+/// The copies that claim to be of one cluster. Their records decide when they are joined.
+#[derive(Debug)]
+pub struct Series {
+    /// Never empty, the newest first.
+    copies: Vec<LogCopy>,
+    /// Whether all are snapshots that have lost their names, and with them their offsets.
+    has_ordinal_offsets: bool,
+    reader: Arc<CopyReader>,
+    undisputed_newest: OnceLock<Option<usize>>,
+    complete_history: Mutex<Option<Arc<JoinedHistory>>>,
+}
+
+#[derive(Clone, Debug)]
+struct LogCopy {
+    /// A metadata directory or a snapshot.
+    path: PathBuf,
+    period: CopyPeriod,
+}
+
+impl LogCopy {
+    fn begins_after(&self, moment: Option<Moment>) -> bool {
+        moment.is_some_and(|moment| self.period.start().is_after(moment))
+    }
+
+    fn has_offsets(&self) -> bool {
+        self.period.end().offset >= Offset(0)
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Catalog {
+    /// Searches the paths. A bundle that begins with its periods is not unpacked.
+    pub fn find(paths: &[PathBuf], options: &LogOptions) -> Self {
+        let (reader, copies) = CopyReader::find_copies(paths, options);
+        let reader = Arc::new(reader);
+
+        // A bare snapshot has no cluster.id. It may belong to the only cluster that has one.
+        let ids = copies.iter().filter_map(|copy| copy.period.cluster_id.clone());
+        let only_id = ids.unique().exactly_one().ok();
+        let mut by_cluster: BTreeMap<_, Vec<LogCopy>> = BTreeMap::new();
+        for copy in copies {
+            let id = copy.period.cluster_id.clone().or_else(|| only_id.clone());
+            by_cluster.entry(id).or_default().push(copy);
+        }
+        let series: Vec<_> =
+            by_cluster.into_values().map(|copies| Series::new(copies, &reader)).collect();
+
+        let mut extended_copies = HashMap::new();
+        for (series_index, one) in series.iter().enumerate().filter(|(_, it)| it.adds_history()) {
+            for (index, copy) in one.copies.iter().enumerate() {
+                extended_copies.insert(copy.path.clone(), (series_index, index));
+            }
+        }
+        Self { paths: paths.to_vec(), reader, series, extended_copies }
+    }
+
+    /// The cluster that most of the copies are of, if they are from different times.
+    pub fn main_series(&self) -> Option<&Series> {
+        let count: usize = self.series.iter().map(Series::copy_count).sum();
+        let main = self.series.iter().find(|series| series.copy_count() * 2 > count)?;
+        let has_rival = self.series.iter().filter(|series| series.repeats_a_node()).count() > 1;
+        (!has_rival && (main.repeats_a_node() || main.adds_history())).then_some(main)
+    }
+
+    /// The log directory, metadata directory or snapshot of every copy.
+    pub(crate) fn copy_dirs(&self) -> impl Iterator<Item = &Path> {
+        let copies = self.series.iter().flat_map(|series| &series.copies);
+        copies.map(|LogCopy { path, period }| match path.parent() {
+            Some(log_dir) if period.node_id.is_some() && path.ends_with(METADATA_DIR) => log_dir,
+            _ => path,
+        })
+    }
+
+    /// A sentence for each copy that was found so far not to be part of a history.
+    pub(crate) fn describe_left_out(&self) -> Vec<String> {
+        if !self.series.iter().any(|series| series.repeats_a_node() || series.adds_history()) {
+            return Vec::new();
+        }
+        let left_out = self.reader.left_out();
+        left_out.iter().map(|(path, reason)| describe_left_out(path, reason)).collect()
+    }
+
+    /// The same for the copies of all clusters but one.
+    pub(crate) fn describe_other_clusters(&self, main: &Series) -> Vec<String> {
+        let mut notes = Vec::new();
+        for series in self.series.iter().filter(|series| !std::ptr::eq(*series, main)) {
+            for copy in &series.copies {
+                let reason = match &copy.period.cluster_id {
+                    Some(id) => format!("it is of another cluster, {id}"),
+                    None => "it could be of any of the clusters here".to_owned(),
+                };
+                notes.push(describe_left_out(&copy.path, &reason));
+            }
+        }
+        notes
+    }
+
+    /// Like [`collect`], but without the copies that newer ones have superseded. These would look
+    /// like nodes that have fallen behind.
+    pub(crate) fn collect_newest(
+        &self,
+        configs: &[ServerProperties],
+        options: &LogOptions,
+    ) -> Evidence {
+        let mut selection = PathSelection::default();
+        for series in &self.series {
+            for copy in &series.copies {
+                if series.is_superseded(copy) {
+                    selection.above_superseded.extend(copy.path.ancestors());
+                } else {
+                    selection.above_current.extend(copy.path.ancestors());
+                }
+            }
+        }
+        for path in &self.paths {
+            selection.add(path, options);
+        }
+
+        let mut evidence = collect(&selection.paths, configs, options);
+        if selection.above_superseded.is_empty() {
+            return evidence;
+        }
+        evidence.non_kafka_path_errors.retain(|error| {
+            self.paths.iter().any(|path| error.location().file.as_deref() == Some(path))
+        });
+        for cluster in &mut evidence.clusters {
+            let path = cluster.best_node().log.path();
+            if let Some(series) = self.series.iter().find(|series| series.contains(path)) {
+                let superseded = series.copies.iter().filter(|copy| series.is_superseded(copy));
+                cluster.superseded_copy_count = superseded.count();
+            }
+        }
+        evidence
+    }
+}
+
+fn describe_left_out(path: &Path, reason: &str) -> String {
+    format!("{} is left out of the history: {reason}", path.display())
+}
+
+/// Leaves out each directory that has only superseded copies, with the disks and configs in it.
+#[derive(Default)]
+struct PathSelection<'a> {
+    above_superseded: HashSet<&'a Path>,
+    above_current: HashSet<&'a Path>,
+    paths: Vec<PathBuf>,
+}
+
+impl PathSelection<'_> {
+    fn add(&mut self, path: &Path, options: &LogOptions) {
+        if !self.above_superseded.contains(path) {
+            self.paths.push(path.to_owned());
+            return;
+        }
+        if !self.above_current.contains(path) {
+            return;
+        }
+
+        let storage = options.open_storage(path).unwrap_or_default();
+        let is_log_dir = storage.is_file(&path.join("meta.properties"));
+        match storage.list(path) {
+            Ok(children) if !is_log_dir => {
+                for child in children.iter().sorted() {
+                    let is_regular = storage.is_dir(child) || storage.is_file(child);
+                    if is_regular && !child.ends_with("lost+found") {
+                        self.add(child, options);
+                    }
+                }
+            }
+            _ => self.paths.push(path.to_owned()),
+        }
+    }
+}
+
+impl Series {
+    fn new(mut copies: Vec<LogCopy>, reader: &Arc<CopyReader>) -> Self {
+        let has_ordinal_offsets = !copies.iter().any(LogCopy::has_offsets);
+        if has_ordinal_offsets {
+            sort_by_key(&mut copies, |copy| (copy.period.epoch, copy.period.end().time_ms));
+            for (copy, number) in copies.iter_mut().zip(1..) {
+                copy.period.latest.first.offset = Offset(number);
+                copy.period.latest.last.offset = Offset(number);
+            }
+        }
+        for copy in copies.extract_if(.., |copy| !copy.has_offsets()) {
+            let reason = "only the name that Kafka gave a snapshot has its offset";
+            reader.leave_out(&copy.path, reason.to_owned());
+        }
+
+        // Raft orders logs by epoch and offset. One that is ahead of a much later copy is from
+        // before the cluster was formatted again or restored.
+        let latest = copies.iter().map(|copy| &copy.period).max_by_key(|it| it.end().time_ms);
+        let latest = latest.cloned();
+        sort_by_key(&mut copies, |LogCopy { path, period }| {
+            let is_recent = !latest.as_ref().is_some_and(|it| it.ends_long_after(period));
+            let end = (is_recent, period.epoch, period.end().offset);
+            (Reverse(end), period.start().offset, path.clone())
+        });
+
+        Self {
+            copies,
+            has_ordinal_offsets,
+            reader: Arc::clone(reader),
+            undisputed_newest: OnceLock::new(),
+            complete_history: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn copy_count(&self) -> usize {
+        self.copies.len()
+    }
+
+    pub(crate) fn contains(&self, path: &Path) -> bool {
+        self.copies.iter().any(|copy| copy.path == path)
+    }
+
+    /// Whether there are states from before the newest copy.
+    fn adds_history(&self) -> bool {
+        let newest = &self.copies[self.newest_intact_index()].period;
+        if self.copies.len() == 1 {
+            return !newest.earlier.is_empty() && newest.ranges().all(|it| it.first == it.last);
+        }
+        self.copies.iter().any(|copy| copy.period.start().offset < newest.latest.first.offset)
+    }
+
+    /// Whether a node is here at several times. One copy of each node is a quorum, however far
+    /// apart their logs end.
+    pub(crate) fn repeats_a_node(&self) -> bool {
+        let has_ids = self.copies.iter().any(|copy| copy.period.node_id.is_some());
+        let mut newest_by_node = HashMap::new();
+        for LogCopy { period, .. } in &self.copies {
+            let newest = *newest_by_node.entry(period.node_id).or_insert(period);
+            if newest.ends_long_after(period) && period.node_id.is_some() == has_ids {
+                return true;
+            }
+        }
+        false
+    }
+
+    fn newest_intact_index(&self) -> usize {
+        self.copies.iter().position(|copy| copy.period.is_intact).unwrap_or(0)
+    }
+
+    /// The newest intact copy, according to the periods alone.
+    pub fn newest_path(&self) -> &Path {
+        &self.copies[self.newest_intact_index()].path
+    }
+
+    /// Whether a moment is before the newest copy begins.
+    pub(crate) fn is_past(&self, moment: Option<Moment>) -> bool {
+        self.adds_history() && self.copies[self.newest_intact_index()].begins_after(moment)
+    }
+
+    /// The newest intact copy that can be read. `None` for a quorum, and if the latest copies
+    /// contradict each other: only a diagnosis can choose among those.
+    pub(crate) fn undisputed_newest_path(&self) -> Option<&Path> {
+        Some(&self.undisputed_newest()?.path)
+    }
+
+    fn undisputed_newest(&self) -> Option<&LogCopy> {
+        let index = self.undisputed_newest.get_or_init(|| self.find_undisputed_newest());
+        self.copies.get((*index)?)
+    }
+
+    fn find_undisputed_newest(&self) -> Option<usize> {
+        if !self.repeats_a_node() {
+            return None;
+        }
+
+        let mut lineage = Lineage::default();
+        let mut newest = None;
+        for (index, copy) in self.copies.iter().enumerate().skip(self.newest_intact_index()) {
+            let Some(log) = self.open_or_leave_out(copy) else { continue };
+            if lineage.add(&log, &copy.period) != Relation::Ancestor {
+                return None;
+            }
+            if self.copies[*newest.get_or_insert(index)].period.ends_long_after(&copy.period) {
+                break;
+            }
+        }
+        newest
+    }
+
+    fn is_superseded(&self, copy: &LogCopy) -> bool {
+        self.undisputed_newest().is_some_and(|newest| newest.period.ends_long_after(&copy.period))
+    }
+
+    fn open_or_leave_out(&self, copy: &LogCopy) -> Option<Arc<Log>> {
+        match self.reader.open(&copy.path) {
+            Ok(log) => Some(Arc::new(log)),
+            Err(error) => {
+                self.reader.leave_out(&copy.path, error.kind().to_string());
+                None
+            }
+        }
+    }
+}

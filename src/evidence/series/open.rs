@@ -1,0 +1,139 @@
+//! Answers [`Log::open`] from other copies: the history, and the state at an earlier moment.
+
+use super::join::JoinedHistory;
+use super::period::StatePoint;
+use super::{Catalog, Series, lock};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::Offset;
+use crate::log::{BaseSnapshot, CopySeries, Log, LogOptions, Moment, MomentRange, OffsetRange};
+use std::path::Path;
+use std::sync::Arc;
+
+impl CopySeries for Catalog {
+    fn open(&self, path: &Path, options: &LogOptions) -> Option<Result<Log>> {
+        let (series, index) = self.locate(path)?;
+        let period = &series.copies[index].period;
+        let at = match options.at {
+            // That is the offset of the state of a snapshot without a name.
+            Some(Moment::Offset(Offset(-1))) if series.has_ordinal_offsets => {
+                Some(Moment::Offset(period.end().offset))
+            }
+            at => at,
+        };
+
+        if options.base == BaseSnapshot::EarliestWithDeleted {
+            return Some(series.open_history(index, at, options.period));
+        }
+        let at = at.filter(|at| period.latest.first.is_after(*at))?;
+        Some(series.open_past_state(index, at, options.base))
+    }
+
+    fn extends(&self, path: &Path) -> bool {
+        self.locate(path).is_some()
+    }
+
+    fn available_offsets(&self, path: &Path) -> Vec<OffsetRange> {
+        let Some((series, index)) = self.locate(path) else { return Vec::new() };
+        let ranges = series.copies[index..].iter().flat_map(|copy| copy.period.ranges());
+        ranges.map(|range| range.to_offsets()).collect()
+    }
+}
+
+impl Catalog {
+    fn locate(&self, path: &Path) -> Option<(&Series, usize)> {
+        let &(series, copy) = self.extended_copies.get(path)?;
+        Some((&self.series[series], copy))
+    }
+}
+
+impl Series {
+    fn open_history(&self, index: usize, at: Option<Moment>, period: MomentRange) -> Result<Log> {
+        if period != MomentRange::default() {
+            let history = self.join(index, MomentRange { to: at.or(period.to), ..period })?;
+            return self.cut(&history.log, at);
+        }
+
+        let known = lock(&self.complete_history).clone();
+        if let Some(history) = known.filter(|history| history.ancestors.contains(&index)) {
+            return self.cut(&history.log, at);
+        }
+
+        // Without a moment, the history of an old copy continues in the newer ones.
+        let newest = self.newest_intact_index().min(index);
+        let end = self.copies[newest].period.end();
+        if at.is_none_or(|at| !end.is_after(at)) {
+            let history = Arc::new(self.join(newest, MomentRange::default())?);
+            *lock(&self.complete_history) = Some(Arc::clone(&history));
+            if history.ancestors.contains(&index) {
+                return self.cut(&history.log, at);
+            }
+        }
+
+        let history = self.join(index, MomentRange { from: None, to: at })?;
+        self.cut(&history.log, at)
+    }
+
+    /// Opens the newest copy that has the state, so that the answer is about real files.
+    fn open_past_state(&self, index: usize, at: Moment, base: BaseSnapshot) -> Result<Log> {
+        let JoinedHistory { log, ancestors } =
+            self.join(index, MomentRange { from: Some(at), to: Some(at) })?;
+        let offset = self.resolve(&log, at)?;
+        let gap = log.bridged_gaps().iter().copied().find(|gap| {
+            gap.first_offset == offset.plus(1)
+                && StatePoint::new(offset, Some(gap.from)).is_before(at)
+        });
+
+        let mut copies = ancestors.iter().map(|index| &self.copies[*index]);
+        let state = match copies.find(|copy| copy.period.has_state_at(offset)) {
+            Some(copy) if self.has_ordinal_offsets => {
+                let time = Moment::Time(copy.period.end().time());
+                self.reader.open_at(&copy.path, Some(time), base)?
+            }
+            Some(copy) => self.reader.open_at(&copy.path, Some(Moment::Offset(offset)), base)?,
+            // One copy has the snapshot, and another the records.
+            None => log.with_cutoff(Some(offset)),
+        };
+        Ok(state.into_past_state(gap))
+    }
+
+    fn cut(&self, log: &Log, at: Option<Moment>) -> Result<Log> {
+        let cutoff = at.map(|at| self.resolve(log, at)).transpose()?;
+        Ok(log.with_cutoff(cutoff))
+    }
+
+    /// The last offset of the state at a moment. A time in a gap gives the state before the gap.
+    fn resolve(&self, log: &Log, at: Moment) -> Result<Offset> {
+        let first = log.available_offsets().first().copied();
+        let first = first.map(|range| StatePoint::new(range.first, range.first_time));
+        let Some(first) = first else { return Err(self.unavailable(at, "no copy has a state")) };
+        if first.is_after(at) {
+            let reason = format!(
+                "the earliest available state is at offset {}, {}",
+                first.offset,
+                Moment::Time(first.time())
+            );
+            return Err(self.unavailable(at, &reason));
+        }
+
+        let offset = log.last_offset_at(at).unwrap_or(first.offset);
+        for gap in log.bridged_gaps() {
+            if (gap.first_offset..gap.last_offset).contains(&offset) {
+                let reason =
+                    format!("no copy has offsets {} to {}", gap.first_offset, gap.last_offset);
+                return Err(self.unavailable(at, &reason));
+            }
+        }
+        Ok(offset)
+    }
+
+    fn unavailable(&self, at: Moment, reason: &str) -> Error {
+        let mut dirs = self.copies[0].path.ancestors();
+        let dir = dirs.find(|dir| self.copies.iter().all(|copy| copy.path.starts_with(dir)));
+        let dir = dir.filter(|dir| *dir != Path::new(""));
+        let message = format!("{at} is not available: {reason}");
+        Error::new(
+            ErrorKind::MomentUnavailable(message),
+            dir.map(Location::file).unwrap_or_default(),
+        )
+    }
+}

@@ -1,0 +1,192 @@
+//! Finds and opens copies, with only a few archives unpacked at a time.
+
+use super::period::{BUNDLE_HEAD_BYTES, CopyPeriod};
+use super::{LogCopy, lock};
+use crate::base::error::{Error, Result};
+use crate::evidence::{Manifest, open_unless_damaged_bundle};
+use crate::log::{BaseSnapshot, DirListing, Log, LogOptions, Moment, MomentRange, discover};
+use crate::source::{ArchiveCache, Storage};
+use std::collections::{BTreeMap, HashSet, VecDeque};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+
+/// Up to this many archives stay unpacked, and are shared with the rest of the command.
+const MAX_SHARED_ARCHIVES: usize = 8;
+/// How many of a greater number stay unpacked.
+const MAX_RECENT_ARCHIVES: usize = 3;
+
+#[derive(Debug)]
+pub(super) struct CopyReader {
+    options: LogOptions,
+    shares_archives: bool,
+    recent_archives: Mutex<VecDeque<(PathBuf, ArchiveCache)>>,
+    /// The manifests that matched their files, by path.
+    verified_bundles: Mutex<BTreeMap<PathBuf, VerifiedBundle>>,
+    /// Why each of these paths is not part of a history.
+    left_out: Mutex<BTreeMap<PathBuf, String>>,
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct VerifiedBundle {
+    /// As in RFC 3339.
+    pub created: String,
+    pub is_masked: bool,
+}
+
+impl CopyReader {
+    /// Searches the paths. A single directory is not even opened, unless it has only snapshots.
+    pub(super) fn find_copies(paths: &[PathBuf], options: &LogOptions) -> (Self, Vec<LogCopy>) {
+        let sources = find_sources(paths);
+        let file_count = sources.iter().filter(|path| Storage::Disk.is_file(path)).count();
+        let reader = Self {
+            options: LogOptions {
+                at: None,
+                base: BaseSnapshot::Newest,
+                follow: false,
+                series: None,
+                period: MomentRange::default(),
+                ..options.clone()
+            },
+            shares_archives: file_count <= MAX_SHARED_ARCHIVES,
+            recent_archives: Mutex::default(),
+            verified_bundles: Mutex::default(),
+            left_out: Mutex::default(),
+        };
+
+        let mut copies = Vec::new();
+        for source in &sources {
+            if let Err(error) = reader.add_copies(source, sources.len() == 1, &mut copies) {
+                reader.leave_out(source, error.kind().to_string());
+            }
+        }
+        (reader, copies)
+    }
+
+    fn add_copies(&self, source: &Path, is_alone: bool, copies: &mut Vec<LogCopy>) -> Result<()> {
+        if let Ok((head, _)) = Storage::Disk.head_and_size(source, BUNDLE_HEAD_BYTES)
+            && let Some(periods) = CopyPeriod::read_from_bundle(&head)
+        {
+            for (name, period) in periods {
+                copies.push(LogCopy { path: source.join(name), period });
+            }
+            return Ok(());
+        }
+
+        let options = self.options_for(source);
+        let storage = open_unless_damaged_bundle(source, &options)?;
+        let mut paths = vec![source.to_owned()];
+        if storage.archive().is_some() && storage.is_dir(source) {
+            let found = discover(&storage, source)?;
+            paths = [found.metadata_dirs, found.single_files].concat();
+        }
+        if let [path] = paths.as_slice()
+            && is_alone
+            && !has_only_snapshots(&storage, path)
+            && Manifest::find_above(&storage, path).is_none()
+        {
+            return Ok(());
+        }
+
+        for path in paths {
+            match Log::open(&path, &options).map(|log| CopyPeriod::of_log(&log)) {
+                Ok(Some(period)) => copies.push(LogCopy { path, period }),
+                Ok(None) => {}
+                Err(error) => self.leave_out(&path, error.kind().to_string()),
+            }
+        }
+        Ok(())
+    }
+
+    fn options_for(&self, path: &Path) -> LogOptions {
+        let mut options = self.options.clone();
+        if self.shares_archives {
+            return options;
+        }
+
+        let archive = enclosing_file(path).unwrap_or(path);
+        let mut recent = lock(&self.recent_archives);
+        let known = recent.iter().position(|(other, _)| other == archive);
+        let known = known.and_then(|index| recent.remove(index));
+        options.archives = known.map(|(_, cache)| cache).unwrap_or_default();
+        recent.push_front((archive.to_owned(), options.archives.clone()));
+        recent.truncate(MAX_RECENT_ARCHIVES);
+        options
+    }
+
+    pub(super) fn storage(&self, path: &Path) -> Storage {
+        self.options_for(path).open_storage(path).unwrap_or_default()
+    }
+
+    /// Opens a copy or one of its snapshots. Fails if its bundle is damaged or was changed.
+    pub(super) fn open(&self, path: &Path) -> Result<Log> {
+        self.open_at(path, None, BaseSnapshot::Newest)
+    }
+
+    pub(super) fn open_at(
+        &self,
+        path: &Path,
+        at: Option<Moment>,
+        base: BaseSnapshot,
+    ) -> Result<Log> {
+        // A bundle that is cut short may have lost the very member that is asked for.
+        let options = LogOptions { at, base, ..self.options_for(path) };
+        let storage = open_unless_damaged_bundle(enclosing_file(path).unwrap_or(path), &options)?;
+        self.verify_bundle(&storage, path)?;
+        Log::open(path, &options)
+    }
+
+    /// Checks the bundle around a path against its manifest, once. `None` outside a bundle.
+    pub(super) fn verify_bundle(
+        &self,
+        storage: &Storage,
+        path: &Path,
+    ) -> Result<Option<VerifiedBundle>> {
+        let Some(manifest_path) = Manifest::find_above(storage, path) else { return Ok(None) };
+        if let Some(bundle) = lock(&self.verified_bundles).get(&manifest_path) {
+            return Ok(Some(bundle.clone()));
+        }
+
+        let manifest = Manifest::load_and_verify_files(storage, &manifest_path)
+            .map_err(|message| Error::io(io::Error::other(message), &manifest_path))?;
+        let bundle = VerifiedBundle { created: manifest.created, is_masked: manifest.masked };
+        lock(&self.verified_bundles).insert(manifest_path, bundle.clone());
+        Ok(Some(bundle))
+    }
+
+    pub(super) fn leave_out(&self, path: &Path, reason: String) {
+        lock(&self.left_out).entry(path.to_owned()).or_insert(reason);
+    }
+
+    pub(super) fn left_out(&self) -> BTreeMap<PathBuf, String> {
+        lock(&self.left_out).clone()
+    }
+}
+
+/// The archive that a path is in, or the file that it names.
+pub(super) fn enclosing_file(path: &Path) -> Option<&Path> {
+    path.ancestors().find(|ancestor| Storage::Disk.is_file(ancestor))
+}
+
+/// The metadata directories, snapshots and archives at or below the paths. None is opened.
+fn find_sources(paths: &[PathBuf]) -> Vec<PathBuf> {
+    let mut sources = Vec::new();
+    for path in paths {
+        match discover(&Storage::Disk, path) {
+            Ok(found) => {
+                sources.extend([found.metadata_dirs, found.single_files, found.archives].concat());
+            }
+            Err(_) if path.ends_with("server.properties") => {}
+            Err(_) => sources.push(path.clone()),
+        }
+    }
+
+    let mut seen = HashSet::new();
+    sources.retain(|path| seen.insert(Storage::Disk.canonical(path)));
+    sources
+}
+
+fn has_only_snapshots(storage: &Storage, dir: &Path) -> bool {
+    DirListing::load(storage, dir)
+        .is_ok_and(|listing| listing.segments.is_empty() && listing.snapshots.len() > 1)
+}

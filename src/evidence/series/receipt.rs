@@ -1,0 +1,161 @@
+//! What `verify` confirms about bundles and series: the files, their periods, and the gaps.
+
+use super::reader::enclosing_file;
+use super::{Catalog, LogCopy, Series};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::problem::{Defects, Severity};
+use crate::evidence::{Manifest, sha256_hex};
+use crate::history::{Coverage, Gap, HistoryBounds, Stretch};
+use crate::image::State;
+use crate::log::Log;
+use crate::source::{SourceBuffers, Storage};
+use serde::Serialize;
+use std::collections::HashMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// The copies of one cluster, and what they cover together.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Receipt {
+    pub cluster_id: Option<String>,
+    /// Oldest first.
+    pub copies: Vec<CopyReceipt>,
+    /// The periods of which every change is on record.
+    pub covered: Vec<Stretch>,
+    /// What is missing between these.
+    pub gaps: Vec<Gap>,
+}
+
+/// One directory, bundle or snapshot.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct CopyReceipt {
+    pub path: String,
+    pub node_id: Option<i32>,
+    /// The time of its earliest state.
+    pub from: Timestamp,
+    /// The time of its last record.
+    pub to: Timestamp,
+    /// Both offsets are null for a snapshot that has lost its name.
+    pub first_offset: Option<Offset>,
+    pub last_offset: Option<Offset>,
+    /// When its bundle was made. Null unless it is in one whose files match their hashes.
+    pub packed: Option<String>,
+    /// Of the archive or snapshot. Null for a directory and, without `--reveal`, for a file that
+    /// is not masked: the hash would confirm a guessed password.
+    pub sha256: Option<String>,
+    /// Why it is damaged, or not part of the history.
+    pub problem: Option<String>,
+    /// Whether a newer copy was diagnosed in its place.
+    pub is_superseded: bool,
+}
+
+impl Catalog {
+    /// Reads every copy of each cluster that is here as a series or in bundles.
+    pub(crate) fn receipts(&self, reveals_secrets: bool) -> Vec<Receipt> {
+        let wanted = self.series.iter().filter(|series| series.needs_receipt());
+        wanted.map(|series| series.receipt(reveals_secrets)).collect()
+    }
+}
+
+impl CopyReceipt {
+    /// Whether something is wrong with it that the diagnosis has not seen.
+    pub(crate) fn has_undiagnosed_problem(&self) -> bool {
+        self.is_superseded && self.problem.is_some()
+    }
+}
+
+impl Series {
+    fn needs_receipt(&self) -> bool {
+        if self.repeats_a_node() || (self.copies.len() == 1 && self.adds_history()) {
+            return true;
+        }
+        self.copies.iter().any(|copy| {
+            let storage = self.reader.storage(&copy.path);
+            Manifest::find_above(&storage, &copy.path).is_some()
+        })
+    }
+
+    fn receipt(&self, reveals_secrets: bool) -> Receipt {
+        let mut inspected = HashMap::new();
+        let mut hashes = HashMap::new();
+        let history = self.join_all(&mut |copy, log| {
+            let receipt = self.inspect(copy, log, reveals_secrets, &mut hashes);
+            inspected.insert(copy.path.clone(), receipt);
+        });
+        let coverage = history.map(|history| Coverage::of_log(&history.log)).unwrap_or_default();
+        let mut gaps = coverage.gaps(HistoryBounds::default());
+        gaps.retain(|gap| gap.from.is_some());
+
+        let left_out = self.reader.left_out();
+        let mut copies = Vec::new();
+        for copy in self.copies.iter().rev() {
+            let mut receipt = inspected.remove(&copy.path).unwrap_or_else(|| self.describe(copy));
+            if let Some((_, reason)) = left_out.iter().find(|(it, _)| it.starts_with(&copy.path)) {
+                receipt.problem = Some(reason.clone());
+            }
+            copies.push(receipt);
+        }
+
+        let cluster_id = self.copies.iter().find_map(|copy| copy.period.cluster_id.clone());
+        Receipt { cluster_id, copies, covered: coverage.stretches, gaps }
+    }
+
+    fn describe(&self, copy: &LogCopy) -> CopyReceipt {
+        let period = &copy.period;
+        let has_offsets = !self.has_ordinal_offsets;
+        CopyReceipt {
+            path: enclosing_file(&copy.path).unwrap_or(&copy.path).display().to_string(),
+            node_id: period.node_id,
+            from: period.start().time(),
+            to: period.end().time(),
+            first_offset: has_offsets.then_some(period.start().offset),
+            last_offset: has_offsets.then_some(period.end().offset),
+            packed: None,
+            sha256: None,
+            problem: None,
+            is_superseded: self.is_superseded(copy),
+        }
+    }
+
+    fn inspect(
+        &self,
+        copy: &LogCopy,
+        log: &Arc<Log>,
+        reveals_secrets: bool,
+        hashes: &mut HashMap<PathBuf, Option<String>>,
+    ) -> CopyReceipt {
+        let mut receipt = self.describe(copy);
+        receipt.problem = if receipt.is_superseded {
+            describe_damage(State::read(Arc::clone(log)).defects())
+        } else {
+            describe_damage(log.defects())
+        };
+
+        let bundle = self.reader.verify_bundle(log.storage(), &copy.path).ok().flatten();
+        let is_bundle_file = log.storage().archive().is_some_and(|archive| archive.is_bundle);
+        let is_masked = is_bundle_file && bundle.as_ref().is_some_and(|it| it.is_masked);
+        if (is_masked || reveals_secrets)
+            && let Some(file) = enclosing_file(&copy.path)
+        {
+            let hash = hashes.entry(file.to_owned()).or_insert_with(|| hash_file(file));
+            receipt.sha256.clone_from(hash);
+        }
+        receipt.packed = bundle.map(|bundle| bundle.created);
+        receipt
+    }
+}
+
+fn describe_damage(defects: &Defects) -> Option<String> {
+    let mut errors = defects.stored().iter().filter(|it| it.severity == Severity::Error);
+    errors.find(|it| it.code.is_data_damage()).map(|it| it.summary.clone())
+}
+
+fn hash_file(path: &Path) -> Option<String> {
+    let buffers = SourceBuffers::default();
+    let buffer = Storage::Disk.load(&buffers, path, true, &mut Defects::default()).ok()?;
+    Some(sha256_hex(buffers.bytes(buffer)))
+}

@@ -1,0 +1,324 @@
+//! Copies of one cluster from different times.
+
+mod laws;
+mod random_copies;
+
+use crate::cli::{RunOutput, arg, codes, items, kraftlens};
+use crate::support::builder::{ALLOW, LogBuilder, acl, batch_bytes, cluster, snapshot};
+use crate::support::large::nights::{self, Day, time, write_log_dir, write_night};
+use crate::support::{case, copy_dir, has_facts, subdirs, walk};
+use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
+use kraftlens::internal::base::problem::Code;
+use kraftlens::internal::evidence::series::Catalog;
+use kraftlens::internal::image::{StepSize, Timeline};
+use kraftlens::internal::log::writer::{segment_name, snapshot_name};
+use kraftlens::internal::log::{LogOptions, Moment};
+use kraftlens::internal::record::record;
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// Runs a command line with the path after its first word.
+fn run(path: &Path, line: &str) -> RunOutput {
+    let mut args: Vec<&str> = line.split(' ').collect();
+    args.insert(1, arg(path));
+    kraftlens(args)
+}
+
+fn text(path: &Path, line: &str) -> String {
+    let output = run(path, line);
+    assert!(output.status < 2, "{line}: {}", output.err);
+    output.out.replace(arg(path), "PATH")
+}
+
+fn ask(path: &Path, line: &str) -> Value {
+    serde_json::from_str(&text(path, &format!("{line} -o json"))).unwrap()
+}
+
+fn event<'a>(history: &'a Value, name: &str, principal: &str) -> Option<&'a Value> {
+    items(&history["events"]).iter().find(|it| it["event"] == name && it["principal"] == principal)
+}
+
+fn is_time(value: &Value, prefix: &str) -> bool {
+    value.as_str().is_some_and(|time| time.starts_with(prefix))
+}
+
+struct Nights {
+    temp: tempfile::TempDir,
+    days: Vec<Day>,
+    dir: PathBuf,
+}
+
+impl Nights {
+    fn new(count: usize, no_ops_per_day: u32) -> Self {
+        let temp = tempfile::tempdir().unwrap();
+        let days: Vec<_> = nights::days(no_ops_per_day).take(count).collect();
+        let dir = temp.path().join("nights");
+        for number in 1..=count {
+            write_night(&dir, number, &days[..number]);
+        }
+        Self { temp, days, dir }
+    }
+
+    fn complete(&self) -> PathBuf {
+        let dir = self.temp.path().join("complete");
+        write_log_dir(&dir, 3001, &self.days);
+        dir
+    }
+
+    fn bundles(&self) -> PathBuf {
+        let dir = self.temp.path().join("bundles");
+        fs::create_dir(&dir).unwrap();
+        for night in subdirs(&self.dir) {
+            let bundle = dir.join(night.file_name().unwrap()).with_extension("tar.gz");
+            text(&night, &format!("bundle --out {}", bundle.display()));
+        }
+        dir
+    }
+
+    fn segment(&self, copy: &str, day: usize) -> PathBuf {
+        let metadata = self.dir.join(copy).join("__cluster_metadata-0");
+        metadata.join(segment_name(self.days[day - 1].start))
+    }
+}
+
+#[test]
+fn directories_and_bundles_answer_like_the_complete_log() {
+    // With one every 3 minutes, most NoOpRecords are left out of the joined log.
+    let nights = Nights::new(5, 480);
+    let complete = nights.complete();
+    let bundles = nights.bundles();
+    for question in [
+        "history -o csv",
+        "history --intervals -o csv",
+        "history --from 2026-01-02 --to 2026-01-03 -o csv",
+        "access --from 2026-01-02 --to 2026-01-03 -o csv",
+        "list acls --columns principal,created -o csv",
+        "tree --at 2026-01-02T12:05:00Z -o kafka",
+        "tree --at 2026-01-01T05:05:00Z -o kafka",
+        "diff --from 2026-01-01T10:00:00Z --to 2026-01-02T23:59:30Z -o csv",
+    ] {
+        let expected = text(&complete, question);
+        assert_eq!(text(&nights.dir, question), expected, "{question}");
+        assert_eq!(text(&bundles, question), expected, "{question}");
+    }
+}
+
+#[test]
+fn a_change_names_its_place_in_a_real_file() {
+    let nights = Nights::new(5, 480);
+    let [expected, actual] = [nights.complete(), nights.dir.clone()].map(|path| {
+        let history = ask(&path, "history topic:topic-1");
+        items(&history["events"]).iter().find(|it| it["event"] == "removed").unwrap().clone()
+    });
+    assert_eq!(
+        actual["originFile"],
+        arg(&nights.segment("day-004", 3)).replace(arg(&nights.dir), "PATH")
+    );
+    assert_eq!(actual["originPosition"].as_u64().unwrap(), expected["originPosition"]);
+}
+
+#[test]
+fn the_report_and_the_tables_reach_back_and_spare_old_copies() {
+    let nights = Nights::new(5, 4);
+    assert!(text(&nights.dir, "report --out -").contains("User:visitor-1"));
+
+    let tables = nights.temp.path().join("tables");
+    text(&nights.dir, &format!("export -o csv --out {}", tables.display()));
+    let events = fs::read_to_string(&walk(&tables.join("events"))[0]).unwrap();
+    assert!(has_facts(&events, &["acl-removed", "User:visitor-1"]));
+
+    let segment = nights.segment("day-001", 1);
+    assert_eq!(run(&nights.dir, &format!("report --force --out {}", segment.display())).status, 2);
+    assert_eq!(fs::read(segment).unwrap(), nights.days[0].segment);
+}
+
+#[test]
+fn the_timeline_travels_through_all_copies() {
+    let nights = Nights::new(7, 4);
+    let plain = LogOptions::default();
+    let catalog = Arc::new(Catalog::find(std::slice::from_ref(&nights.dir), &plain));
+    let newest = catalog.main_series().unwrap().newest_path();
+    let options = LogOptions { series: Some(catalog.clone()), ..plain.clone() };
+    let (mut series, _) = Timeline::open(newest, options, &()).unwrap();
+    let (mut complete, _) = Timeline::open(&nights.complete(), plain, &()).unwrap();
+
+    for day in [1, 4, 7, 2, 8] {
+        let [actual, expected] = [&mut series, &mut complete].map(|timeline| {
+            let offset = timeline.resolve(Moment::Time(time(day, 725))).unwrap();
+            let point = timeline.state_at(offset, StepSize::Record, &()).unwrap().unwrap();
+            let topics = point.state.image().topics().sorted_by_name().map(|it| it.name().clone());
+            let next = timeline.step(offset, StepSize::Record, true, &());
+            (offset, point.is_end, Vec::from_iter(topics), next)
+        });
+        assert_eq!(actual, expected, "day {day}");
+    }
+}
+
+#[test]
+fn between_snapshots_a_change_has_two_times() {
+    let nights = Nights::new(4, 4);
+    for has_kafka_names in [true, false] {
+        let dir = nights.temp.path().join(format!("snapshots-{has_kafka_names}"));
+        fs::create_dir(&dir).unwrap();
+        for (day, weekday) in nights.days.iter().zip(["thursday", "friday", "saturday", "sunday"]) {
+            let renamed = format!("{weekday}.checkpoint");
+            let name = if has_kafka_names { snapshot_name(day.end, Epoch(1)) } else { renamed };
+            fs::write(dir.join(name), &day.snapshot).unwrap();
+        }
+
+        let history = ask(&dir, "history");
+        let grant = event(&history, "acl-added", "User:service-3").unwrap();
+        assert!(is_time(&grant["notBefore"], "2026-01-02T23:59"), "{grant}");
+        assert!(is_time(&grant["time"], "2026-01-03T23:59"), "{grant}");
+        assert_eq!(event(&history, "acl-added", "User:visitor-3"), None);
+
+        let right = &ask(&dir, "access User:service-3")["rights"][0];
+        assert_eq!([&right["sinceAfter"], &right["since"]], [&grant["notBefore"], &grant["time"]]);
+
+        let question = "access User:visitor-3 topic:topic-3 --operation read --at";
+        assert_eq!(run(&dir, &format!("{question} 2026-01-03T12:05:00Z")).status, 2);
+        assert_eq!(run(&dir, &format!("{question} 2026-01-03T23:59:00Z")).status, 1);
+
+        // A time between two snapshots means the earlier one, and the answer says so.
+        let diff = ask(&dir, "diff --from 2026-01-03T10:30:00Z --only acls");
+        assert_eq!(items(&diff["changes"]).len(), 2);
+        let gap = &diff["gaps"][0];
+        assert_eq!([&gap["from"], &gap["to"]], [&grant["notBefore"], &grant["time"]]);
+    }
+}
+
+#[test]
+fn a_series_is_no_quorum_but_three_nodes_are() {
+    let series = &ask(&Nights::new(4, 4).dir, "audit")["clusters"][0];
+    assert_eq!(series["supersededCopies"], 3);
+    assert!(series["nodes"][0]["path"].as_str().unwrap().contains("day-004"));
+    assert_eq!(codes(series), Vec::<&str>::new());
+    assert_ne!(series["plan"]["safety"], "safe");
+
+    let nights = Nights::new(3, 4);
+    assert_eq!(items(&ask(&nights.dir, "audit")["clusters"][0]["nodes"]).len(), 3);
+    assert!(event(&ask(&nights.dir, "history"), "acl-added", "User:visitor-1").is_some());
+}
+
+#[test]
+fn another_cluster_and_a_fork_are_named_and_not_merged() {
+    let nights = Nights::new(6, 4);
+    let expected = text(&nights.complete(), "history -o csv");
+
+    let stranger = nights.dir.join("stranger");
+    copy_dir(&nights.dir.join("day-006"), &stranger);
+    fs::write(stranger.join("meta.properties"), "version=1\ncluster.id=other\nnode.id=1").unwrap();
+
+    copy_dir(&nights.dir.join("day-002"), &nights.dir.join("clone"));
+    let grant = acl(ALLOW, ("*", 3), ("User:mallory", "*"), 3, 3);
+    let batch = batch_bytes(nights.days[1].end, Epoch(1), time(3, 60), &[grant]);
+    fs::write(nights.segment("clone", 3), batch).unwrap();
+
+    let output = run(&nights.dir, "history -o csv");
+    assert_eq!(output.out, expected);
+    assert!(has_facts(&output.err, &["stranger", "other"]), "{}", output.err);
+    assert!(has_facts(&output.err, &["clone", &nights.days[1].end.to_string()]), "{}", output.err);
+    assert!(!text(&nights.dir, "list acls --at 2026-01-03T02:00:00Z").contains("mallory"));
+}
+
+/// The old copy ends with two grants of epoch 1. The new one has epoch 2 at their offsets, and
+/// begins `lag` offsets after the first of them.
+fn write_copies_with_overwritten_tail(dir: &Path, lag: i64) {
+    let mut records = cluster();
+    records.pop();
+    let mut old = LogBuilder::default();
+    old.append(time(1, 0), &records);
+    old.append(time(1, 1), &[record("NoOpRecord", 0)]);
+    let split = old.end;
+    for id in [1, 2] {
+        old.append(time(1, 2), &[acl(Uuid([id; 16]), ("t", 3), ("User:never", "*"), 3, 3)]);
+    }
+    old.write(&dir.join("old"));
+    let committed = snapshot(Epoch(1), time(1, 0), time(1, 0), &records).finish();
+    fs::write(dir.join("old").join(snapshot_name(split.plus(-1), Epoch(1))), committed).unwrap();
+
+    let mut new = LogBuilder { end: split.plus(lag), ..LogBuilder::default() };
+    let (epoch, minute) = if lag > 0 { (Epoch(2), 3) } else { (Epoch(1), 0) };
+    let name = snapshot_name(new.end, epoch);
+    if lag < 0 {
+        new.append(time(1, 1), &[record("NoOpRecord", 0)]);
+    }
+    new.epoch = Epoch(2);
+    for minute in [3, 4, 5, 600] {
+        new.append(time(1, minute), &[record("NoOpRecord", 0)]);
+    }
+    new.write(&dir.join("new"));
+    let base = snapshot(epoch, time(1, minute), time(1, minute), &records).finish();
+    fs::write(dir.join("new").join(name), base).unwrap();
+}
+
+#[test]
+fn overwritten_records_are_not_history() {
+    for lag in -1..=2 {
+        let dir = tempfile::tempdir().unwrap();
+        write_copies_with_overwritten_tail(dir.path(), lag);
+
+        let history = ask(dir.path(), "history");
+        assert!(event(&history, "acl-added", "User:alice").is_some(), "{lag}");
+        assert_eq!(event(&history, "acl-added", "User:never"), None, "{lag}");
+        assert_eq!(items(&history["gaps"]).is_empty(), lag <= 0, "{lag}");
+        assert!(!text(dir.path(), "list acls --at 2026-01-01T00:02:30Z").contains("never"));
+    }
+}
+
+#[test]
+fn a_disk_that_was_rolled_back_is_no_series() {
+    let path = case("copies/node-reset-to-old-image");
+    assert_eq!(codes(&ask(&path, "audit")["clusters"][0]), [Code::RolledBackVoter.as_str()]);
+    assert_eq!(run(&path, "history").status, 2);
+}
+
+#[test]
+fn an_older_copy_makes_up_for_damage() {
+    let nights = Nights::new(6, 4);
+    let mut segment = nights.days[2].segment.clone();
+    let position = segment.windows(7).position(|bytes| bytes == b"visitor").unwrap();
+    segment[position] ^= 1;
+    fs::write(nights.segment("day-004", 3), segment).unwrap();
+
+    assert_eq!(text(&nights.dir, "history -o csv"), text(&nights.complete(), "history -o csv"));
+    assert_eq!(run(&nights.dir, "verify").status, 1);
+}
+
+#[test]
+fn the_receipt_has_hashes_periods_and_gaps() {
+    let nights = Nights::new(10, 4);
+    let bundles = nights.bundles();
+    let bundle = |number: usize| bundles.join(format!("day-{number:03}.tar.gz"));
+    assert_eq!(run(&bundles, "verify").status, 0);
+
+    let copy = &ask(&bundle(4), "verify")["receipts"][0]["copies"][0];
+    assert_eq!(copy["sha256"], format!("{:x}", Sha256::digest(fs::read(bundle(4)).unwrap())));
+    assert!(is_time(&copy["from"], "2026-01-02T23:59") && is_time(&copy["to"], "2026-01-04T23:59"));
+    assert!(copy["packed"].is_string());
+
+    // Only these two have day 7. They keep their beginning, which has their period.
+    for number in [7, 8] {
+        let bytes = fs::read(bundle(number)).unwrap();
+        fs::write(bundle(number), &bytes[..bytes.len() - 100]).unwrap();
+    }
+    assert_eq!(run(&bundles, "verify").status, 1);
+    let receipt = &ask(&bundles, "verify")["receipts"][0];
+    let damaged = items(&receipt["copies"]).iter().filter(|copy| copy["problem"].is_string());
+    let damaged: Vec<_> = damaged.map(|copy| copy["path"].as_str().unwrap()).collect();
+    assert_eq!(damaged, ["PATH/day-007.tar.gz", "PATH/day-008.tar.gz"]);
+
+    let [gap] = items(&receipt["gaps"]) else { panic!("{receipt}") };
+    let Day { start: Offset(start), end: Offset(end), .. } = nights.days[6];
+    assert_eq!([&gap["firstOffset"], &gap["lastOffset"]], [start, end - 1]);
+
+    // A question about another day does not get as far as the damage.
+    assert!(run(&bundles, "history").err.contains("day-007"));
+    for question in ["history --from 2026-01-02 --to 2026-01-03", "tree --at 2026-01-03"] {
+        let output = run(&bundles, question);
+        assert!(output.out.contains("topic-2") && !output.err.contains("day-00"), "{}", output.err);
+    }
+}
