@@ -100,7 +100,12 @@ impl PageBuilder<'_, '_> {
                 body.note("There are no ACLs. Unless an authorizer is on, everyone has access.");
                 return body;
             }
-            body.note(summarize_rights(&[], &filter, None));
+            if matches!(subject, Subject::User(_)) && filter.scope.principal == Principal::Everyone
+            {
+                body.note("No ACL applies to everyone. Single users may have rights of their own.");
+            } else {
+                body.note(summarize_rights(&[], &filter, None));
+            }
         }
         for note in access_notes(self.derived.access_history(), self.image(), &filter) {
             body.note(note);

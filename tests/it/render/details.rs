@@ -69,6 +69,7 @@ fn name_means_the_newest_topic_and_an_id_any() {
     let first = cat(&records, &[&format!("topic:{T}")]).unwrap();
     assert_has(&first, &["was deleted", "2 partitions ×", "86400000"], &["777"]);
     assert_has(&cat(&records, &["partition:t-0"]).unwrap(), &["was deleted", "broker 1"], &[]);
+    assert_eq!(cat(&records, &["t-0"]), cat(&records, &["partition:t-0"]));
     assert_eq!(cat(&records, &["partition:t-1"]), None);
 }
 
@@ -86,6 +87,7 @@ fn former_brokers_and_users_have_pages_but_unknown_ones_do_not() {
         &["If it stops"],
     );
     assert_has(&cat(&records, &["user:carol"]).unwrap(), &["has no access", "WRITE", "until"], &[]);
+    assert_has(&cat(&records, &["User:*"]).unwrap(), &["No ACL applies"], &["No principal"]);
     for unknown in ["broker:5", "user:carl", "controller:5", "topic:u"] {
         assert_eq!(cat(&records, &[unknown]), None, "{unknown}");
     }

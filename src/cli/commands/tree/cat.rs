@@ -121,13 +121,13 @@ fn show_text<'a>(
         TextPrinter { tree, derived, options, is_first: true, has_printed_page: false };
 
     let mut has_failed = false;
-    for argument in &args.entries.nodes {
+    'arguments: for argument in &args.entries.nodes {
         // Users and deleted objects have a page, but no node.
         printer.options.has_slow_sections = true;
-        if let Some(subject) = named_subject(argument, cwd)
-            && printer.try_print_page(&subject, console)?
-        {
-            continue;
+        for subject in named_subjects(argument, cwd) {
+            if printer.try_print_page(&subject, console)? {
+                continue 'arguments;
+            }
         }
 
         let (nodes, is_missing) =
@@ -153,20 +153,24 @@ fn show_text<'a>(
     Ok(Outcome::failed_if(has_failed))
 }
 
-/// What an argument names, unless it is a path or a pattern. A bare name is a topic.
-fn named_subject(argument: &str, cwd: WorkingDir<'_>) -> Option<Subject> {
+/// What an argument may name, the likelier first. Nothing if it is a path or a pattern.
+fn named_subjects(argument: &str, cwd: WorkingDir<'_>) -> Vec<Subject> {
     let is_pattern = argument != "User:*" && GlobPattern::new(argument).is_some();
     if is_pattern
         || argument.starts_with('/')
         || !cwd.tree.find(&cwd.absolute_path(argument)).is_empty()
     {
-        return None;
+        return Vec::new();
     }
     if argument.contains(':') {
-        Subject::parse(argument)
-    } else {
-        Some(Subject::Topic(argument.into()))
+        return Vec::from_iter(Subject::parse(argument));
     }
+
+    // A bare name is a topic, or else a partition. What exists comes before what was deleted.
+    let mut subjects = vec![Subject::Topic(argument.into())];
+    subjects.extend(Subject::parse(&format!("partition:{argument}")));
+    subjects.sort_by_key(|subject| subject.node(&cwd.tree).is_none());
+    subjects
 }
 
 struct TextPrinter<'p, 'a> {

@@ -29,10 +29,12 @@ struct SubjectView {
     /// None until the view is shown in this state.
     loader: Option<PageLoader>,
     page_view: PageView,
+    /// Whether the tree of this state has the subject, which most commands need.
+    has_node: bool,
 }
 
 pub(crate) fn open(subject: Subject) -> Box<dyn View> {
-    Box::new(SubjectView { subject, loader: None, page_view: PageView::default() })
+    Box::new(SubjectView { subject, loader: None, page_view: PageView::default(), has_node: false })
 }
 
 impl View for SubjectView {
@@ -58,7 +60,7 @@ impl View for SubjectView {
             (Command::Open, None) => {
                 Response::Message("lines with › can be opened; n selects the next one".to_owned())
             }
-            (Command::ToggleShowAll, _) => Response::Go(Target::AllFields),
+            (Command::ToggleShowAll, _) if self.has_node => Response::Go(Target::AllFields),
             _ => {
                 self.page_view.try_move(command, height);
                 Response::Handled
@@ -67,6 +69,7 @@ impl View for SubjectView {
     }
 
     fn update(&mut self, ctx: &Context, size: (usize, usize)) {
+        self.has_node = self.subject.node(&ctx.tree()).is_some();
         let subject = &self.subject;
         let loader =
             self.loader.get_or_insert_with(|| PageLoader::for_subject(subject.clone(), ctx));
@@ -115,8 +118,8 @@ impl View for SubjectView {
     fn own_commands(&self) -> &'static [Command] {
         use Command::{NextMatch, ShowConfigs, ShowPartitions, ToggleShowAll};
         match self.subject {
+            _ if !self.has_node => &[NextMatch],
             Subject::Controller(_) => &[NextMatch, ToggleShowAll],
-            Subject::User(_) => &[NextMatch],
             _ => &[NextMatch, ShowPartitions, ShowConfigs, ToggleShowAll],
         }
     }

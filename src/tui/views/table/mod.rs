@@ -12,6 +12,7 @@ use crate::base::text::{Thousands, capitalize, counted, escape};
 use crate::model::{Field, FieldType, Id, Kind};
 use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
+use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::data::table_file::RowSource;
 use crate::tui::keymap::Command;
@@ -253,7 +254,11 @@ impl View for TableView {
     }
 
     fn selected(&self, ctx: &Context) -> Option<Selection> {
-        self.node_at_line(self.list.cursor(), ctx).map(Selection::Node)
+        Some(match self.node_at_line(self.list.cursor(), ctx)? {
+            // A user has no place in the tree.
+            Node::Object(Id::User(principal)) => Selection::Subject(Subject::User(principal)),
+            node => Selection::Node(node),
+        })
     }
 
     fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
