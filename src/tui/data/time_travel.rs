@@ -315,16 +315,6 @@ fn apply_moves(
                 let (end_offset, notice) = resolve_moment(timeline, from, end, false)?;
                 target = end_offset;
                 message = message.or(notice);
-                // For a time, go to the last real change rather than the last record.
-                let is_time = end.parse::<TimeSpec>().is_ok();
-                if is_time
-                    && let Some(listed) =
-                        timeline.step(target.plus(1), StepSize::Record, false, progress)
-                {
-                    target = listed;
-                    message =
-                        message.or(Some("the last change before that time; J moves to the next"));
-                }
             }
         }
     }

@@ -40,7 +40,7 @@ fn which_topics_were_hit_by_the_outage_saved_as_csv() {
         Vec::from_iter(saved(&mut model, "hit.csv").lines()),
         [
             "topic,was,from,for up to,cause",
-            r#"audit,offline,2026-12-07 16:57:02,"48m, ongoing",broker 2 down"#
+            r#"audit,offline,2026-12-07T16:57:02Z,"48m, ongoing",broker 2 down"#
         ]
     );
 
@@ -81,6 +81,15 @@ fn every_table_is_saved_with_all_rows_and_distinct_column_names() {
         assert!(!names.contains(&""), "{names:?}");
         assert_eq!(rows[0].as_object().unwrap().len(), names.len(), "{names:?}");
     }
+}
+
+#[test]
+fn short_times_are_saved_with_date_and_zone() {
+    let mut model = open_writable(DEMO);
+    keys(&mut model, ":access<Enter>/invoices.v2<Enter>");
+    let rows = saved_rows(&mut model);
+    assert_eq!(rows[0]["since"], "2026-12-07T15:21:30Z");
+    assert_eq!(rows[0]["until"], Value::Null);
 }
 
 #[test]

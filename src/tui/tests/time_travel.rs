@@ -19,7 +19,8 @@ fn keys_travel_in_time() {
         ("K", 234, None),
         ("K", 232, None),
         (":@100<Enter>", 100, None),
-        (":06:05:00<Enter>", 177, Some("J")),
+        // The last record of that second, although it is a NoOp.
+        (":06:05:00<Enter>", 179, None),
         (":end<Enter>", 235, None),
         (":start<Enter>", 0, None),
         ("K", 0, Some("earlier")),
@@ -61,7 +62,11 @@ fn l_goes_to_last_healthy_moment() {
 fn header_keeps_verdict_after_travel() {
     let mut model = open_tree("sample-snapshots/demo", (80, 24));
     keys(&mut model, "3:17:00<Enter>");
-    line_with(&model, &["16:57", "✗ 1 error"]);
+    line_with(&model, &["16:59:32", "✗ 1 error"]);
+
+    // Durations count up to that moment, not up to the last change before it.
+    keys(&mut model, "1:12:50<Enter>");
+    line_with(&model, &["✗ 2", "down 4m"]);
 }
 
 #[test]

@@ -119,6 +119,8 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     let user = Subject::User(right.scope.principal.to_string().into());
     let details = right_details(right, &user, notes);
     ListRow::new(status, &cells)
+        .with_saved_time(3, right.period.since)
+        .with_saved_time(4, right.period.until)
         .with_details(&cells[2], details, acl.as_ref().map(|node| (node, ctx)))
         .with_target(Target::Page(user))
 }

@@ -2,8 +2,9 @@
 //! navigation.
 
 use super::{CustomDetails, Response, Selection, Target, View, split_args};
-use crate::base::text::{Thousands, escape};
+use crate::base::text::{Rfc3339, Thousands, escape};
 use crate::model::Value;
+use crate::model::nodes::EventTime;
 use crate::query::tree::Node;
 use crate::render::Page;
 use crate::render::subject::Subject;
@@ -34,6 +35,8 @@ pub(super) struct ListRow {
     enter_target: Option<Target>,
     /// Whether it only explains a key, so that it is not saved.
     is_hint: bool,
+    /// The times that cells show in short, by column.
+    saved_times: Vec<(usize, EventTime)>,
 }
 
 impl ListRow {
@@ -84,13 +87,29 @@ impl ListRow {
         Self { enter_target: Some(target), ..self }
     }
 
+    /// Gives a file the full time of a cell, with its date and zone.
+    pub(super) fn with_saved_time(mut self, column: usize, time: Option<EventTime>) -> Self {
+        if let Some(time) = time {
+            self.saved_times.push((column, time));
+        }
+        self
+    }
+
     /// The cells for a file.
     fn values(&self, columns: &[Column]) -> Vec<Value> {
         let mut values = Vec::new();
         for (index, column) in columns.iter().enumerate().filter(|(_, column)| !column.is_bar()) {
+            if let Some((_, when)) = self.saved_times.iter().find(|(timed, _)| *timed == index) {
+                let is_known = when.is_exact && when.time.0 >= 0;
+                let text = if is_known { Rfc3339(when.time).to_string() } else { when.to_string() };
+                values.push(Value::Text(text));
+                continue;
+            }
+
             let text = self.grid_row.cells.get(index).map(Line::to_string).unwrap_or_default();
             values.push(match text.replace(',', "").parse() {
                 Ok(number) if column.is_number() => Value::Int(number),
+                _ if text == "-" => Value::Null,
                 _ => value_of_escaped(&text),
             });
         }

@@ -56,7 +56,9 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
                 lifecycle.describe_blocked_upgrades().unwrap_or_default(),
             ]);
         }
-        ListRow::new(status, cells).with_page(Subject::Controller(lifecycle.id), ctx)
+        ListRow::new(status, cells)
+            .with_saved_time(2, lifecycle.state_since)
+            .with_page(Subject::Controller(lifecycle.id), ctx)
     });
     Some(
         Listing::new(rows.collect(), "These files name no controller.")

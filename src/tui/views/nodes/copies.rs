@@ -1,6 +1,6 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
-use crate::base::text::{HumanDuration, Thousands, Utc, UtcNoSuffix, counted};
+use crate::base::text::{HumanDuration, Thousands, Utc, counted};
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::LogCopy;
@@ -66,7 +66,7 @@ fn load(ctx: &Context) -> Listing {
         };
         let end = copy.last_record.as_ref().ok();
         let (offset, time) = end
-            .map(|(offset, time)| (offset.to_string(), UtcNoSuffix(*time).to_string()))
+            .map(|(offset, time)| (offset.to_string(), Utc(*time).to_string()))
             .unwrap_or_default();
         let mut details = Page::default();
         let last_record = copy

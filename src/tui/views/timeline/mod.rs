@@ -11,7 +11,9 @@ use super::records::record_at;
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape, zone_label};
+use crate::history::PointInTime;
 use crate::model::Value;
+use crate::model::nodes::EventTime;
 use crate::render::time_axis::short_time;
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
@@ -66,6 +68,10 @@ struct TimelineView {
 pub(super) fn open() -> Box<dyn View> {
     let grid = Grid::new(event_columns());
     Box::new(TimelineView { grid, ..TimelineView::default() })
+}
+
+fn exact_time(PointInTime { offset, time }: PointInTime) -> EventTime {
+    EventTime { offset, time, is_exact: true, after: None }
 }
 
 fn event_columns() -> Vec<Column> {

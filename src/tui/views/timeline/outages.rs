@@ -5,9 +5,11 @@
 //!  ✗ audit  offline  2026-12-07 16:57:02  48m, ongoing  broker 2 down
 //! ```
 
+use super::exact_time;
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, UtcNoSuffix, counted};
 use crate::history::{Interval, IntervalKind};
+use crate::model::nodes::EventTime;
 use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::EventHistory;
@@ -93,5 +95,6 @@ fn outage_row(topic: &str, outage: &Interval, cause: &str) -> ListRow {
         duration.push_str(", ongoing");
         status = Status::Error;
     }
-    ListRow::new(status, [topic, state, &from, &duration, cause])
+    let start = EventTime { is_exact: !outage.began_before_log, ..exact_time(outage.start) };
+    ListRow::new(status, [topic, state, &from, &duration, cause]).with_saved_time(2, Some(start))
 }
