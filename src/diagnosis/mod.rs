@@ -43,12 +43,17 @@ pub struct DiagnoseOptions {
     /// Whether to decode the records and snapshots that Kafka never loads, however large they are.
     /// This cannot change the plan.
     pub always_reads_every_record: bool,
+    /// Whether to leave those out however small they are, because only the plan is wanted.
+    pub is_only_for_plan: bool,
 }
 
 impl DiagnoseOptions {
     fn reads_every_record(&self, node: &Node) -> bool {
         /// About 250,000 partitions.
         const MAX_FULL_DECODE_BYTES: u64 = 32 << 20;
+        if self.is_only_for_plan {
+            return false;
+        }
         self.always_reads_every_record || log_and_snapshots_size(&node.log) <= MAX_FULL_DECODE_BYTES
     }
 }

@@ -20,7 +20,7 @@ pub use plan_file::{DiskPlan, RecoveryPlan};
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::Evidence;
 use crate::plan::assess_by_hand;
-use crate::plan::repair::choose_repair;
+use crate::plan::repair::{Repair, choose_repair};
 use rayon::prelude::*;
 use serde::Serialize;
 
@@ -72,7 +72,8 @@ impl Recovery {
         if is_wanted || self.may_have_losses() {
             return None;
         }
-        assess_by_hand(cluster.clone(), &DiagnoseOptions::default(), &())?.simpler_repair()
+        let options = DiagnoseOptions { is_only_for_plan: true, ..DiagnoseOptions::default() };
+        assess_by_hand(cluster.clone(), &options, &())?.simpler_repair()
     }
 }
 
@@ -89,21 +90,11 @@ pub fn recover(
     check_exact(evidence)?;
     check_exact(backups)?;
     let mut repair = choose_repair(&evidence.clusters, &backups.clusters, options)?;
-
-    let (end_offset, epoch) = repair.snapshot_id;
-    let metadata_version = repair.features.metadata_version.level;
-    let plan = RecoveryPlan {
-        cluster_id: repair.cluster_id.clone(),
-        end_offset: end_offset.0,
-        epoch: epoch.0,
-        metadata_version,
-        disks: repair.disks.all.par_iter().map(DiskPlan::new).collect::<Result<_, _>>()?,
-        snapshot: snapshot::write_snapshot(&mut repair, options)?,
-    };
+    let plan = write_plan(&mut repair, options)?;
     proof::prove(&plan, &mut repair)?;
 
     let repaired_cluster = RepairedCluster {
-        metadata_version,
+        metadata_version: plan.metadata_version,
         topics: repair.topics.len(),
         partitions: repair.partition_count(),
         is_dynamic: !repair.members.voter_endpoints.is_empty(),
@@ -111,6 +102,18 @@ pub fn recover(
         brokers: repair.members.brokers,
     };
     Ok(Recovery { source: repair.source, repaired_cluster, notes: repair.notes.finish(), plan })
+}
+
+fn write_plan(repair: &mut Repair<'_>, options: &RecoverOptions) -> Result<RecoveryPlan, Refusal> {
+    let (end_offset, epoch) = repair.snapshot_id;
+    Ok(RecoveryPlan {
+        cluster_id: repair.cluster_id.clone(),
+        end_offset: end_offset.0,
+        epoch: epoch.0,
+        metadata_version: repair.features.metadata_version.level,
+        disks: repair.disks.all.par_iter().map(DiskPlan::new).collect::<Result<_, _>>()?,
+        snapshot: snapshot::write_snapshot(repair, options)?,
+    })
 }
 
 /// Refuses unless every file was read as it is on its node.

@@ -153,3 +153,30 @@ fn find_assignment<'r>(
     let index = repair.topics.binary_search_by(|topic| topic.name.cmp(&partition.topic)).ok()?;
     repair.topics[index].partitions.get(&partition.partition)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::evidence::collect;
+    use crate::plan::repair::choose_repair;
+    use crate::recover::{RecoverOptions, write_plan};
+
+    /// Whether the repair of the broken sample passes, after `spoil` has made a wrong choice.
+    fn is_proven(spoil: impl FnOnce(&mut Repair<'_>)) -> bool {
+        let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("sample-snapshots/broken");
+        let evidence = collect(&[sample], &[], &LogOptions::default());
+        let options = RecoverOptions::default();
+        let mut repair = choose_repair(&evidence.clusters, &[], &options).unwrap();
+        spoil(&mut repair);
+        let plan = write_plan(&mut repair, &options).unwrap();
+        prove(&plan, &mut repair).is_ok()
+    }
+
+    #[test]
+    fn wrong_choices_are_refused() {
+        assert!(is_proven(|_| {}));
+        assert!(!is_proven(|repair| repair.topics.retain(|topic| topic.name != "orders")));
+        assert!(!is_proven(|repair| repair.next_producer_id = 0));
+        assert!(!is_proven(|repair| repair.disks.all[0].edits.set_aside.push("orders-1".into())));
+    }
+}

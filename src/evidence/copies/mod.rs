@@ -13,6 +13,7 @@ use crate::evidence::divergence::fork::{Fork, find_fork};
 use crate::evidence::divergence::overlap::overlap;
 use crate::log::ServerProperties;
 use itertools::Itertools;
+use rayon::prelude::*;
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -117,6 +118,9 @@ impl Cluster {
         if cluster.nodes.len() == 1 {
             return cluster;
         }
+        // Choosing the copy to keep replays every log, so do that on all cores first.
+        cluster.nodes.par_iter().for_each(|node| _ = node.state());
+
         let headers = cluster
             .node_indexes()
             .filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));

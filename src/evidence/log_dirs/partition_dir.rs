@@ -11,9 +11,10 @@ use crate::log::{
     parse_log_file_offset,
 };
 use crate::source::{DirEntry, EntryKind, FilePermissions, Storage};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 /// The topic id from a directory's `partition.metadata`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,8 +62,25 @@ pub struct PartitionDir {
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
     pub(super) newest_base_and_has_bytes: Option<(Offset, bool)>,
     /// What its segments show, if they were read. A bundle also records why that failed.
-    #[serde(rename = "bundledLog")]
-    pub summary: Option<Box<std::result::Result<PartitionSummary, String>>>,
+    #[serde(rename = "bundledLog", serialize_with = "write_summary")]
+    #[serde(default, deserialize_with = "read_summary")]
+    pub summary: SharedSummary,
+}
+
+/// Shared, because every simulated edit copies the directories of a disk.
+type SharedSummary = Option<Arc<std::result::Result<PartitionSummary, String>>>;
+
+fn write_summary<S: Serializer>(
+    summary: &SharedSummary,
+    to: S,
+) -> std::result::Result<S::Ok, S::Error> {
+    summary.as_deref().serialize(to)
+}
+
+fn read_summary<'de, D: Deserializer<'de>>(
+    from: D,
+) -> std::result::Result<SharedSummary, D::Error> {
+    Ok(Option::deserialize(from)?.map(Arc::new))
 }
 
 impl PartitionDir {
@@ -162,7 +180,7 @@ impl PartitionDir {
         if depth > ReadDepth::Listing
             && let Ok(summary) = PartitionSummary::load(storage, path, depth)
         {
-            dir.summary = Some(Box::new(Ok(summary)));
+            dir.summary = Some(Arc::new(Ok(summary)));
         }
         Some(dir)
     }

@@ -375,7 +375,7 @@ impl Packer<'_> {
                     self.summary.warnings.push(Error::io(io::Error::other(reason.clone()), &path));
                 }
                 let mut partition = partition.clone();
-                partition.summary = Some(Box::new(log));
+                partition.summary = Some(log.into());
                 // The reason may quote the file.
                 if let TopicIdFile::Malformed(reason) = &mut partition.topic_id
                     && !self.options.reveal

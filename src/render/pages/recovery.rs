@@ -19,17 +19,20 @@ fn note_rows(note: &Note, verbose: bool) -> Vec<Row> {
         NoteSection::Remaining => ("remains", Some(Tone::Warning), MAX_LISTED_NOTE_ITEMS),
     };
     let shown = if verbose || note.items.len() <= max + 1 { note.items.len() } else { max };
-    let items = note.items[..shown].iter().map(|item| match &*item.detail {
-        "" => format!("- {}", item.subject),
-        detail => format!("- {} ({detail})", item.subject),
-    });
-    let more = (shown < note.items.len()).then(|| {
-        format!("- and {} more: -v lists them", Thousands((note.items.len() - shown) as u64))
-    });
-    [Row::new(label, note.message).with_tone(tone)]
-        .into_iter()
-        .chain(items.chain(more).map(|text| Row::new("", text)))
-        .collect()
+
+    let mut rows = vec![Row::new(label, note.message).with_tone(tone)];
+    for item in &note.items[..shown] {
+        let text = match &*item.detail {
+            "" => format!("- {}", item.subject),
+            detail => format!("- {} ({detail})", item.subject),
+        };
+        rows.push(Row::new("", text));
+    }
+    if shown < note.items.len() {
+        let hidden = Thousands((note.items.len() - shown) as u64);
+        rows.push(Row::new("", format!("- and {hidden} more: -v lists them")));
+    }
+    rows
 }
 
 fn node_ids(plan: &RecoveryPlan) -> Vec<i32> {

@@ -219,3 +219,27 @@ fn zeroed_segment_is_not_called_harmless() {
     assert_eq!(crate::cli::codes(&cluster)[0], Code::ZeroTail.as_str());
     assert!(!cluster.to_string().contains("Nothing needs"), "{cluster}");
 }
+
+#[test]
+fn damaged_identity_is_written_again() {
+    for node in ["controller-2", "broker-5"] {
+        for kept_characters_of_id in [None, Some(5)] {
+            let drill = Drill::healthy();
+            let file = format!("{node}/data/meta.properties");
+            let original = fs::read_to_string(drill.path(&file)).unwrap();
+            let id_start = original.find("cluster.id=").unwrap() + "cluster.id=".len();
+            match kept_characters_of_id {
+                Some(count) => drill.edit(&file, |text| text[..id_start + count].to_owned()),
+                None => drill.remove(&file),
+            }
+
+            let recovery = drill.recover(&none());
+            assert!(!recovery.may_have_losses(), "{:?}", recovery.notes);
+            drill.apply(&recovery.plan);
+            let written = fs::read_to_string(drill.path(&file)).unwrap();
+            let kept = written.lines().filter(|line| original.lines().any(|old| old == *line));
+            let keys: Vec<_> = kept.map(|line| line.split('=').next().unwrap()).collect();
+            assert_eq!(keys, ["version", "cluster.id", "node.id"]);
+        }
+    }
+}
