@@ -280,6 +280,13 @@ impl Node {
         self.meta_properties()?.directory_id
     }
 
+    /// Whether `apply` has given it new metadata, on which Kafka has not run yet.
+    pub(crate) fn awaits_start_after_repair(&self) -> bool {
+        self.log.segments().is_empty()
+            && self.log.side_files().quorum_state.is_none()
+            && self.log_dirs.iter().any(|dir| !dir.recovery_backup_dirs.is_empty())
+    }
+
     /// Whether it is a broker in ZooKeeper mode, which has no metadata log.
     pub(crate) fn uses_zookeeper(&self) -> bool {
         self.meta_properties().is_some_and(|file| file.version == 0) && self.log.dir().is_none()

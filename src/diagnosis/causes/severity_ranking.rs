@@ -13,6 +13,13 @@ pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &
     match cause.problem.code {
         // A removed controller that is not started harms no other node.
         Code::REMOVED_CONTROLLER if has_others => cause.problem.severity = Severity::Info,
+        // A repair leaves only the most complete replicas in the ISR. The others catch up at the
+        // start.
+        Code::UNDER_REPLICATED_PARTITION | Code::UNDER_MIN_ISR | Code::AT_MIN_ISR
+            if cluster.best_node().awaits_start_after_repair() =>
+        {
+            cause.problem.severity = Severity::Info;
+        }
         // On a running broker this is normal for a minute after each deletion. But whoever stopped
         // or collected the nodes within that minute may be trying to undo it, and the next start
         // ends that chance.

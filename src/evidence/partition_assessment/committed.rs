@@ -75,7 +75,8 @@ pub(super) fn mark_diverged(replicas: &mut [Replica<'_>]) {
         let Some(&(_, fork)) = later.filter(|(_, start)| *start < copy.end) else { continue };
 
         let high_watermark = replica.high_watermark.unwrap_or_default();
-        copy.diverged = copy.holds.at_or_above(fork).below(high_watermark);
+        copy.replaced_tail = copy.holds.at_or_above(fork);
+        copy.diverged = copy.replaced_tail.below(high_watermark);
         copy.holds = copy.holds.below(fork);
         copy.end = fork;
         copy.former_end = fork;

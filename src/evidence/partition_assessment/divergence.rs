@@ -56,7 +56,7 @@ impl ReplicaCopy<'_> {
         }
 
         // What is before the start of the newest has expired.
-        self.holds.at_or_above(fork.max(newest.start)).union(&self.diverged)
+        self.holds.at_or_above(fork.max(newest.start)).union(&self.replaced_tail)
     }
 
     /// One epoch may have had two leaders, who began it at different offsets.

@@ -8,6 +8,7 @@ use crate::evidence::log_dirs::{Checkpointed, DamageKind, LogDir, PartitionDir, 
 use crate::evidence::{NodeIndex, RunState};
 use crate::image::Image;
 use crate::model::effective_configs::EffectiveConfigs;
+use itertools::Itertools as _;
 use std::path::PathBuf;
 
 /// One directory of a partition.
@@ -31,6 +32,8 @@ pub struct ReplicaCopy<'a> {
     pub corrupt: OffsetSet,
     /// Offsets that it saw committed, and that a later leader has replaced.
     pub diverged: OffsetSet,
+    /// All offsets that a later leader has replaced. They do not count for `holds` and `end`.
+    pub replaced_tail: OffsetSet,
     /// Where its log should begin. Kafka removed what came before.
     pub start: Offset,
     /// The offset after its last batch that can be trusted.
@@ -66,6 +69,7 @@ pub(super) fn find_copies<'a>(
     // change of cleanup.policy.
     let cleaned = copies.iter().filter_map(|copy| key.checkpointed_on(copy.disk).cleaned).max();
     let lists_differ = copies.iter().any(|copy| copy.summary.epochs != copies[0].summary.epochs);
+    let second_highest_end = copies.iter().map(|copy| copy.end).k_largest(2).nth(1);
     for copy in &mut copies {
         let broker = &inventory.brokers[&copy.broker];
         let configs = TopicConfigs {
@@ -75,7 +79,11 @@ pub(super) fn find_copies<'a>(
             is_compacted: key.is_compacted,
         };
         copy.epochs_may_begin_late = lists_differ && configs.may_be_compacted();
-        copy.remove_unexplained_gaps(&configs, cleaned);
+        // The high watermark of a follower is its own end, even while it lags.
+        let is_ahead = second_highest_end.is_some_and(|end| end < copy.end)
+            && copy.checkpointed.high_watermark < Some(copy.end)
+            && broker.run_state != RunState::Running;
+        copy.remove_unexplained_gaps(&configs, cleaned, is_ahead);
         // A running broker does not change its segments and its other files in one step.
         if broker.run_state != RunState::Running {
             copy.add_former_extent(&configs);
@@ -110,6 +118,7 @@ impl<'a> ReplicaCopy<'a> {
             holds: OffsetSet::from(summary.start_offset..end).without(&damaged),
             corrupt: corrupt.map(|damage| damage.offsets.clone()).collect(),
             diverged: OffsetSet::default(),
+            replaced_tail: OffsetSet::default(),
             start: summary.start_offset,
             end,
             former_end: end,
@@ -133,13 +142,29 @@ impl<'a> ReplicaCopy<'a> {
     }
 
     /// Only compaction leaves offsets out. `cleaned` is how far a cleaner got.
-    fn remove_unexplained_gaps(&mut self, configs: &TopicConfigs<'_>, cleaned: Option<Offset>) {
+    fn remove_unexplained_gaps(
+        &mut self,
+        configs: &TopicConfigs<'_>,
+        cleaned: Option<Offset>,
+        is_ahead_of_others: bool,
+    ) {
         let gaps = self.summary.unexplained_gaps(cleaned);
-        let jump = self.summary.offset_jump.as_ref().filter(|jump| Some(jump.end) > cleaned);
-        if (gaps.is_empty() && jump.is_none()) || configs.may_be_compacted() {
+        let mut jump = self.summary.offset_jump.as_ref().filter(|jump| Some(jump.end) > cleaned);
+        if gaps.is_empty() && jump.is_none() {
             return;
         }
-        self.holds = self.holds.without(&gaps.iter().cloned().collect());
+
+        let mut missing: OffsetSet = gaps.iter().cloned().collect();
+        if configs.may_be_compacted() {
+            // The cleaner closes what it writes. A segment with an unfinished time index is a copy
+            // from when it was still the newest.
+            missing = missing.below(self.summary.stale_prefix_end.unwrap_or_default());
+            // It never touches the newest segment, so only a follower that lags can end in a jump.
+            if !is_ahead_of_others {
+                jump = None;
+            }
+        }
+        self.holds = self.holds.without(&missing);
 
         // The base offset of the last batch is wrong, which no CRC shows.
         if let Some(jump) = jump {

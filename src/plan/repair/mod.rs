@@ -109,6 +109,7 @@ pub(crate) fn choose_repair<'a>(
 
     let mut notes = Notes::default();
     let mut disks = Disks::find(clusters, &mut notes)?;
+    nodes::check_machines(&disks)?;
     let dirs = topic_ids::index_by_topic(&mut disks, clusters, backups, &mut notes)?;
 
     nodes::check_backups(backups, &disks, &dirs, options)?;

@@ -141,7 +141,7 @@ impl Assessment {
         // Beside other damage, a deletion is most likely as it was meant.
         let loss = &self.plan.loss;
         let loses_only_deleted = self.plan.safety == Safety::Safe
-            && options.drop_configs.is_empty()
+            && !self.diagnosis.actionable_causes().any(needs_new_metadata)
             && loss.offsets.is_empty()
             && loss.replicas.iter().all(|replica| replica.fate == ReplicaFate::Deleted);
         if loses_only_deleted {

@@ -104,7 +104,8 @@ fn malformed_leader_epochs_fail_the_log_directory() {
         fs::write(&file, content).unwrap();
         assert_eq!(codes_also_in_bundle(&broker), ["bad-side-file"]);
     }
-    assert_eq!(drill.refusal(&Default::default()), Reason::WouldNotStart);
+    drill.apply(&drill.recover(&Default::default()).plan);
+    assert!(!codes(&audit(&broker)).contains(&"bad-side-file"));
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Damage beside the metadata: a repair mends what the other files show, and keeps the rest.
 
 use super::*;
+use crate::support::builder::config;
 use kraftlens::internal::log::ReadDepth;
 use std::ops::Range;
 
@@ -239,7 +240,47 @@ fn damaged_identity_is_written_again() {
             let written = fs::read_to_string(drill.path(&file)).unwrap();
             let kept = written.lines().filter(|line| original.lines().any(|old| old == *line));
             let keys: Vec<_> = kept.map(|line| line.split('=').next().unwrap()).collect();
-            assert_eq!(keys, ["version", "cluster.id", "node.id"]);
+            let mut expected = vec!["version", "cluster.id", "node.id"];
+            // That line comes before the cut.
+            if kept_characters_of_id.is_some() {
+                expected.push("directory.id");
+            }
+            assert_eq!(keys, expected);
         }
     }
+}
+
+#[test]
+fn compaction_explains_no_jump_beyond_all_other_replicas() {
+    let drill = Drill::healthy();
+    drill.append("", &[config(2, "orders", "cleanup.policy", Some("compact"))]);
+    change_segment(&drill, 4, |bytes| {
+        bytes.truncate(1986);
+        bytes[1661] = 1;
+    });
+    assert!(!isr(&drill.recover(&none())).contains(&4));
+}
+
+#[test]
+fn compaction_explains_no_gap_after_a_segment_that_was_never_closed() {
+    let drill = Drill::healthy();
+    drill.append("", &[config(2, "orders", "cleanup.policy", Some("compact"))]);
+    super::losses::remove_batch(&drill, "broker-4/data/orders-1", 2);
+    let time_index = segment(&drill, 4).with_extension("timeindex");
+
+    fs::write(&time_index, []).unwrap();
+    assert!(isr(&drill.recover(&none())).contains(&4));
+    fs::write(&time_index, [0; 24]).unwrap();
+    assert!(!isr(&drill.recover(&none())).contains(&4));
+}
+
+#[test]
+fn replicas_that_will_catch_up_after_a_repair_are_no_error() {
+    let drill = Drill::healthy();
+    drill.append("", &[config(2, "orders", "min.insync.replicas", Some("2"))]);
+    drill.remove("broker-4/data/orders-1");
+    drill.remove("broker-5/data/orders-1");
+    drill.apply(&drill.recover(&none()).plan);
+    let diagnosis = crate::assessed::assess_path(drill.root()).diagnosis;
+    assert!(diagnosis.worst_severity() < Some(Severity::Error), "{:?}", diagnosis.causes);
 }

@@ -184,7 +184,13 @@ fn repair_by_hand_is_mentioned_first_if_it_loses_nothing() {
 
 #[test]
 fn recover_is_a_step_before_any_that_loses_and_its_command_works() {
-    for name in ["poison-record", "config-lockout", "topic-deleted", "metadata-lost"] {
+    for name in [
+        "poison-record",
+        "config-lockout",
+        "topic-deleted",
+        "metadata-lost",
+        "metadata-lost-started-once",
+    ] {
         let drill = Drill::new(name);
         let answer = crate::cli::only_cluster(&["audit", arg(drill.root())]);
         let mut actions = items(&answer["plan"]["steps"]).iter().map(|step| &step["action"]);

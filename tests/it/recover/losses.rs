@@ -269,7 +269,7 @@ fn logs_that_end_before_the_high_watermark_are_announced() {
 
 /// Splits a log's only segment and removes one batch, as if a segment had been lost. Returns the
 /// batch's offsets.
-fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops::Range<Offset> {
+pub(super) fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops::Range<Offset> {
     let path = |base| drill.path(dir).join(writer::segment_name(base));
     let bytes = fs::read(path(Offset(0))).unwrap();
     let next = |start: usize| {
@@ -281,6 +281,8 @@ fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops::Range<Offs
     fs::remove_file(path(Offset(0))).unwrap();
     if start > 0 {
         fs::write(path(Offset(0)), &bytes[..start]).unwrap();
+        // Kafka trims the padding from the indexes of a segment when it rolls.
+        fs::write(path(Offset(0)).with_extension("timeindex"), "").unwrap();
     }
     fs::write(path(offset(next(start))), &bytes[next(start)..]).unwrap();
     offset(start)..offset(next(start))
@@ -471,7 +473,7 @@ fn corrupt_batch_is_announced_unless_another_replica_has_it() {
 }
 
 #[test]
-fn follower_with_a_corrupt_batch_is_set_aside_and_rules_out_a_plan_by_hand() {
+fn follower_with_a_corrupt_batch_is_set_aside() {
     let drill = Drill::new("old-backup");
     let path = drill.path("broker-4/data/orders-1").join(writer::segment_name(Offset(0)));
     let mut bytes = fs::read(&path).unwrap();
@@ -482,10 +484,7 @@ fn follower_with_a_corrupt_batch_is_set_aside_and_rules_out_a_plan_by_hand() {
         subjects(&recovery, NoteCode::IncompleteReplica),
         [drill.path("broker-4/data/orders-1").to_str().unwrap()]
     );
-    assert_eq!(
-        (recovery.may_have_losses(), recovery.simpler_repair(&drill.evidence())),
-        (false, None)
-    );
+    assert!(!recovery.may_have_losses());
 }
 
 #[test]
@@ -500,10 +499,23 @@ fn partition_that_only_a_checkpoint_names_is_announced() {
 }
 
 #[test]
-fn plan_by_hand_is_not_offered_if_an_incomplete_replica_could_lead() {
+fn plan_by_hand_is_offered_only_if_it_replaces_an_incomplete_replica() {
     let drill = Drill::new("old-backup");
-    assert!(drill.recover(&none()).simpler_repair(&drill.evidence()).is_some());
     remove_batch(&drill, "broker-4/data/orders-1", 2);
+    let simpler = drill.recover(&none()).simpler_repair(&drill.evidence());
+    assert_eq!(simpler, Some(kraftlens::internal::recover::SimplerRepair::ByHand));
+
+    let answer = crate::cli::only_cluster(&["audit", crate::cli::arg(drill.root())]);
+    let replica = drill.path("broker-4/data/orders-1");
+    let mut steps = crate::cli::items(&answer["plan"]["steps"]).iter();
+    assert!(
+        steps.any(|step| step["action"]["edit"]["to"] == crate::cli::arg(&replica)),
+        "{answer}"
+    );
+
+    // Now no replica is complete.
+    remove_batch(&drill, "broker-5/data/orders-1", 3);
+    remove_batch(&drill, "broker-6/data/orders-1", 4);
     assert_eq!(drill.recover(&none()).simpler_repair(&drill.evidence()), None);
 }
 

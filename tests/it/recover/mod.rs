@@ -149,7 +149,7 @@ impl Drill {
     }
 
     #[track_caller]
-    fn recover(&self, options: &RecoverOptions) -> Recovery {
+    pub(crate) fn recover(&self, options: &RecoverOptions) -> Recovery {
         self.try_recover(options).unwrap()
     }
 
@@ -164,7 +164,7 @@ impl Drill {
         subdirs(self.root()).iter().filter_map(|node| Some((id(node)?, subdirs(node)))).collect()
     }
 
-    fn apply(&self, plan: &RecoveryPlan) {
+    pub(crate) fn apply(&self, plan: &RecoveryPlan) {
         for (id, dirs) in self.nodes() {
             let repair = NodeRepair::lock_and_check(plan, id, &dirs, None).unwrap();
             repair.remaining_steps().unwrap().iter().for_each(|step| repair.execute(step).unwrap());

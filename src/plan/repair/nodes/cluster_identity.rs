@@ -1,7 +1,7 @@
 //! Which cluster is repaired: its cluster.id, each disk's identity, and whether a backup belongs to
 //! it.
 
-use crate::base::ids::{Epoch, NodeId, Offset};
+use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::evidence::{Cluster, Node, normalize_cluster_id};
 use crate::kafka::levels;
 use crate::log::MetaProperties;
@@ -27,10 +27,11 @@ pub(in crate::plan::repair) fn choose_cluster_id(
         return Err(Reason::Inconsistent.refuse(message, "give the nodes of one cluster"));
     }
 
-    let source = copies.source().and_then(|source| source.node.meta_properties());
-    let others =
-        source.and_then(complete_id).into_iter().chain(disks.iter().filter_map(written_id));
-    let id = match of_data.into_iter().chain(others.filter_map(normalize_cluster_id)).next() {
+    let all = cluster_ids(disks.iter());
+    let of_source = copies.source().and_then(|source| complete_id(source.node.meta_properties()?));
+    let others = of_source.into_iter().chain(disks.iter().filter_map(written_id));
+    let mut preferred = of_data.into_iter().chain(others.filter_map(normalize_cluster_id));
+    let id = match preferred.find(|id| !is_cut_short(id, &all)) {
         Some(id) => Some(most_common_spelling(disks, id)),
         // Kafka runs with an empty one.
         None => disks.iter().find_map(written_id).map(str::to_owned),
@@ -95,8 +96,7 @@ fn written_id<'a>(disk: &Disk<'a>) -> Option<&'a str> {
 
 /// A file without a node id was cut short, perhaps in the middle of its cluster.id.
 fn complete_id(file: &MetaProperties) -> Option<&str> {
-    const UUID_LENGTH: usize = 22;
-    file.cluster_id.as_deref().filter(|id| file.node_id.is_some() || id.len() == UUID_LENGTH)
+    file.cluster_id.as_deref().filter(|id| file.node_id.is_some() || id.parse::<Uuid>().is_ok())
 }
 
 /// The normalized `id` as most disks write it. To Kafka, `Some(ID)` and `ID` are different ids, and
@@ -133,7 +133,16 @@ pub(in crate::plan::repair) fn check_backups(
 }
 
 fn cluster_ids<'a>(disks: impl Iterator<Item = &'a Disk<'a>>) -> BTreeSet<&'a str> {
-    disks.filter_map(written_id).filter_map(normalize_cluster_id).collect()
+    let ids: BTreeSet<_> = disks.filter_map(written_id).filter_map(normalize_cluster_id).collect();
+    ids.iter().copied().filter(|id| !is_cut_short(id, &ids)).collect()
+}
+
+/// Whether an id is only the beginning of another, as in a file that lost its end. That proves
+/// nothing for ids that people chose, such as `test` and `test-2`.
+fn is_cut_short(id: &str, others: &BTreeSet<&str>) -> bool {
+    others
+        .iter()
+        .any(|other| *other != id && other.starts_with(id) && other.parse::<Uuid>().is_ok())
 }
 
 fn check_backup(

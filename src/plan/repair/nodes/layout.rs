@@ -9,14 +9,21 @@ use crate::plan::repair::{Disk, Disks, Reason, Refusal};
 use itertools::Itertools as _;
 use std::path::Path;
 
+/// Where disks are in the wrong machines, any other complaint would mislead.
+pub(in crate::plan::repair) fn check_machines(disks: &Disks<'_>) -> Result<(), Refusal> {
+    for id in disks.node_ids() {
+        NodeDisks::new(disks, id).check_belong_together()?;
+    }
+    Ok(())
+}
+
 pub(in crate::plan::repair) fn choose_metadata_disks(
     disks: &mut Disks<'_>,
     members: &Members,
     image: Option<&Image>,
 ) -> Result<(), Refusal> {
     for id in disks.node_ids() {
-        let node = NodeDisks { id, disks: disks.of_node(id), config: disks.server_properties(id) };
-        node.check_belong_together()?;
+        let node = NodeDisks::new(disks, id);
         node.check_count(image)?;
         if members.brokers.contains(&id) {
             node.check_no_foreign_entries()?;
@@ -34,7 +41,11 @@ struct NodeDisks<'a> {
     config: Option<&'a ServerProperties>,
 }
 
-impl NodeDisks<'_> {
+impl<'a> NodeDisks<'a> {
+    fn new(disks: &'a Disks<'a>, id: i32) -> Self {
+        Self { id, disks: disks.of_node(id), config: disks.server_properties(id) }
+    }
+
     fn paths(&self) -> String {
         join_and(self.disks.iter().map(|disk| disk.dir.path.display()))
     }
@@ -44,22 +55,24 @@ impl NodeDisks<'_> {
     }
 
     fn check_belong_together(&self) -> Result<(), Refusal> {
-        let Self { id, disks, config } = *self;
+        let Self { id, disks, .. } = *self;
         // A meta.properties that was cut short has version 0 too, but no id.
         if disks.iter().any(|disk| disk.node.uses_zookeeper() && disk.dir.node_id().is_some()) {
             let message = format!("node {id} uses ZooKeeper");
             return Err(Reason::Unsupported.refuse(message, "only KRaft can be repaired"));
         }
 
-        let written = disks.iter().filter_map(|disk| Some(disk.node.id()?.0));
-        if written.chain(config.and_then(ServerProperties::node_id)).any(|other| other != id) {
-            let message = format!(
-                "{}: meta.properties says node {id}, but server.properties or another disk does \
-                 not",
-                self.paths()
-            );
-            let hint = "check that each disk is in its own machine";
-            return Err(Reason::Inconsistent.refuse(message, hint));
+        for Disk { node, dir, .. } in disks {
+            let configured = node.config.as_ref().and_then(ServerProperties::node_id);
+            let mut claimed = configured.into_iter().chain(node.id().map(|id| id.0));
+            if let Some(other) = claimed.find(|other| *other != id) {
+                let message = format!(
+                    "{} is a disk of node {id}, but it is among the files of node {other}",
+                    dir.path.display()
+                );
+                let hint = "put each disk back into its own machine, and do not change node.id";
+                return Err(Reason::Inconsistent.refuse(message, hint));
+            }
         }
 
         let log_count = disks.iter().filter(|disk| disk.dir.metadata_dir.is_some()).count();

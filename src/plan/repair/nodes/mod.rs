@@ -7,7 +7,7 @@ mod quorum;
 
 pub(crate) use cluster_identity::identity_lines;
 pub(super) use cluster_identity::{check_backups, choose_cluster_id, plan_identities};
-pub(super) use layout::choose_metadata_disks;
+pub(super) use layout::{check_machines, choose_metadata_disks};
 
 use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal};
 use itertools::Itertools as _;

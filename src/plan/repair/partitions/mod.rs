@@ -45,6 +45,7 @@ struct Ranking<'c> {
 struct LeaderRank {
     missing_offsets: u64,
     progress: Reverse<(Option<Epoch>, Offset)>,
+    has_replaced_tail: bool,
     is_out_of_use: bool,
     /// Followers drop what is before their leader's start.
     start_offset: Offset,
@@ -110,6 +111,7 @@ impl PartitionPlanner<'_, '_> {
         LeaderRank {
             missing_offsets: required.without(&copy.holds).count(),
             progress: Reverse(copy.progress()),
+            has_replaced_tail: !copy.replaced_tail.is_empty(),
             is_out_of_use: copy.dir.suffix.is_some(),
             start_offset: copy.summary.start_offset,
             has_invalid_bytes: files::has_lasting_damage(copy),

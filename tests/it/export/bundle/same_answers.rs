@@ -33,8 +33,9 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
         }
         let options = LogOptions::default();
         for dir in cluster.nodes.iter().flat_map(|node| &node.log_dirs) {
-            let read =
-                |name: &str| Box::new(PartitionSummary::read(&dir.path.join(name), &options));
+            let read = |name: &str| {
+                std::sync::Arc::new(PartitionSummary::read(&dir.path.join(name), &options))
+            };
             for own in &dir.partitions {
                 facts.push(format!(
                     "{} {:?}",
