@@ -24,7 +24,9 @@ pub(in crate::plan::repair) fn choose_cluster_id(
     if of_data.len() > 1 {
         let ids = of_data.iter().join(", ");
         let message = format!("these disks have partitions of several clusters: {ids}");
-        return Err(Reason::Inconsistent.refuse(message, "give the nodes of one cluster"));
+        let hint = "give the nodes of one cluster. If partitions were restored to a disk that was \
+             formatted with another id, correct the cluster.id in its meta.properties";
+        return Err(Reason::Inconsistent.refuse(message, hint));
     }
 
     let all = cluster_ids(disks.iter());
@@ -40,6 +42,10 @@ pub(in crate::plan::repair) fn choose_cluster_id(
     match id {
         // It is written into a properties file as it is.
         Some(id) if id.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\\') => Ok(id),
+        None if copies.source().is_none() && disks.iter().all(|disk| disk.dir.is_empty()) => {
+            let hint = "check that the right volumes are mounted, or restore them from a backup";
+            Err(Reason::MissingNodeOrDisk.refuse("all disks are empty: nothing is left", hint))
+        }
         _ => Err(Reason::Inconsistent.refuse(
             "no meta.properties has a valid cluster.id, and no other file records it",
             "find it in Kafka's server.log or in your deployment. Then write the lines version=1, \
