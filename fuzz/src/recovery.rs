@@ -5,7 +5,7 @@ use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::evidence::{Evidence, collect};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
-use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::log::{Log, LogOptions, ReadDepth};
 use kraftlens::internal::predict::StartupPrediction;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use kraftlens::internal::recover::{
@@ -17,7 +17,32 @@ const NODES: [u8; 2] = [1, 2];
 const TOPICS: [(&str, Uuid); 3] =
     [("t", Uuid([1; 16])), ("t", Uuid([2; 16])), ("u", Uuid([3; 16]))];
 
-/// A partition directory, from three bytes.
+/// What happened to a partition directory. A position is in 32nds of its segment.
+#[derive(Clone, Copy, PartialEq)]
+enum Damage {
+    None,
+    Cut { position: usize },
+    Zeroed { position: usize },
+    Flipped { position: usize },
+    MalformedEpochs,
+    MalformedTopicId,
+}
+
+impl Damage {
+    fn new(byte: u8) -> Self {
+        let position = usize::from(byte >> 3);
+        match byte & 7 {
+            1 => Self::Cut { position },
+            2 => Self::Zeroed { position },
+            3 => Self::Flipped { position },
+            4 => Self::MalformedEpochs,
+            5 => Self::MalformedTopicId,
+            _ => Self::None,
+        }
+    }
+}
+
+/// A partition directory, from four bytes.
 struct Dir {
     node: u8,
     topic: usize,
@@ -25,6 +50,7 @@ struct Dir {
     suffix: &'static str,
     /// The leader epoch of each message.
     epochs: Vec<i32>,
+    damage: Damage,
 }
 
 impl Dir {
@@ -38,6 +64,7 @@ impl Dir {
             suffix: ["", "", "", "", ".1-stray", ".2-stray", ".3-delete", ".4-future"]
                 [usize::from(bytes[0] >> 5)],
             epochs: epochs.collect(),
+            damage: Damage::new(bytes[3]),
         }
     }
 
@@ -45,63 +72,141 @@ impl Dir {
         format!("{}/data/{}-{}{suffix}", self.node, TOPICS[self.topic].0, self.partition)
     }
 
+    /// Whether two directories of a partition have one epoch after different histories.
+    fn disputes_an_epoch_with(&self, other: &Self) -> bool {
+        if self.topic != other.topic || self.partition != other.partition {
+            return false;
+        }
+        let mut shared = self.epochs.iter().filter(|epoch| other.epochs.contains(epoch));
+        shared.any(|epoch| {
+            let is_earlier = |earlier: &&i32| *earlier < epoch;
+            self.epochs.iter().filter(is_earlier).ne(other.epochs.iter().filter(is_earlier))
+        })
+    }
+
+    /// The batches as they were written. Each leader writes other messages.
+    fn batches(&self) -> Vec<Vec<u8>> {
+        let mut batches = Vec::new();
+        for (offset, &epoch) in (0..).zip(&self.epochs) {
+            let mut bytes = Vec::new();
+            BatchWriter::new(Offset(offset), Epoch(epoch), Timestamp(0))
+                .record(Some(&epoch.to_be_bytes()), Some(&TOPICS[self.topic].1.0))
+                .write(&mut bytes);
+            batches.push(bytes);
+        }
+        batches
+    }
+
     fn segment(&self) -> Vec<u8> {
-        let mut segment = Vec::new();
-        for (offset, epoch) in self.epochs.iter().enumerate() {
-            let batch = BatchWriter::new(Offset(offset as i64), Epoch(*epoch), Timestamp(0));
-            batch.record(None, Some(&TOPICS[self.topic].1.0)).write(&mut segment);
+        let mut segment = self.batches().concat();
+        let size = segment.len();
+        match self.damage {
+            Damage::Cut { position } => segment.truncate(size * position / 32),
+            Damage::Zeroed { position } => segment[size * position / 32..].fill(0),
+            Damage::Flipped { position } if size > 0 => segment[size * position / 32] ^= 1,
+            _ => {}
         }
         segment
     }
 
-    fn files(&self) -> [(String, Vec<u8>); 3] {
-        let starts = self
-            .epochs
-            .iter()
-            .enumerate()
-            .filter(|(index, epoch)| !self.epochs[..*index].contains(epoch));
-        let starts: Vec<String> =
-            starts.map(|(offset, epoch)| format!("{epoch} {offset}\n")).collect();
-        [
-            (segment_name(Offset(0)), self.segment()),
-            (
-                "partition.metadata".into(),
-                format!("version: 0\ntopic_id: {}", TOPICS[self.topic].1).into(),
-            ),
-            (
-                "leader-epoch-checkpoint".into(),
-                format!("0\n{}\n{}", starts.len(), starts.concat()).into(),
-            ),
-        ]
-        .map(|(name, bytes)| (format!("{}/{name}", self.path(self.suffix)), bytes))
+    /// The batches before the first damaged byte.
+    fn intact_batches(&self) -> Vec<Vec<u8>> {
+        let segment = self.segment();
+        let mut batches = self.batches();
+        while !segment.starts_with(&batches.concat()) {
+            batches.pop();
+        }
+        batches
     }
 
-    /// Whether the repaired partition's leader has all messages of this directory, or the plan
-    /// announces their loss.
+    fn files(&self) -> [(String, Vec<u8>); 3] {
+        let mut starts = Vec::new();
+        for (offset, epoch) in self.epochs.iter().enumerate() {
+            if !self.epochs[..offset].contains(epoch) {
+                starts.push(format!("{epoch} {offset}\n"));
+            }
+        }
+
+        let mut epochs = format!("0\n{}\n{}", starts.len(), starts.concat()).into_bytes();
+        let mut topic_id = format!("version: 0\ntopic_id: {}", TOPICS[self.topic].1).into_bytes();
+        match self.damage {
+            Damage::MalformedEpochs => epochs.fill(0),
+            Damage::MalformedTopicId => topic_id.fill(0),
+            _ => {}
+        }
+
+        let dir = self.path(self.suffix);
+        [
+            (format!("{dir}/{}", segment_name(Offset(0))), self.segment()),
+            (format!("{dir}/partition.metadata"), topic_id),
+            (format!("{dir}/leader-epoch-checkpoint"), epochs),
+        ]
+    }
+
+    /// Whether the repaired partition's leader has all intact messages of this directory, or the
+    /// plan announces their loss.
     fn is_kept_or_announced(&self, root: &Path, state: &State, recovery: &Recovery) -> bool {
+        if announces(recovery, &[NoteCode::UnknownDirectory], &self.path(self.suffix)) {
+            return true;
+        }
+
         let (name, id) = TOPICS[self.topic];
-        let announces = |code, subject: &str| {
-            recovery.notes.iter().any(|note| {
-                note.code == code && note.items.iter().any(|item| item.subject == subject)
-            })
+        let topics = state.image().topics();
+        let has_id = self.damage != Damage::MalformedTopicId;
+        let Some(topic) = (if has_id { topics.by_id(id) } else { topics.by_name(name) }) else {
+            let codes = [NoteCode::DeletedTopic, NoteCode::NameTaken];
+            return announces(recovery, &codes, &format!("topic:{name}"));
         };
-        let Some(topic) = state.image().topics().by_id(id) else {
-            return [NoteCode::DeletedTopic, NoteCode::NameTaken]
-                .iter()
-                .any(|code| announces(*code, &format!("topic:{name}")));
-        };
+
+        let batches = self.intact_batches();
         let partition =
             topic.partition(self.partition.into()).expect("a topic keeps all its partitions");
-        assert!(self.epochs.iter().all(|epoch| partition.leader_epoch().0 > *epoch));
+        let epochs = &self.epochs[..batches.len()];
+        assert!(epochs.iter().all(|epoch| partition.leader_epoch().0 > *epoch));
+
         let leader = format!("{}/data/{name}-{}", partition.leader(), self.partition);
         let segment = std::fs::read(root.join(leader).join(segment_name(Offset(0))))
             .expect("the leader has a log");
-        segment.starts_with(&self.segment())
-            || announces(
-                NoteCode::DivergedMessages,
-                &format!("partition:{name}-{}", self.partition),
-            )
+        let codes = [NoteCode::DivergedMessages, NoteCode::CorruptBatch];
+        begins_with_messages(&segment, &batches)
+            || announces(recovery, &codes, &format!("partition:{name}-{}", self.partition))
     }
+}
+
+/// Ignores the leader epochs, in bytes 12 to 15 of each batch. A reader does not depend on them.
+fn begins_with_messages(mut segment: &[u8], batches: &[Vec<u8>]) -> bool {
+    for batch in batches {
+        let Some((first, rest)) = segment.split_at_checked(batch.len()) else { return false };
+        if first[..12] != batch[..12] || first[16..] != batch[16..] {
+            return false;
+        }
+        segment = rest;
+    }
+    true
+}
+
+fn announces(recovery: &Recovery, codes: &[NoteCode], subject: &str) -> bool {
+    let notes = recovery.notes.iter().filter(|note| codes.contains(&note.code));
+    notes.flat_map(|note| &note.items).any(|item| item.subject.ends_with(subject))
+}
+
+fn parse_dirs(bytes: &[u8]) -> Vec<Dir> {
+    let mut dirs: Vec<Dir> = bytes.chunks_exact(4).take(8).map(Dir::new).collect();
+    dirs.sort_by_key(|dir| dir.path(dir.suffix));
+    dirs.dedup_by_key(|dir| dir.path(dir.suffix));
+
+    // Without its id, nothing shows to which of two topics with one name a directory belongs.
+    if dirs.iter().any(|dir| dir.topic == 1) {
+        dirs.retain(|dir| dir.damage != Damage::MalformedTopicId || dir.topic == 2);
+    }
+    // Only the lists of epochs show that one epoch had two leaders.
+    for index in 0..dirs.len() {
+        let has_rival = dirs.iter().any(|other| dirs[index].disputes_an_epoch_with(other));
+        if has_rival && dirs[index].damage == Damage::MalformedEpochs {
+            dirs[index].damage = Damage::None;
+        }
+    }
+    dirs
 }
 
 fn node_files(node: u8, is_dynamic: bool) -> [(String, Vec<u8>); 2] {
@@ -121,7 +226,7 @@ fn node_files(node: u8, is_dynamic: bool) -> [(String, Vec<u8>); 2] {
 /// Whatever `recover` writes reads back without damage and is predicted to start, and no message is
 /// lost unannounced.
 ///
-/// The first part has the options, the shape of the metadata files and three bytes for each
+/// The first part has the options, the shape of the metadata files and four bytes for each
 /// partition directory. The others are the records of node 1; node 2 has some of them.
 pub fn recover(data: &[u8]) {
     let parts = parts(data);
@@ -138,9 +243,7 @@ pub fn recover(data: &[u8]) {
         lost_nodes: Vec::from_iter(is_set(3).then_some(3)),
         ..RecoverOptions::default()
     };
-    let mut dirs: Vec<Dir> = dirs.chunks_exact(3).take(8).map(Dir::new).collect();
-    dirs.sort_by_key(|dir| dir.path(dir.suffix));
-    dirs.dedup_by_key(|dir| dir.path(dir.suffix));
+    let dirs = parse_dirs(dirs);
     let mut files: Vec<_> = dirs.iter().flat_map(Dir::files).collect();
     for (node, values) in
         NODES.into_iter().zip([values, &values[..values.len().min(usize::from(choices >> 5))]])
@@ -153,7 +256,12 @@ pub fn recover(data: &[u8]) {
         );
     }
     with_files(&files, |root| {
-        let read = || collect(&[root.into()], &[], &LogOptions::default());
+        // Only reading every batch finds a flipped bit.
+        let mut log_options = LogOptions::default();
+        if dirs.iter().any(|dir| matches!(dir.damage, Damage::Flipped { .. })) {
+            log_options.partition_depth = ReadDepth::EveryBatch;
+        }
+        let read = || collect(&[root.into()], &[], &log_options);
         let Ok(recovery) = recover::recover(&read(), &Evidence::default(), &options) else {
             return;
         };
@@ -174,7 +282,7 @@ pub fn recover(data: &[u8]) {
             assert!(StartupPrediction::predict(node).events.is_empty());
         }
         let state = clusters[0].best_node().state();
-        for dir in dirs.iter().filter(|dir| !dir.epochs.is_empty()) {
+        for dir in dirs.iter().filter(|dir| !dir.intact_batches().is_empty()) {
             assert!(
                 dir.is_kept_or_announced(root, state, &recovery),
                 "{}: {:?}",
@@ -317,18 +425,19 @@ pub fn clusters() -> Vec<Vec<u8>> {
                 .set("Key", "k"),
         ],
     ];
-    let dirs = [0x00, 3, 0x04, 0x01, 4, 0x01, 0xc1, 2, 0, 0x8c, 2, 1, 0x22 | 8, 0, 0];
-    let mut seeds = vec![[&[0x14, 0][..], &dirs].concat()];
-    for (ending, choices) in endings.iter().zip([0xe0, 0x13, 0x88, 0x10]) {
-        let values =
-            start.iter().chain(ending).map(|record| record.to_bytes().expect("known fields"));
-        seeds.push(
-            [[&[choices, 0x34][..], &dirs].concat()]
-                .into_iter()
-                .chain(values)
-                .collect::<Vec<_>>()
-                .join(SEPARATOR),
-        );
+    let intact = [[0, 3, 4, 0], [1, 4, 1, 0], [0xc1, 2, 0, 0], [0x8c, 2, 1, 0], [0x2a, 0, 0, 0]];
+    let damaged = [[0, 4, 4, 0xa1], [1, 4, 4, 0xeb], [4, 3, 1, 0xc2], [5, 3, 1, 5], [12, 2, 1, 4]];
+
+    let mut seeds = Vec::new();
+    for dirs in [intact.concat(), damaged.concat()] {
+        seeds.push([&[0x14, 0][..], &dirs].concat());
+        for (ending, choices) in endings.iter().zip([0xe0, 0x13, 0x88, 0x10]) {
+            let mut parts = vec![[&[choices, 0x34][..], &dirs].concat()];
+            for record in start.iter().chain(ending) {
+                parts.push(record.to_bytes().expect("known fields"));
+            }
+            seeds.push(parts.join(SEPARATOR));
+        }
     }
     seeds
 }
