@@ -18,7 +18,6 @@ fn is_repairable(disaster: &Disaster) -> bool {
 
 /// The repair works: all nodes come up, what is missing was announced, and no directory had more.
 #[test]
-#[ignore = "audit reports the small ISR of a repaired cluster as an error"]
 fn repair_keeps_the_best_copy_and_announces_the_rest() {
     check_law(6, disasters_where(is_repairable), |disaster, site| {
         let repair = site.recover(&disaster.damaged)?;
