@@ -68,6 +68,19 @@ impl HistoryBounds {
         has_begun && period.until.is_none_or(|it| from_start.contains(it.offset, Some(it.time)))
     }
 
+    /// Whether a period reaches into the bounds even if it began as late, and ended as early, as the
+    /// files allow.
+    pub(crate) fn surely_overlaps(self, period: Period) -> bool {
+        let up_to_end = Self { from: None, ..self };
+        let from_start = Self { to: None, ..self };
+        let has_begun = period.since.is_none_or(|it| up_to_end.contains(it.offset, Some(it.time)));
+        has_begun
+            && period.until.is_none_or(|until| match until.after {
+                Some(after) => from_start.contains(Offset(-1), Some(after)),
+                None => from_start.contains(until.offset, Some(until.time)),
+            })
+    }
+
     /// Whether a change at an unknown point of a gap may be within the bounds.
     pub(crate) fn overlaps_gap(self, gap: BridgedGap) -> bool {
         let start = PointInTime { offset: gap.first_offset, time: gap.from };

@@ -82,7 +82,10 @@ impl GlobalArgs {
             self.queue_note(note);
         }
 
-        let log = log?;
+        let mut log = log?;
+        if !is_past && !log.has_records_past_cutoff() {
+            log = Arc::new(log.with_more_defects(catalog.find_lost_end(series, &newest)));
+        }
         if series.repeats_a_node() {
             let count = series.copy_count();
             let mut note = format!("these are {count} copies from different times");

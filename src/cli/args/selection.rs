@@ -61,6 +61,14 @@ impl SelectionArgs {
         }
     }
 
+    /// Whether `--only` names an object without a wildcard.
+    pub(crate) fn names_an_object(&self) -> bool {
+        terms(&self.only).any(|text| match text.parse() {
+            Ok(SelectionTerm::Objects(selector)) => selector.names_specific_objects(),
+            _ => false,
+        })
+    }
+
     /// Fails if `--only` names an object, without a wildcard, that none of the images has and that
     /// never `existed`.
     pub(crate) fn check_names_exist(

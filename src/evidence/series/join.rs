@@ -9,6 +9,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::offset_set::OffsetSet;
 use crate::base::sort::sort_by_key;
+use crate::diff::are_different_clusters;
 use crate::image::State;
 use crate::log::{
     Batch, BatchHeader, BatchSource, BridgedGap, FileKind, JoinedBatch, JoinedParts, Log, LogFile,
@@ -127,7 +128,7 @@ impl Series {
             if *end > assembler.stretch_end()
                 && let Some(snapshot) = open_intact_snapshot(&self.reader, paths)
             {
-                assembler.begin_stretch(snapshot, *end);
+                assembler.begin_stretch(snapshot, *end)?;
                 assembler.extend_stretch();
             }
         }
@@ -268,8 +269,8 @@ impl Assembler<'_> {
     }
 
     /// Ends the current stretch, and leads across the gap to a snapshot with this exclusive end.
-    fn begin_stretch(&mut self, snapshot: Log, end: Offset) {
-        let Some(mut file) = snapshot.snapshot().cloned() else { return };
+    fn begin_stretch(&mut self, snapshot: Log, end: Offset) -> Result<()> {
+        let Some(mut file) = snapshot.snapshot().cloned() else { return Ok(()) };
         let epoch = file.kind.epoch().unwrap_or_default();
         file.kind = FileKind::Snapshot { snapshot_end: end, epoch };
 
@@ -285,6 +286,14 @@ impl Assembler<'_> {
                     to: file.last_contained_time.unwrap_or(Timestamp(-1)),
                 };
                 let after = State::read(Arc::new(snapshot));
+                // Snapshots that share a directory have not been compared yet.
+                if self.newest.side_files().cluster_id().is_none()
+                    && are_different_clusters(before.image(), after.image())
+                {
+                    let message = "this snapshot and the one before it are of different clusters; \
+                                   move one of them away";
+                    return Err(Error::new(ErrorKind::Usage(message.to_owned()), file.location()));
+                }
                 if after.defects().has_damage_errors() {
                     self.parts.defects.extend(after.defects().clone());
                 }
@@ -294,6 +303,7 @@ impl Assembler<'_> {
             }
         }
         self.stretch_snapshot = Some(file);
+        Ok(())
     }
 
     /// The state at the end of the stretch. A transaction that is open there becomes part of the

@@ -5,9 +5,9 @@ use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::diff::are_different_clusters;
 use crate::evidence::overlap;
 use crate::image::State;
-use crate::log::{FileKind, Log};
+use crate::log::{BaseSnapshot, FileKind, Log};
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// An isolated leader resigns well within this time, so a longer tail was committed.
@@ -124,12 +124,36 @@ impl Lineage {
             let reason = "its log is longer than that of a later copy, which began again";
             return Relation::Unrelated(reason.to_owned());
         }
+        let seam = newer.period.latest.first.offset;
+        if older.period.has_state_at(seam) && states_differ_at(seam, &older.log, &newer.log) {
+            return fork_at(seam);
+        }
         let have_ids = older.period.cluster_id.is_some() && newer.period.cluster_id.is_some();
         if !have_ids && are_different_clusters(older.state().image(), newer.state().image()) {
             return Relation::Unrelated("it is of another cluster".to_owned());
         }
         Relation::Ancestor
     }
+}
+
+/// For copies without a common record. Only topics and ACLs count: releases write the other objects
+/// of one state differently.
+fn states_differ_at(offset: Offset, one: &Log, other: &Log) -> bool {
+    let [one, other] = [one, other].map(|log| topic_and_acl_records(log, offset));
+    one.zip(other).is_some_and(|(one, other)| one != other)
+}
+
+/// `None` if the state is unavailable or incomplete.
+fn topic_and_acl_records(log: &Log, offset: Offset) -> Option<BTreeSet<Vec<u8>>> {
+    let state = State::read(Arc::new(log.reopen(Some(offset), BaseSnapshot::Newest).ok()?));
+    if state.defects().has_damage_errors() {
+        return None;
+    }
+
+    let image = state.image();
+    let topics = image.topics().iter().map(|topic| topic.record());
+    let handles = topics.chain(image.acls().values().copied());
+    handles.map(|handle| image.log().record_value(handle).map(<[u8]>::to_vec)).collect()
 }
 
 fn fork_at(offset: Offset) -> Relation {

@@ -16,7 +16,9 @@ pub(crate) use period::{BUNDLE_PERIODS, CopyPeriod};
 pub(crate) use receipt::{CopyReceipt, Receipt};
 
 use super::{Evidence, collect};
+use crate::base::error::Location;
 use crate::base::ids::Offset;
+use crate::base::problem::{Code, DataLoss, Defect, Defects};
 use crate::base::sort::sort_by_key;
 use crate::log::{Log, LogOptions, METADATA_DIR, Moment, ServerProperties};
 use itertools::Itertools as _;
@@ -34,6 +36,8 @@ pub struct Catalog {
     paths: Vec<PathBuf>,
     reader: Arc<CopyReader>,
     series: Vec<Series>,
+    /// Paths of which not even the period can be read.
+    undated_paths: Vec<PathBuf>,
     /// The index of the series and of the copy, in each series that has more than its newest copy.
     extended_copies: HashMap<PathBuf, (usize, usize)>,
 }
@@ -76,6 +80,7 @@ impl Catalog {
     pub fn find(paths: &[PathBuf], options: &LogOptions) -> Self {
         let (reader, copies) = CopyReader::find_copies(paths, options);
         let reader = Arc::new(reader);
+        let undated_paths = reader.left_out().into_keys().collect();
 
         // A bare snapshot has no cluster.id. It may belong to the only cluster that has one.
         let ids = copies.iter().filter_map(|copy| copy.period.cluster_id.clone());
@@ -94,7 +99,7 @@ impl Catalog {
                 extended_copies.insert(copy.path.clone(), (series_index, index));
             }
         }
-        Self { paths: paths.to_vec(), reader, series, extended_copies }
+        Self { paths: paths.to_vec(), reader, series, undated_paths, extended_copies }
     }
 
     /// The cluster that most of the copies are of, if they are from different times.
@@ -112,6 +117,30 @@ impl Catalog {
             Some(log_dir) if period.node_id.is_some() && path.ends_with(METADATA_DIR) => log_dir,
             _ => path,
         })
+    }
+
+    /// A defect for each unusable copy that is later than the one at `newest`, or may be. Without
+    /// these, yesterday's state would pass for the present.
+    pub(crate) fn find_lost_end(&self, series: &Series, newest: &Path) -> Defects {
+        let mut defects = Defects::default();
+        let Some(used) = series.copies.iter().find(|copy| copy.path == newest) else {
+            return defects;
+        };
+        for copy in series.copies.iter().filter(|it| it.period.ends_long_after(&used.period)) {
+            let lost = used.period.end().offset.plus(1)..copy.period.end().offset.plus(1);
+            let message = "this later copy is damaged, so the newest records are missing";
+            let defect = Defect::new(Code::UnreadableFile, Location::file(&*copy.path), message);
+            defects.push(if lost.is_empty() {
+                defect
+            } else {
+                defect.lost(DataLoss::from_offsets(lost))
+            });
+        }
+        for path in &self.undated_paths {
+            let message = "this copy cannot be read, and may have the newest records";
+            defects.push(Defect::new(Code::UnreadableFile, Location::file(&**path), message));
+        }
+        defects
     }
 
     /// A sentence for each copy that was found so far not to be part of a history.

@@ -26,6 +26,8 @@ pub(crate) struct Receipt {
     pub covered: Vec<Stretch>,
     /// What is missing between these.
     pub gaps: Vec<Gap>,
+    /// Why the copies are no history at all.
+    pub problem: Option<String>,
 }
 
 /// One directory, bundle or snapshot.
@@ -86,6 +88,7 @@ impl Series {
             let receipt = self.inspect(copy, log, reveals_secrets, &mut hashes);
             inspected.insert(copy.path.clone(), receipt);
         });
+        let problem = history.as_ref().err().map(ToString::to_string);
         let coverage = history.map(|history| Coverage::of_log(&history.log)).unwrap_or_default();
         let mut gaps = coverage.gaps(HistoryBounds::default());
         gaps.retain(|gap| gap.from.is_some());
@@ -101,7 +104,7 @@ impl Series {
         }
 
         let cluster_id = self.copies.iter().find_map(|copy| copy.period.cluster_id.clone());
-        Receipt { cluster_id, copies, covered: coverage.stretches, gaps }
+        Receipt { cluster_id, copies, covered: coverage.stretches, gaps, problem }
     }
 
     fn describe(&self, copy: &LogCopy) -> CopyReceipt {

@@ -82,6 +82,37 @@ pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {
         })
 }
 
+/// Whether this is a directory of backups, some of which are bare snapshots.
+fn has_snapshots_beside_copies(storage: &Storage, dir: &Path, entries: &[DirEntry]) -> bool {
+    /// As in `monday/node-1/data`.
+    const MAX_COPY_DEPTH: u32 = 3;
+    let is_from_a_node = entries.iter().any(|entry| {
+        let name = file_name(&entry.path);
+        name == "quorum-state"
+            || LOG_DIR_ONLY_FILES.contains(&&*name)
+            || matches!(FileKind::from_name(&name), Some(FileKind::Segment { .. }))
+    });
+    !is_from_a_node
+        && !has_metadata_dir_name(dir)
+        && entries.iter().any(|entry| may_be_copy(storage, entry, MAX_COPY_DEPTH))
+}
+
+fn may_be_copy(storage: &Storage, entry: &DirEntry, depth: u32) -> bool {
+    let name = file_name(&entry.path);
+    if ARCHIVE_SUFFIXES.iter().any(|end| name.ends_with(end))
+        || storage.is_dir(&entry.path.join(METADATA_DIR))
+        || contains_metadata(storage, &entry.path)
+    {
+        return true;
+    }
+    if depth == 0 || entry.kind != EntryKind::Dir {
+        return false;
+    }
+
+    let children = storage.entries(&entry.path).unwrap_or_default();
+    children.iter().any(|child| may_be_copy(storage, child, depth - 1))
+}
+
 /// What a search found. Each list is sorted, and has no two paths that lead to the same place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct DiscoveredPaths {
@@ -147,6 +178,7 @@ impl DiscoveredPaths {
         }
         if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())
             && contains_metadata(storage, dir)
+            && !has_snapshots_beside_copies(storage, dir, &entries)
         {
             self.metadata_dirs.push(dir.into());
             return Vec::new();

@@ -153,6 +153,13 @@ impl Log {
         self.gap_after_cutoff
     }
 
+    /// The same log, with what is wrong with other copies of it.
+    pub(crate) fn with_more_defects(&self, defects: Defects) -> Self {
+        let mut log = self.clone();
+        log.defects.extend(defects);
+        log
+    }
+
     /// Whether opening it again may read other copies.
     pub(crate) fn is_in_series(&self) -> bool {
         self.options.usable_series().is_some_and(|series| series.extends(&self.path))

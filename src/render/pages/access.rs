@@ -139,7 +139,13 @@ pub(crate) fn summarize_rights(
     let granted = rights.iter().filter(|right| right.reason.is_allow());
     let principals: BTreeSet<&Principal> = granted.map(|right| &right.scope.principal).collect();
     let is_plural = principals.len() > 1 && !principals.contains(&Principal::Everyone);
-    let verb = if is_past {
+    let mut granted = rights.iter().filter(|right| right.reason.is_allow());
+    let is_doubtful = period.is_some_and(|bounds| {
+        !principals.is_empty() && !granted.any(|right| bounds.surely_overlaps(right.period))
+    });
+    let verb = if is_doubtful {
+        "may have had"
+    } else if is_past {
         "had"
     } else if is_plural {
         "have"

@@ -84,7 +84,12 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut page = Page::default();
         page.line(format!("{what} {time}."), Tone::Warning);
 
-        let before = time.offset.plus(-1);
+        let mut before = time.offset.plus(-1);
+        if time.after.is_some()
+            && let Some(gap) = self.image().longest_log().gap_ending_at(time.offset)
+        {
+            before = gap.first_offset.plus(-1);
+        }
         let Ok(log) = self.image().log().reopen(Some(before), BaseSnapshot::Newest) else {
             page.line("The state before that cannot be read.", Tone::Dim);
             return Some(page);

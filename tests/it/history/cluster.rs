@@ -339,9 +339,11 @@ fn csv_matches_json_rows() {
         );
         let is_filled =
             |column: usize| json.as_array().unwrap().iter().any(|row| !row[column].is_null());
-        // The demo has no quota for a client id.
+        // The demo has no quota for a client id, and no gap.
         assert!(
-            (0..header.len()).filter(|it| header[*it] != "clientId").all(is_filled),
+            (0..header.len())
+                .filter(|it| !["clientId", "notBefore"].contains(&header[*it]))
+                .all(is_filled),
             "{header:?}"
         );
     }

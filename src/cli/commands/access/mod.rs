@@ -144,6 +144,7 @@ pub(crate) fn run(
 
     let mut outcome = Outcome::new(state.defects());
     outcome.has_failed = !coverage.covers_any(bounds) || gap_at_moment.is_some();
+    outcome.has_failed |= is_period && filter.operation.is_some() && review.answer.is_none();
     if let Some(answer) = review.answer {
         // A record that was not read may be an ALLOW or a DENY, so neither answer is safe.
         let has_doubts = is_incomplete(&state) || !history.authorizer.describe_doubts().is_empty();
@@ -200,7 +201,17 @@ impl<'a> AccessReview<'a> {
         }
 
         let note = "Assumed: super.users and allow.everyone.if.no.acl.found did not change.";
-        Self { gaps, notes: vec![note.to_owned()], ..Self::new(summary, rights, filter) }
+        let mut review =
+            Self { gaps, notes: vec![note.to_owned()], ..Self::new(summary, rights, filter) };
+
+        // Without a gap in the period, no right can have begun or ended in it unseen.
+        let mut granted = review.rights.iter().filter(|right| right.reason.is_allow());
+        let is_sure =
+            review.gaps.is_empty() || granted.any(|right| bounds.surely_overlaps(right.period));
+        if review.answer == Some(Answer::Yes) && !is_sure {
+            review.answer = None;
+        }
+        review
     }
 
     /// Its answer is whether there is any such access.

@@ -260,7 +260,8 @@ impl CheckReport<'_> {
     fn outcome(&self) -> Outcome {
         let fail_on = self.request.fail_on;
         let mut copies = self.receipts.iter().flat_map(|receipt| &receipt.copies);
-        let has_bad_copy = copies.any(CopyReceipt::has_undiagnosed_problem);
+        let has_bad_copy = copies.any(CopyReceipt::has_undiagnosed_problem)
+            || self.receipts.iter().any(|receipt| receipt.problem.is_some());
         let is_negative_verdict = (has_bad_copy && fail_on.includes(Severity::Error))
             || self
                 .all_selected_causes()

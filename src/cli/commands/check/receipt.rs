@@ -9,6 +9,11 @@ const MAX_LISTED: usize = 5;
 
 /// The first line, if the diagnosis of the newest copies is not the whole answer.
 pub(super) fn add_headline(receipts: &[Receipt], page: &mut Page) {
+    for problem in receipts.iter().flat_map(|receipt| &receipt.problem) {
+        page.line(problem, Tone::Error);
+        page.blank_line();
+    }
+
     let copies = receipts.iter().flat_map(|receipt| &receipt.copies);
     let count = copies.filter(|copy| copy.has_undiagnosed_problem()).count();
     if count > 0 {

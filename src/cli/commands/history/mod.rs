@@ -109,7 +109,13 @@ pub(crate) fn run(
     }
 
     let bounds = args.bounds.resolve(&args.path, global)?;
-    let global = &global.with_period(bounds.from, bounds.to);
+
+    // When an interval began, and whether a name ever existed, may be in any copy.
+    let needs_all_copies =
+        args.intervals || args.object.is_some() || args.selection.names_an_object();
+    let for_period = global.with_period(bounds.from, bounds.to);
+    let global = if needs_all_copies { global } else { &for_period };
+
     let options = HistoryOptions { bounds, selection, reveals_secrets: global.reveal };
     global.print_queued_messages(console.err);
 

@@ -1,6 +1,6 @@
 //! Suggestions for a tree path that does not exist.
 
-use crate::base::text::{Escaped, shell_quote};
+use crate::base::text::{Escaped, Rfc3339, shell_quote};
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Id, Kind, RecordSubject, Selector};
 use crate::query::tree::{Component, Node, Tree, push_component};
@@ -41,7 +41,11 @@ pub(super) fn report_deleted_topic(
     let offset = time.offset;
     let _ =
         writeln!(err, "kraftlens: topic {} was deleted {time} (offset {offset})", Escaped(name));
-    let _ = writeln!(err, "hint: add --at {} to see it as it was", offset.plus(-1));
+    let before = match time.after {
+        Some(gap_start) => Rfc3339(gap_start).to_string(),
+        None => offset.plus(-1).to_string(),
+    };
+    let _ = writeln!(err, "hint: add --at {before} to see it as it was");
     true
 }
 

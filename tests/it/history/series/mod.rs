@@ -93,6 +93,8 @@ fn directories_and_bundles_answer_like_the_complete_log() {
     for question in [
         "history -o csv",
         "history --intervals -o csv",
+        "history --intervals --from 2026-01-04 --to 2026-01-05 -o csv",
+        "history --only user:visitor-1 --from 2026-01-04 -o csv",
         "history --from 2026-01-02 --to 2026-01-03 -o csv",
         "access --from 2026-01-02 --to 2026-01-03 -o csv",
         "list acls --columns principal,created -o csv",
@@ -274,6 +276,56 @@ fn a_disk_that_was_rolled_back_is_no_series() {
     let path = case("copies/node-reset-to-old-image");
     assert_eq!(codes(&ask(&path, "audit")["clusters"][0]), [Code::RolledBackVoter.as_str()]);
     assert_eq!(run(&path, "history").status, 2);
+}
+
+#[test]
+fn a_bare_snapshot_hides_no_other_copy() {
+    let nights = Nights::new(5, 4);
+    let expected = text(&nights.complete(), "history -o csv");
+    let day = &nights.days[1];
+    for dir in [nights.bundles(), nights.dir.clone()] {
+        fs::write(dir.join(snapshot_name(day.end, Epoch(1))), &day.snapshot).unwrap();
+        assert_eq!(text(&dir, "history -o csv"), expected);
+    }
+}
+
+#[test]
+fn no_gate_passes_without_the_newest_copy() {
+    let nights = Nights::new(5, 4);
+    let bundles = nights.bundles();
+    let newest = bundles.join("day-005.tar.gz");
+    let bytes = fs::read(&newest).unwrap();
+    let question = "access User:service-5 topic:topic-4 --operation read";
+    for length in [bytes.len() - 100, 60] {
+        fs::write(&newest, &bytes[..length]).unwrap();
+        assert_eq!(run(&bundles, "diff --from 2026-01-04T20:00:00Z --fail-on high").status, 2);
+        assert_eq!(run(&bundles, question).status, 2);
+        assert_eq!(run(&bundles, &format!("{question} --at 2026-01-02")).status, 1);
+    }
+}
+
+#[test]
+fn a_right_from_a_gap_is_certain_only_after_it() {
+    let nights = Nights::new(8, 4);
+    for night in &subdirs(&nights.dir)[2..6] {
+        fs::remove_dir_all(night).unwrap();
+    }
+    let question = "access User:service-5 topic:topic-8 --operation read --from 2026-01-02 --to";
+    assert_eq!(run(&nights.dir, &format!("{question} 2026-01-04")).status, 2);
+    assert_eq!(run(&nights.dir, &format!("{question} 2026-01-07")).status, 0);
+}
+
+#[test]
+fn a_snapshot_of_another_cluster_is_no_past() {
+    let nights = Nights::new(2, 4);
+    let dir = nights.temp.path().join("snapshots");
+    fs::create_dir(&dir).unwrap();
+    let [first, second] = [0, 1].map(|day| dir.join(snapshot_name(nights.days[day].end, Epoch(1))));
+    let foreign = snapshot(Epoch(1), time(1, 1439), time(1, 1439), &cluster()).finish();
+    fs::write(&first, &foreign).unwrap();
+    fs::write(second, &nights.days[1].snapshot).unwrap();
+    assert_eq!(run(&dir, "history").status, 2);
+    assert_eq!(run(&dir, "verify").status, 1);
 }
 
 #[test]
