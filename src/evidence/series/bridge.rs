@@ -7,6 +7,7 @@ use crate::image::{Broker, BrokerList, ConfigResource, Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::writer::BatchWriter;
 use crate::log::{BatchSource, BridgedGap, JoinedBatch, LogFile, MASKED_SECRETS_FLAG};
+use crate::model::{Id, Kind, Object, ObjectData, diff_fields};
 use crate::record::{RecordBuilder, fields, record};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
@@ -95,20 +96,13 @@ impl Bridge<'_> {
     fn is_same_broker(&self, old: &Broker, new: &Broker) -> bool {
         let views = self.before.broker_view(old).zip(self.after.broker_view(new));
         let Some((old_view, new_view)) = views else { return false };
-        let [old_dirs, new_dirs] = [old_view, new_view].map(|view| {
-            let cordoned = view.cordoned_dirs.map(|dirs| dirs.iter().sorted().collect_vec());
-            (view.log_dirs.iter().sorted().collect_vec(), cordoned)
-        });
+        let old = Object::new(self.before.log(), Id::Broker(old.id), ObjectData::Broker(old));
+        let new = Object::new(self.after.log(), Id::Broker(new.id), ObjectData::Broker(new));
 
         // Kafka: after an upgrade a running broker amends its registration, and keeps its epoch.
         let [old_reports, new_reports] =
             [old_view, new_view].map(|view| view.registration.static_configs.present().is_some());
-        old.epoch == new.epoch
-            && old.incarnation == new.incarnation
-            && old.fenced == new.fenced
-            && old.in_controlled_shutdown == new.in_controlled_shutdown
-            && old_dirs == new_dirs
-            && old_reports == new_reports
+        old_reports == new_reports && diff_fields(Kind::Broker, Some(&old), Some(&new)).is_empty()
     }
 
     fn add_topics(&mut self) {

@@ -88,7 +88,7 @@ fn overlapping_copies_answer_like_the_complete_log() {
         for question in [
             "history -o jsonl".to_owned(),
             "history --intervals -o csv".to_owned(),
-            "history topic:* -o csv".to_owned(),
+            "history feature:metadata.version -o csv".to_owned(),
             format!("history --only acls,quotas,scram --from {from} --to {to} -o csv"),
             "access -o csv".to_owned(),
             format!("access --at {to} -o csv"),
