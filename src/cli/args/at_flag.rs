@@ -103,16 +103,19 @@ pub(crate) fn check_from_not_after_to(
     from: Option<Moment>,
     to: Option<Moment>,
 ) -> Result<(), Failure> {
+    let Some((from, to)) = from.zip(to) else { return Ok(()) };
     let is_reversed = match (from, to) {
-        (Some(Moment::Offset(from)), Some(Moment::Offset(to))) => from > to,
-        (Some(Moment::Time(from)), Some(Moment::Time(to))) => from > to,
+        (Moment::Offset(from), Moment::Offset(to)) => from > to,
+        (Moment::Time(from), Moment::Time(to)) => from > to,
         _ => false,
     };
+
     if is_reversed {
-        Err(usage_error("--from is after --to, so nothing would be shown"))
-    } else {
-        Ok(())
+        // Both are named, because a time of day after the last record means the day before.
+        let message = format!("--from ({from}) is after --to ({to}), so nothing would be shown");
+        return Err(usage_error(message));
     }
+    Ok(())
 }
 
 impl MomentSpec {

@@ -84,6 +84,9 @@ fn after_help() -> String {
     )
 }
 
+const INEXACT_TIME_NOTE: &str = "some times are only known to be before a snapshot. They were \
+    compared as the time of that snapshot, but may be much earlier";
+
 pub(crate) fn run(
     args: &ListArgs,
     global: &GlobalArgs,
@@ -117,6 +120,10 @@ pub(crate) fn run(
     let table = Table::from_derived(derived, *kind, global.reveal);
     let rows = print(&table, selector, &request, args, console)?;
     console.out.flush()?;
+    if table.has_compared_inexact_time() {
+        global.queue_note(INEXACT_TIME_NOTE.to_owned());
+    }
+
     let shows_offline = args.format == RowFormat::Text
         || args.filters.iter().any(|filter| filter.contains("offline"));
     let note = match kind {

@@ -51,14 +51,11 @@ fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
             let lines = IDENTITY_KEYS
                 .iter()
                 .filter_map(|key| Some(property_line(key, properties.get(*key)?)));
-            Some(
-                lines
-                    .chain(
-                        (!properties.contains_key("version"))
-                            .then(|| property_line("version", "0")),
-                    )
-                    .collect(),
-            )
+            let mut content: String = lines.collect();
+            if !properties.contains_key("version") {
+                content.push_str(&property_line("version", "0"));
+            }
+            Some(content)
         }
         "quorum-state" => Some(
             serde_json::Deserializer::from_slice(bytes)

@@ -64,9 +64,9 @@ impl TopicChanges {
             Action::Removed => change.has_removed_partitions = true,
             Action::Added => change.added_partition_count += 1,
             _ => {
-                change.moved_partitions.extend(
-                    differs(&["replicas", "addingReplicas", "removingReplicas"]).then_some(number),
-                );
+                if differs(&["replicas", "addingReplicas", "removingReplicas"]) {
+                    change.moved_partitions.insert(number);
+                }
                 if differs(&["leader"]) {
                     change.partitions_with_new_leader.insert(number);
                 }

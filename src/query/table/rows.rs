@@ -6,6 +6,7 @@ use crate::image::{Partition, State, Topic};
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, Value};
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A row index in the table's natural order: topics by name, brokers by id, ...
 pub(crate) type RowIndex = u32;
@@ -16,6 +17,7 @@ pub struct Table<'a> {
     pub(crate) kind: Kind,
     /// Whether secrets can be read.
     pub(crate) reveal_secrets: bool,
+    has_compared_inexact_time: AtomicBool,
     derived: DerivedState<'a>,
     /// The id of each row. Unused for partitions, of which there can be millions.
     ids: Vec<Id>,
@@ -42,6 +44,7 @@ impl<'a> Table<'a> {
         let mut table = Self {
             kind,
             reveal_secrets,
+            has_compared_inexact_time: AtomicBool::new(false),
             derived,
             ids: Vec::new(),
             first_rows_and_topics: Vec::new(),
@@ -99,7 +102,16 @@ impl<'a> Table<'a> {
     /// A value normalized for comparing, counting and searching: secrets as displayed, and
     /// subfields as text.
     pub(crate) fn comparable_value(&self, field: &Field, object: &Object<'a>) -> Value {
-        value_order::to_comparable(field.value(object, Some(&self.derived)), self.reveal_secrets)
+        let value = field.value(object, Some(&self.derived));
+        if matches!(value, Value::TimeAtOrBefore(_)) && !self.has_compared_inexact_time() {
+            self.has_compared_inexact_time.store(true, Ordering::Relaxed);
+        }
+        value_order::to_comparable(value, self.reveal_secrets)
+    }
+
+    /// Whether a filter or a sort has used the time of a snapshot in place of an unknown one.
+    pub(crate) fn has_compared_inexact_time(&self) -> bool {
+        self.has_compared_inexact_time.load(Ordering::Relaxed)
     }
 }
 

@@ -255,3 +255,20 @@ fn acls_are_listed_by_principal() {
     let acls = run_json(&["list", DEMO, "acls"]);
     assert!(items(&acls["rows"]).is_sorted_by_key(|row| row["principal"].as_str().unwrap()));
 }
+
+#[test]
+fn moment_after_the_log_has_no_answer() {
+    let question = "User:billing topic:orders --operation read --at";
+    assert_eq!(status(DEMO, &format!("{question} 2026-12-07T17:00:00Z")), 0);
+    assert_eq!(status(DEMO, &format!("{question} 2026-12-20")), 2);
+}
+
+#[test]
+fn filter_on_an_unknown_time_has_a_note() {
+    let note_count =
+        |filter| kraftlens(["list", DEMO, "acls", "--where", filter]).err.lines().count();
+
+    // The ACLs of billing on orders are older than the log.
+    let on_time = note_count("created > 2026-12-01T00:00:00Z");
+    assert_eq!(on_time, note_count("operation = READ") + 1);
+}
