@@ -65,13 +65,18 @@ impl Collector<'_> {
         let may_be_named = self.is_named_by_config(dir)
             || configured.iter().any(|named| is_masked_or_from_provider(named.to_str()));
 
+        // Kafka opens what is at that very path, even the disk of another node.
+        let storage = self.storage_for(dir);
+        let is_at_its_path = configured.first().is_some_and(|named| {
+            named.file_name() == dir.file_name() && leads_beside(&storage, named, dir)
+        });
+
         let belongs = if may_be_named {
-            has_same_id || self.has_all_sibling_disks(node)
+            has_same_id || is_at_its_path || self.has_all_sibling_disks(node)
         } else {
             // The directory was renamed, or the file has a typo. The one in `config` may just be
             // Kafka's example.
             let is_example = config.path.ends_with("config/server.properties");
-            let storage = self.storage_for(dir);
             has_same_id
                 && configured
                     .iter()
