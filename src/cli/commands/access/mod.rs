@@ -12,7 +12,7 @@ use crate::evidence::IncompleteState;
 use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::kafka::codes::AclOperation;
-use crate::log::BaseSnapshot;
+use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
@@ -112,7 +112,8 @@ pub(crate) fn run(
     } else {
         AccessReview::for_state(&history, &filter, &coverage)
     };
-    let gap_at_moment = Gap::after_cutoff(state.image().log());
+    let gap_at_moment = Gap::after_cutoff(state.image().log())
+        .or_else(|| gap_after_log(state.image().log(), &coverage, global.at?));
     review.gaps.extend(gap_at_moment);
     if is_incomplete(&state) {
         review.notes.push(INCOMPLETE_ACLS_NOTE.to_owned());
@@ -153,6 +154,16 @@ pub(crate) fn run(
         outcome.is_negative_verdict = answer == Answer::No && !outcome.has_failed;
     }
     Ok(outcome)
+}
+
+/// The gap after the last record, if `moment` is in it.
+fn gap_after_log(log: &Log, coverage: &Coverage, moment: Moment) -> Option<Gap> {
+    if log.has_records_past_cutoff() {
+        return None;
+    }
+
+    let gaps = coverage.gaps(HistoryBounds { from: None, to: Some(moment) });
+    gaps.into_iter().find(|gap| gap.first_offset.is_some() && gap.last_offset.is_none())
 }
 
 fn is_incomplete(state: &State) -> bool {
