@@ -264,12 +264,12 @@ fn truncation_deletes_later_segments() {
         damaged.segment = bytes;
         let (offsets, message) = lost(&damaged.report());
         assert_eq!(offsets, Some(lost_offsets), "{message}");
-        assert!(has_facts(&message, &["deletes", "later"]), "{message}");
-        assert!(has_facts(&message, &["00000000000000000000.index", "as here"]), "{message}");
+        assert!(has_facts(&message, &["keeps", "later"]), "{message}");
+        assert!(has_facts(&message, &["00000000000000000000.index"]), "{message}");
     }
     damaged.write_file("00000000000000000000.index", "");
     let (_, message) = lost(&damaged.report());
-    assert!(!message.contains("as here"), "{message}");
+    assert!(has_facts(&message, &["deletes", "later"]), "{message}");
 }
 
 /// Intact batches that can only be found by scanning past the damage are truncated too.
