@@ -110,7 +110,7 @@ fn may_be_copy(storage: &Storage, entry: &DirEntry, depth: u32) -> bool {
     }
 
     let children = storage.entries(&entry.path).unwrap_or_default();
-    children.iter().any(|child| may_be_copy(storage, child, depth - 1))
+    children.iter().any(|child| may_be_copy(storage, child, depth.saturating_sub(1)))
 }
 
 /// What a search found. Each list is sorted, and has no two paths that lead to the same place.
