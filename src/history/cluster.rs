@@ -7,6 +7,7 @@ use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::diff::Selection;
+use crate::log::ServerProperties;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -36,6 +37,9 @@ pub struct HistoryOptions {
     pub selection: Selection,
     /// Whether secrets are shown.
     pub reveals_secrets: bool,
+    /// They supply the min.insync.replicas that brokers did not report. It is assumed to have been
+    /// the same for the whole history.
+    pub server_properties: Vec<ServerProperties>,
 }
 
 /// A stretch of the log during which something was the case.

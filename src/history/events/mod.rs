@@ -105,6 +105,7 @@ impl HistoryRecorder {
         let first = log.batches().find(|batch| !batch.in_snapshot() && batch.is_applied());
         let first = first.filter(|it| !it.is_inferred()).map(|batch| batch.header.max_timestamp);
         let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
+        let refusals = RefusalTracker::new(&options.server_properties);
         Self {
             empty_image: Image::empty(Arc::clone(log)),
             options,
@@ -121,7 +122,7 @@ impl HistoryRecorder {
                 .collect(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
-            refusals: RefusalTracker::default(),
+            refusals,
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
         }
     }

@@ -7,6 +7,7 @@ use crate::base::ids::Uuid;
 use crate::history::{AffectedPartitions, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
+use crate::log::ServerProperties;
 use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
 use crate::model::effective_configs::EffectiveConfigs;
 use crate::source::RecordRef;
@@ -18,6 +19,7 @@ const MAX_SPREAD_MS: i64 = 2_000;
 
 #[derive(Debug, Default)]
 pub(super) struct RefusalTracker {
+    broker_config: Option<ServerProperties>,
     /// The highest min.insync.replicas so far. Most partitions never fall below it.
     highest_min_isr: usize,
     min_isr_by_leader: HashMap<i32, i32>,
@@ -33,6 +35,13 @@ pub(super) struct RefusalTracker {
 }
 
 impl RefusalTracker {
+    pub(super) fn new(files: &[ServerProperties]) -> Self {
+        let file = ServerProperties::choose_for_brokers(files);
+        let mut tracker = Self { broker_config: file.cloned(), ..Self::default() };
+        tracker.note_value(file.and_then(|file| file.get(MIN_ISR_KEY)));
+        tracker
+    }
+
     pub(super) fn note_change(&mut self, record: RecordRef, change: &Change, empty_image: &Image) {
         match change {
             Change::Partition { topic, before, after }
@@ -87,10 +96,10 @@ impl RefusalTracker {
         }
 
         let leader = partition.leader().0;
-        let inherited = self
-            .min_isr_by_leader
-            .entry(leader)
-            .or_insert_with(|| inherited_min_isr(&EffectiveConfigs::new(image, None), leader).0);
+        let inherited = self.min_isr_by_leader.entry(leader).or_insert_with(|| {
+            let configs = EffectiveConfigs::new(image, self.broker_config.as_ref());
+            inherited_min_isr(&configs, leader).0
+        });
         let min_isr = topic_min_isr(image, topic).unwrap_or(*inherited);
         usize::try_from(min_isr).is_ok_and(|min_isr| partition.isr_count() < min_isr)
     }

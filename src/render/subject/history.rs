@@ -31,6 +31,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let options = HistoryOptions {
             selection: Selection { only, ..Selection::default() },
             reveals_secrets: self.options.secrets == Secrets::Revealed,
+            server_properties: self.derived.server_properties().to_vec(),
             ..HistoryOptions::default()
         };
         ClusterHistory::replay_from_earliest(self.image().log(), &options, self.progress)

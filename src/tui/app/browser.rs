@@ -708,7 +708,12 @@ impl Browser {
         {
             self.history_task = self.ctx.spawn(|ctx, progress| {
                 ctx.with_derived_state(progress, |_| {
-                    EventHistory::load(&ctx.state, ctx.secrets, progress)
+                    EventHistory::load(
+                        &ctx.state,
+                        &ctx.input.server_properties,
+                        ctx.secrets,
+                        progress,
+                    )
                 })?
             });
         }

@@ -5,7 +5,7 @@ use crate::history::{
     ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, PointInTime,
 };
 use crate::image::State;
-use crate::log::BaseSnapshot;
+use crate::log::{BaseSnapshot, ServerProperties};
 use crate::query::tree::Secrets;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -47,7 +47,12 @@ pub(crate) struct EventRow {
 
 impl EventHistory {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
-    pub(crate) fn load(state: &State, secrets: Secrets, progress: &TaskProgress) -> Option<Self> {
+    pub(crate) fn load(
+        state: &State,
+        files: &[ServerProperties],
+        secrets: Secrets,
+        progress: &TaskProgress,
+    ) -> Option<Self> {
         let state_log = state.image().log();
         if state_log.segments().is_empty() && !state_log.may_have_unread_history() {
             return Some(Self::default());
@@ -57,6 +62,7 @@ impl EventHistory {
         let log = Arc::new(longest.unwrap_or_else(|_| state_log.with_cutoff(None)));
         let options = HistoryOptions {
             reveals_secrets: secrets == Secrets::Revealed,
+            server_properties: files.to_vec(),
             ..HistoryOptions::default()
         };
         let history = ClusterHistory::replay(&log, &options, progress)?;

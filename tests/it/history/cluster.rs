@@ -531,6 +531,24 @@ fn writes_are_refused_while_the_isr_is_below_its_minimum() {
 }
 
 #[test]
+fn minimum_in_server_properties_refuses_writes_too() {
+    let isr = |brokers: &[i32]| partition_change(0).set("Isr", brokers.to_vec());
+    let directory =
+        LogScript::new().batch_at(30, &[isr(&[1])]).batch_at(45, &[isr(&[1, 2])]).write();
+    let file = tempfile::NamedTempFile::new().unwrap();
+
+    for (minimum, expected) in [(2, json!([15_000])), (1, json!([]))] {
+        std::fs::write(&file, format!("node.id=1\nmin.insync.replicas={minimum}\n")).unwrap();
+        let answer =
+            run_json(&["history", arg(directory.path()), "--server-properties", arg(file.path())]);
+        let refused =
+            items(&answer["intervals"]).iter().filter(|it| it["interval"] == "writes-refused");
+        let durations: Value = refused.map(|it| it["durationMs"].clone()).collect();
+        assert_eq!(durations, expected);
+    }
+}
+
+#[test]
 fn random_histories_agree_with_their_tables() {
     let mut refusing_count = 0;
     for seed in 0..8 {

@@ -116,7 +116,12 @@ pub(crate) fn run(
     let for_period = global.with_period(bounds.from, bounds.to);
     let global = if needs_all_copies { global } else { &for_period };
 
-    let options = HistoryOptions { bounds, selection, reveals_secrets: global.reveal };
+    let options = HistoryOptions {
+        bounds,
+        selection,
+        reveals_secrets: global.reveal,
+        server_properties: global.find_server_properties(&args.path),
+    };
     global.print_queued_messages(console.err);
 
     match &args.object {

@@ -191,7 +191,11 @@ fn export_cluster(
             ExportTable::from_objects(derived, kind, global.reveal),
         )?;
     }
-    let options = HistoryOptions { reveals_secrets: global.reveal, ..HistoryOptions::default() };
+    let options = HistoryOptions {
+        reveals_secrets: global.reveal,
+        server_properties: configs.clone(),
+        ..HistoryOptions::default()
+    };
     let progress = TerminalProgress::new("reading the history", &global.interrupted);
     let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress)
         .ok_or_else(interrupted_error)?;

@@ -67,12 +67,13 @@ pub(crate) fn run(
         let cluster = &assessment.cluster;
         let log = &assessment.cluster.best_node().log;
         let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
+        let server_properties = cluster.server_properties(&assessed.server_properties);
         let options = HistoryOptions {
+            server_properties: server_properties.clone(),
             bounds: history_bounds,
             reveals_secrets: global.reveal,
             ..HistoryOptions::default()
         };
-        let server_properties = cluster.server_properties(&assessed.server_properties);
         let histories_by_lineage = replay_histories(cluster, &options, global)?;
         if !histories_by_lineage.iter().any(|(_, it)| it.coverage.covers_any(history_bounds)) {
             global.queue_note(Coverage::NOT_COVERED.to_owned());
