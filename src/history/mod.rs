@@ -68,8 +68,8 @@ impl HistoryBounds {
         has_begun && period.until.is_none_or(|it| from_start.contains(it.offset, Some(it.time)))
     }
 
-    /// Whether a period reaches into the bounds even if it began as late, and ended as early, as the
-    /// files allow.
+    /// Whether a period reaches into the bounds even if it began as late, and ended as early, as
+    /// the files allow.
     pub(crate) fn surely_overlaps(self, period: Period) -> bool {
         let up_to_end = Self { from: None, ..self };
         let from_start = Self { to: None, ..self };

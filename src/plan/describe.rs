@@ -247,7 +247,10 @@ impl Plan {
             _ => None,
         })?;
         // What a fix by hand does to a node's messages is not predicted.
-        let is_manual = |step: &Step| matches!(&step.action, Action::Fix { nodes, fix, .. } if !nodes.is_empty() && fix.when.is_none());
+        let is_manual = |step: &Step| match &step.action {
+            Action::Fix { nodes, fix, .. } => !nodes.is_empty() && fix.when.is_none(),
+            _ => false,
+        };
         Some(match self.safety {
             Safety::DoNotStart if self.loss.is_empty() => {
                 format!("Do not start {stopped}: no safe plan was found.")

@@ -237,7 +237,8 @@ impl Storage {
 
     /// Whether another process has a lock on a file. Asking drops this process's own lock on it.
     pub(crate) fn is_locked(&self, path: &Path) -> bool {
-        matches!(self.reader(path), Ok(FileReader::Disk(file, _)) if super::live_files::is_locked(&file))
+        let Ok(FileReader::Disk(file, _)) = self.reader(path) else { return false };
+        super::live_files::is_locked(&file)
     }
 
     /// The free bytes of the file system that has a path. An archive does not show them.

@@ -108,8 +108,8 @@ fn is_reported_with_metadata(node: &Node, defect: &Defect) -> bool {
 }
 
 fn describe_data_ahead(ahead: &DataAhead) -> Problem {
-    let summary = "the metadata is older than the partitions on the disks, as after restoring it from a \
-         backup";
+    let summary = "the metadata is older than the partitions on the disks, as after restoring \
+         it from a backup";
     let problem = Problem::new(Code::MetadataBehindData, Location::file(&*ahead.path), summary)
         .kafka_behavior(
             "starts without a warning, strays all newer topics, and may refuse or silently drop \

@@ -36,7 +36,12 @@ macro_rules! note_codes {
         impl NoteCode {
             fn note(self, items: Vec<NoteItem>) -> Note {
                 match self {
-                    $(Self::$code => Note { section: NoteSection::$section, code: self, message: $message, items },)*
+                    $(Self::$code => Note {
+                        section: NoteSection::$section,
+                        code: self,
+                        message: $message,
+                        items,
+                    },)*
                 }
             }
         }

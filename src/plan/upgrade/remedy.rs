@@ -310,9 +310,10 @@ fn min_required_release(cluster: &ClusterFeatures, changes: &[FeatureChange]) ->
 impl Remedy {
     /// Whether an upgrade was requested that is in fact a downgrade.
     pub(crate) fn changes_request_to_downgrade(&self) -> bool {
-        self.actions.iter().any(
-            |action| matches!(action, RemedyAction::ChangeUpgradeType { kind, .. } if *kind != UpgradeType::Upgrade),
-        )
+        self.actions.iter().any(|action| match action {
+            RemedyAction::ChangeUpgradeType { kind, .. } => *kind != UpgradeType::Upgrade,
+            _ => false,
+        })
     }
 }
 

@@ -133,8 +133,8 @@ impl fmt::Display for Rfc3339 {
     }
 }
 
-/// A time as people read it, in its zone and to the second: `2026-01-01 00:00:03`; with `{:#}` the time
-/// of day alone.
+/// A time as people read it, in its zone and to the second: `2026-01-01 00:00:03`; with `{:#}` the
+/// time of day alone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct UtcNoSuffix(pub Timestamp);
 
@@ -176,8 +176,8 @@ impl fmt::Display for JavaTime {
     }
 }
 
-/// Parses RFC 3339, rounding down to the millisecond. The zone defaults to the active one and the time of day
-/// to midnight.
+/// Parses RFC 3339, rounding down to the millisecond. The zone defaults to the active one and the
+/// time of day to midnight.
 pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
     // Java adds the name of the zone after its offset, and log4j has a comma before the
     // milliseconds.

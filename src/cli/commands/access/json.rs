@@ -73,7 +73,10 @@ struct RightRow<'a> {
     /// An address, a CIDR range or `*`.
     host: String,
     /// `no-acl-found` applies only to those of the resources that have no ACL.
-    #[cfg_attr(test, schemars(extend("enum" = ["acl", "super-user", "no-acl-found", "no-authorizer"])))]
+    #[cfg_attr(
+        test,
+        schemars(extend("enum" = ["acl", "super-user", "no-acl-found", "no-authorizer"]))
+    )]
     through: &'static str,
     /// The id of the ACL.
     acl: Option<String>,

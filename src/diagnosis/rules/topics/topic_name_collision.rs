@@ -12,7 +12,8 @@ pub(crate) const RULE: Rule = rule!("topic-name-collision",
         "Metric names do not distinguish a period from an underscore, so both topics report \
          under one name. Kafka refuses to create the second topic, so these were created some \
          other way.",
-    advice: "The metrics of these topics are mixed. Move the data of one to a topic with another name.",
+    advice: "The metrics of these topics are mixed. Move the data of one to a topic with \
+         another name.",
     kafka_references: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
 });
 
