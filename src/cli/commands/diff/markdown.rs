@@ -65,5 +65,5 @@ fn write_change(row: &SummaryRow, counts: &mut RowCounts, out: &mut dyn Write) -
     counts.add(row);
     let level = row.risk_level().map_or("", RiskLevel::name);
     let code = row.risk.map_or("", RiskCode::name);
-    write_row(&[&row.subject, row.action.name(), &row.message, level, code], out)
+    write_row(&[row.subject.as_str(), row.action.name(), &row.message, level, code], out)
 }
