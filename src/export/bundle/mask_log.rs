@@ -27,6 +27,9 @@ const KEPT_HEADER_FIELDS: [Range<usize>; 8] =
     [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
 const MAGIC_POSITION: usize = 16;
 
+/// The only record in the last batch of a snapshot: a SnapshotFooterRecord of version 0.
+const FOOTER_RECORD: [u8; 14] = [0x1a, 0, 0, 0, 8, 0, 0, 0, 4, 6, 0, 0, 0, 0];
+
 /// Returns the masked bytes of a file.
 pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
     let bytes = file.bytes();
@@ -103,6 +106,15 @@ fn blank_batch(
     {
         out[start..start + VERSION_FEATURE.len()].copy_from_slice(VERSION_FEATURE);
     }
+
+    // Even in a damaged batch, the footer decides which snapshot is used. It holds no data.
+    if file.has_footer
+        && entry.end_position().0 == file.size
+        && batch.len() == HEADER_SIZE + FOOTER_RECORD.len()
+    {
+        out[HEADER_SIZE..].copy_from_slice(&FOOTER_RECORD);
+    }
+
     let crc = header.compute_crc(&out);
     out[crc_field].copy_from_slice(
         &if entry.has_flag(BatchEntry::VALID_CRC) { crc } else { !crc }.to_be_bytes(),

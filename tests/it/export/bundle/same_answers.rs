@@ -263,3 +263,24 @@ fn bootstrap_file_does_not_pass_for_a_node_that_never_ran() {
     let packed = assess_path(&pack(&file, &temp.path().join("b.tgz"), true));
     assert_eq!(packed.diagnosis.situation, assess_path(&file).diagnosis.situation);
 }
+
+#[test]
+fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
+    const FOOTER_BATCH_BYTES: usize = 75;
+    const MAGIC: usize = 16;
+    const CRC: usize = 17;
+
+    for field in [MAGIC, CRC] {
+        let temp = tempfile::tempdir().unwrap();
+        let node = temp.path().join("node");
+        copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
+        let path = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
+        let mut bytes = std::fs::read(&path).unwrap();
+        let footer_start = bytes.len() - FOOTER_BATCH_BYTES;
+        bytes[footer_start + field] ^= 4;
+        std::fs::write(&path, bytes).unwrap();
+
+        let masked = pack(&node, &temp.path().join("b.tar.gz"), false);
+        assert_eq!(facts(&assess(&masked)), facts(&assess(&node)), "byte {field}");
+    }
+}
