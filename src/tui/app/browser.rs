@@ -761,6 +761,9 @@ impl Browser {
                 &self.ctx,
                 content_size(layout.detail),
             );
+        } else if detail.is_busy() {
+            // Nobody collects the result of a hidden pane, so the browser would wait for ever.
+            *detail = DetailPane::new(detail.selection.clone(), &self.ctx);
         }
         let lines = if self.are_details_expanded { 0 } else { detail.scroll_top_and_len().1 };
         let (screen, _) = self.screen_mut();
