@@ -288,7 +288,11 @@ impl TextLayout<'_> {
                 if n == 0 { before } else { before + COLUMN_GAP },
             ));
             line.push_str(cell);
-            line.extend(std::iter::repeat_n(' ', after));
+
+            // One huge cell in the last column must not cost its width in every row.
+            if n + 1 < cells.len() {
+                line.extend(std::iter::repeat_n(' ', after));
+            }
         }
         line.truncate(line.trim_end_matches(' ').len());
         line.push('\n');
