@@ -35,8 +35,9 @@ pub(crate) struct DeletedTopic {
 /// The past of all objects but partitions, which know their own records.
 #[derive(Debug)]
 pub(crate) struct Lifetimes {
-    /// What the oldest files lead to, without partitions.
-    pub(crate) state: State,
+    /// What the oldest files lead to, without partitions. `None` if the state itself was read
+    /// from them.
+    pub(crate) state: Option<State>,
     pub(crate) changes: LoggedChanges,
 }
 
@@ -52,13 +53,18 @@ pub(crate) struct LoggedChanges {
 impl Lifetimes {
     /// Replays the longest log that leads to `image`.
     pub(crate) fn read(image: &Image) -> Self {
+        let has_older_files = image.log().may_have_unread_history();
+        if !has_older_files && image.log().segments().is_empty() {
+            return Self { state: None, changes: LoggedChanges::default() };
+        }
+
         let log = image.longest_log();
         let recorder = Recorder { log: &log, changes: LoggedChanges::default() };
         let mut pass = ReplayPass::new(&log, recorder);
         pass.read_all();
 
         let (state, recorder) = pass.finish_with_observer();
-        Self { state, changes: recorder.changes }
+        Self { state: has_older_files.then_some(state), changes: recorder.changes }
     }
 }
 
@@ -234,7 +240,7 @@ impl<'a> DerivedState<'a> {
     pub(super) fn replayed_object(&self, object: &Object<'a>) -> Option<Object<'_>> {
         let state = match object.partition() {
             Some(_) => self.fully_replayed_state()?,
-            None => &self.lifetimes()?.state,
+            None => self.lifetimes()?.state.as_ref().unwrap_or(self.state()),
         };
         Object::find(state, object.id().clone()).filter(|other| are_equal(object, other))
     }

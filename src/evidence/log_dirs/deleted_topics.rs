@@ -32,7 +32,7 @@ impl StateWithDeletedTopics {
         if has_unknown {
             let lifetimes = Lifetimes::read(image);
             deleted_topics = lifetimes.changes.deleted_topics;
-            replayed = Some(lifetimes.state);
+            replayed = lifetimes.state;
         }
 
         // That replay stops before a transaction that is still open.

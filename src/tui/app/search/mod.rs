@@ -145,6 +145,8 @@ impl PromptSearch {
     pub(crate) fn update(&mut self, ctx: &Context) {
         self.forget_stale_names(ctx);
         if self.text.is_empty() {
+            // They take much memory on a large cluster, and are quick to collect again.
+            self.current_names.clear(ctx);
             return;
         }
         self.needs_search |= self.current_names.poll(ctx, Names::read);

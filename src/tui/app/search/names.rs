@@ -85,6 +85,9 @@ impl Names {
     pub(super) fn read(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         let image = ctx.state.image();
         let mut names = Self::default();
+
+        // Each topic has a name and an id. A set that grows holds two tables for a moment.
+        names.0.reserve(2 * image.topics().iter().count());
         for id in SEARCHED_KINDS.into_iter().flat_map(|kind| ids(&ctx.state, kind)) {
             progress.continue_unless_canceled()?;
             if let Some(object) = Object::find(&ctx.state, id) {

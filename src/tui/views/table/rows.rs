@@ -122,8 +122,13 @@ impl TableView {
                     progress.set_total(rows.len());
                     matching_rows = Some(sort(table, rows, &[sorted], &advance)?);
                 } else if matches!(kind, Kind::Topic | Kind::Partition | Kind::Broker) {
+                    let is_filtered = matching_rows.is_some();
                     let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
-                    matching_rows = Some(worst_first(table, &rows, progress)?);
+                    let ordered = worst_first(table, &rows, progress)?;
+
+                    // All rows in their natural order need no list.
+                    let is_natural = !is_filtered && ordered == rows;
+                    matching_rows = if is_natural { None } else { Some(ordered) };
                 }
                 let owned_table = owned_table.clone();
                 Some(QueryResult {
