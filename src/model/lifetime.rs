@@ -98,6 +98,12 @@ impl Recorder<'_> {
             return;
         }
 
+        // Most configs are set once. Their record says all, see `config_set_once`.
+        let is_new = before.is_none() && time.is_exact && self.is_creation(&change.id);
+        if is_new && matches!(change.id, Id::Config(..)) {
+            return;
+        }
+
         let first = match before.as_ref().and_then(Object::origin) {
             Some(origin) => EventTime::from(origin),
             None if self.is_creation(&change.id) => time,
@@ -189,7 +195,8 @@ impl<'a> DerivedState<'a> {
         let Some(replayed) = self.replayed_object(object) else {
             return upper_bounds(object);
         };
-        let logged = changes.by_object.get(object.id()).copied();
+        let logged =
+            changes.by_object.get(object.id()).copied().or_else(|| config_set_once(&replayed));
         let mut lifetime = logged.or_else(|| upper_bounds(&replayed))?;
 
         if let ObjectData::Topic(topic) = object.data() {
@@ -244,6 +251,15 @@ impl<'a> DerivedState<'a> {
         };
         Object::find(state, object.id().clone()).filter(|other| are_equal(object, other))
     }
+}
+
+/// The lifetime of a config that the log created, and never changed.
+fn config_set_once(object: &Object<'_>) -> Option<Lifetime> {
+    let time = EventTime::from(object.origin()?);
+    if !time.is_exact || !matches!(object.id(), Id::Config(..)) {
+        return None;
+    }
+    Some(Lifetime::unchanged(time))
 }
 
 /// All that its last record proves: the object was like this by then.

@@ -190,7 +190,10 @@ impl QuorumElection<'_> {
     pub(crate) fn state_after_start(&self, index: NodeIndex) -> State {
         let node = &self.cluster.nodes[index];
         let startup = &self.startups[index];
-        if startup.events.iter().any(|event| !event.code.depends_on_release())
+
+        // No node starts on a single file, so that is not worth a second image.
+        if node.metadata_dir().is_some()
+            && startup.events.iter().any(|event| !event.code.depends_on_release())
             && let Ok(log) = node.log.reopen_as_kafka()
         {
             let last = startup.applied_end_offset().plus(-1);
