@@ -264,7 +264,7 @@ fn measure_exports(snapshot: &Path, out: &Path) {
             format,
             "--out",
             out.to_str().unwrap(),
-            "--cluster-id",
+            "--cluster-name",
             "c",
             "--force",
         ];

@@ -138,7 +138,8 @@ fn shell_commands_free_their_memory() {
     let dir = tempfile::tempdir().unwrap();
     let path = large::write_snapshot(dir.path(), 200, 20);
     let path = path.to_str().unwrap();
-    for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--untrusted"]] {
+    for args in [&["info"][..], &["list", "brokers"], &["diff", path], &["ls", "--include-damaged"]]
+    {
         let run =
             || kraftlens::internal::cli::run_in_process([&["shell", path], args].concat(), true);
         assert!(!run().1.is_empty(), "{args:?}");

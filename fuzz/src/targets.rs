@@ -261,7 +261,7 @@ pub const COMMANDS: &[&str] = &[
     "diff @ --from last-healthy",
     "diff @ --from 8 -vv --exact",
     "diff @ --from 4 -o csv --only settings --ignore topic:*1",
-    "tree @ -o lines --untrusted",
+    "tree @ -o lines --include-damaged",
     "records @ -o csv",
     "diff @ --from 8 -v",
     "diff @ --from 4 -o json",
@@ -315,7 +315,7 @@ fn assert_harmless(text: &str) {
 fn run_on_terminal<'a>(args: impl IntoIterator<Item = &'a str>) -> [String; 2] {
     let (_, out, err) = kraftlens::internal::cli::run_in_process(args, true);
     let [out, err] = [out, err].map(|bytes| String::from_utf8(bytes).expect("UTF-8"));
-    assert!(!err.contains("\nUsage: ") && !err.starts_with("kraftlens: invalid value"), "{err}");
+    assert!(!err.contains("\nUsage: ") && !err.starts_with("error: invalid value"), "{err}");
     [out, err]
 }
 
@@ -395,9 +395,9 @@ pub fn report_export(data: &[u8]) {
             let tag = rest.trim_start_matches('/').split([' ', '>']).next().unwrap_or_default();
             assert!(TAGS.split(' ').any(|known| known == tag), "<{tag}> in {page}");
         }
-        let [summary, err] = run_on_terminal(["export", dir, "--out", out, "--cluster-id", "c"]);
+        let [summary, err] = run_on_terminal(["export", dir, "--out", out, "--cluster-name", "c"]);
         let _ = std::fs::remove_dir_all(out);
-        assert!(page.is_empty() || !summary.is_empty() || err.contains("--cluster-id"), "{err}");
+        assert!(page.is_empty() || !summary.is_empty() || err.contains("--cluster-name"), "{err}");
     });
 }
 

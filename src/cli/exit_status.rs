@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defects, Severity};
-use crate::base::text::{Escaped, Thousands, shell_quote};
+use crate::base::text::{Escaped, Thousands, shell_quote, without_errno};
 use crate::recover::Refusal;
 use itertools::Itertools as _;
 use std::io::{self, Write};
@@ -55,7 +55,7 @@ pub(crate) enum Failure {
     Other { message: String, hint: Option<String> },
     /// Its output cannot be written. Only writing gives a bare `io::Error`: reading has a location
     /// in an `Error`.
-    #[error("output: {0}")]
+    #[error("cannot write the output: {}", without_errno(.0))]
     Write(#[from] io::Error),
 }
 
@@ -65,9 +65,9 @@ impl Failure {
         let _ = match self {
             Self::Error(error) => return print_error(error, err),
             Self::Other { hint: Some(hint), .. } => {
-                writeln!(err, "kraftlens: {self}\nhint: {}", Escaped(hint))
+                writeln!(err, "error: {self}\nhelp: {}", Escaped(hint))
             }
-            _ => writeln!(err, "kraftlens: {self}"),
+            _ => writeln!(err, "error: {self}"),
         };
     }
 }
@@ -134,7 +134,7 @@ fn broken_pipe_status(command: &str) -> u8 {
 
 fn print_help_hint(command: &str, err: &mut dyn Write) {
     let command = if command.is_empty() { command.to_owned() } else { format!(" {command}") };
-    let _ = writeln!(err, "hint: `kraftlens{command} --help` has examples and options");
+    let _ = writeln!(err, "help: `kraftlens{command} --help` has examples and options");
 }
 
 /// Prints a clap error in the style of our own errors.
@@ -143,10 +143,9 @@ pub(crate) fn print_clap_error(error: &clap::Error, command: &str, err: &mut dyn
     let lines =
         text.lines().filter(|line| !line.is_empty() && !line.starts_with("For more information"));
     for line in lines {
-        let line = match (line.strip_prefix("error: "), line.trim_start().strip_prefix("tip: ")) {
-            (Some(message), _) => format!("kraftlens: {message}"),
-            (None, Some(tip)) => format!("hint: {tip}"),
-            (None, None) => line.to_owned(),
+        let line = match line.trim_start().strip_prefix("tip: ") {
+            Some(tip) => format!("help: {tip}"),
+            None => line.to_owned(),
         };
         let _ = writeln!(err, "{}", Escaped(&line));
     }
@@ -156,7 +155,7 @@ pub(crate) fn print_clap_error(error: &clap::Error, command: &str, err: &mut dyn
 /// Prints an error and its hint, ignoring a closed stderr.
 pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
     const MAX_LISTED: usize = 20;
-    let _ = writeln!(err, "kraftlens: {}", Escaped(&error.to_string()));
+    let _ = writeln!(err, "error: {}", Escaped(&error.to_string()));
     let hint = match error.kind() {
         ErrorKind::NotMetadata { hint, .. } if !hint.is_empty() => &Escaped(hint).to_string(),
         ErrorKind::PermissionDenied(denied) => &denied.advice(),
@@ -186,7 +185,7 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
         }
         _ => return,
     };
-    let _ = writeln!(err, "hint: {hint}");
+    let _ = writeln!(err, "help: {hint}");
 }
 
 /// Prints one line with the worst damage and how much more there is. Returns whether there was any.
@@ -219,10 +218,7 @@ pub(crate) fn report_damage(defects: &Defects, err: &mut dyn Write) -> bool {
     } else {
         format!("{}: ", worst.location)
     };
-    let line = format!(
-        "kraftlens: {location}{}: {} [{}]{others}",
-        worst.severity, worst.summary, worst.code
-    );
+    let line = format!("{}[{}]: {location}{}{others}", worst.severity, worst.code, worst.summary);
     let _ = writeln!(err, "{}", Escaped(&line));
     true
 }
@@ -235,7 +231,7 @@ fn report_outcome(outcome: &Outcome, is_strict: bool, err: &mut dyn Write) -> u8
         && (is_damaged || outcome.defects.counts().any(|(code, ..)| code == Code::UnknownTag))
     {
         let code = if is_damaged { String::new() } else { format!(" [{}]", Code::UnknownTag) };
-        let _ = writeln!(err, "kraftlens: --strict: found damaged or unknown data{code}");
+        let _ = writeln!(err, "error: --strict: found damaged or unknown data{code}");
         return EXIT_ERROR;
     }
     match outcome {

@@ -15,7 +15,7 @@ mod signal;
 mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
-use crate::base::text::{TimeZone, Utc, escape_keeping_shell_quotes};
+use crate::base::text::{HumanTime, TimeZone, escape_keeping_shell_quotes};
 use crate::log::Moment;
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
@@ -119,6 +119,19 @@ fn run(
         .map_or("", String::as_str);
     let matches = parse_arguments(program, &args);
     let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
+
+    // A mistyped command parses as a path, or fails on the options of the intended command.
+    let first_operand = match &parsed {
+        Ok((cli, _)) => cli.browse.path.first().and_then(|path| path.to_str()),
+        Err(_) => tokens.first().map(String::as_str),
+    };
+    if let Some(failure) =
+        first_operand.and_then(|word| usage_hints::unknown_command(program, word))
+    {
+        failure.print(console.err);
+        return exit_status::EXIT_ERROR;
+    }
+
     let (mut cli, matches) = match parsed {
         Ok(parsed) => parsed,
         Err(error) => return handle_parse_error(error, name, &tokens, console),
@@ -165,13 +178,12 @@ fn run(
     };
     let is_usage_error =
         |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
-    let is_misplaced = match &answer {
-        Err(Failure::Error(error)) => is_usage_error(error),
-        Err(_) => false,
-        // An unknown command is read as one of several paths, and the others still get an answer.
-        Ok(outcome) => name.is_empty() && outcome.has_failed,
-    };
-    global.print_queued_messages(console.err);
+    let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
+    if answer.as_ref().is_ok_and(|outcome| !outcome.has_failed) {
+        global.print_queued_messages(console.err);
+    } else {
+        global.print_queued_messages_even_if_quiet(console.err);
+    }
     let status = exit_status::report_result(answer, name, global.strict, console.err);
     if is_misplaced {
         print_usage_hint(&tokens, console);
@@ -210,7 +222,7 @@ impl Cli {
         {
             self.global.queue_note(format!(
                 "counted from the end of the log, the requested time is {}",
-                Utc(time)
+                HumanTime(time)
             ));
         }
         Ok(())
@@ -251,11 +263,11 @@ fn handle_parse_error(
         {
             let _ = writeln!(
                 console.err,
-                "kraftlens: it reads files, and does not connect to a cluster"
+                "error: kraftlens reads files; it does not connect to a cluster"
             );
             let _ = writeln!(
                 console.err,
-                "hint: give a node's log directory, as in `kraftlens info /var/lib/kafka`"
+                "help: pass a node's log directory, as in `kraftlens info /var/lib/kafka`"
             );
             return exit_status::EXIT_ERROR;
         }
@@ -318,7 +330,7 @@ fn is_text_format(matches: &ArgMatches) -> bool {
 
 fn print_usage_hint(tokens: &[String], console: &mut Console<'_>) {
     if let Some(hint) = usage_hints::usage_hint(&Cli::command(), tokens) {
-        let _ = writeln!(console.err, "hint: {}", escape_keeping_shell_quotes(&hint));
+        let _ = writeln!(console.err, "help: {}", escape_keeping_shell_quotes(&hint));
     }
 }
 
@@ -368,8 +380,8 @@ mod tests {
             ("--at 7", "verify", ""),
             ("--at 7", "ls --at=3", ""),
             ("--schema my/dir --as-kafka", "ls", "--as-kafka --schema my/dir"),
-            ("--as-kafka", "ls --untrusted", ""),
-            ("--untrusted --reveal", "cat /", "--untrusted --reveal"),
+            ("--as-kafka", "ls --include-damaged", ""),
+            ("--include-damaged --reveal", "cat /", "--include-damaged --reveal"),
             ("--max-batch 64M", "info", "--max-batch 67108864"),
         ] {
             let args = ["kraftlens"].into_iter().chain(args_text.split_whitespace());

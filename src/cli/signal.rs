@@ -67,10 +67,10 @@ pub(super) fn set_flag_on_signal(signal: i32, flag: &Arc<AtomicBool>) -> std::io
 }
 
 const FILE_TRUNCATED_MESSAGE: &[u8] =
-    b"kraftlens: a file was truncated while it was being read\nhint: try again with --no-mmap, \
+    b"error: a file was truncated while it was being read\nhelp: try again with --no-mmap, \
      or on a copy\n";
 
-const ABORTED_MESSAGE: &[u8] = b"kraftlens: killed, probably because memory ran out\n";
+const ABORTED_MESSAGE: &[u8] = b"error: killed, probably because memory ran out\n";
 
 /// Installs both handlers. SIGBUS exits with status 2.
 #[expect(unsafe_code, reason = "a signal handler cannot be installed otherwise")]

@@ -1,15 +1,41 @@
 //! Hints for a mistyped command, or arguments in the wrong order.
 
 use super::commands::shell::tokens::expects_value;
+use super::exit_status::Failure;
 use crate::base::text::{distance_if_similar, shell_quote};
 use crate::source::Storage;
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, Command};
 use std::path::Path;
 
+/// The error for a bare word that names neither a command nor a file. Anything else is a path.
+pub(super) fn unknown_command(program: &Command, word: &str) -> Option<Failure> {
+    let is_bare_word = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphabetic());
+    if !is_bare_word || program.find_subcommand(word).is_some() || exists(word) {
+        return None;
+    }
+
+    let names = program.get_subcommands().map(Command::get_name);
+    let similar = names.filter_map(|name| Some((distance_if_similar(word, name)?, name)));
+    let message = format!("unknown command '{word}'");
+    let hint = match similar.min() {
+        _ if word == "compare" => "`verify` compares copies of a log; `diff` compares two states",
+        Some((_, nearest)) => {
+            let message = format!("{message}; did you mean '{nearest}'?");
+            return Some(Failure::Other { message, hint: None });
+        }
+        None => "no file has that name either; for the commands, run `kraftlens --help`",
+    };
+    Some(Failure::Other { message, hint: Some(hint.to_owned()) })
+}
+
+fn exists(arg: &str) -> bool {
+    Storage::Disk.size(Path::new(arg)).is_some()
+}
+
 /// A hint, for arguments without the program's own name.
 pub(super) fn usage_hint(program: &Command, args: &[String]) -> Option<String> {
-    hint_with_path_check(program, args, &|arg| Storage::Disk.size(Path::new(arg)).is_some())
+    hint_with_path_check(program, args, &exists)
 }
 
 /// A hint for an option that the command `name` has refused, but that works in other commands or
@@ -65,24 +91,7 @@ fn hint_with_path_check(
             let path = shell_quote(first);
             return Some(format!("the command comes first: kraftlens {command} {path}"));
         }
-        if first == "compare" && !exists(first) {
-            return Some(
-                "`verify` compares copies of a log, and `diff` compares two states".into(),
-            );
-        }
-
-        let nearest = program.get_subcommands().filter_map(|command| {
-            let name = command.get_name();
-            Some((distance_if_similar(first, name)?, name))
-        });
-        return match nearest.min() {
-            _ if exists(first) => None,
-            Some((_, nearest)) => Some(format!("did you mean the command `{nearest}`?")),
-            // A path alone is to be browsed.
-            None => second
-                .is_some()
-                .then(|| format!("there is no command {first}; `kraftlens --help` lists them")),
-        };
+        return None;
     }
     if first == "apply" || first == "list" {
         return None;
@@ -109,8 +118,6 @@ mod tests {
     #[test]
     fn misplaced_arguments_get_hints() {
         for (args, expected) in [
-            ("inof DIR", "did you mean the command `info`?"),
-            ("verfy", "did you mean the command `verify`?"),
             ("DIR info", "the command comes first: kraftlens info DIR"),
             ("list --at 7 DIR topics", ""),
             ("list topics DIR", ""),

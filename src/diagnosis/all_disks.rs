@@ -3,7 +3,7 @@
 use super::{Cause, Scope};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Code, Fix, Problem, Severity};
-use crate::base::text::{Thousands, Utc, counted};
+use crate::base::text::{HumanTime, Thousands, counted};
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::Outcome;
@@ -77,7 +77,7 @@ fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
         problem.summary = format!(
             "the cluster lost its metadata, and began a new log at {}. The messages of {topics} \
              are still in -stray directories",
-            Utc(begin)
+            HumanTime(begin)
         );
         let evidence = format!("{replicas}, whose messages are older than that log");
         problem.labeled_facts.push(("set aside".to_owned(), evidence));

@@ -2,7 +2,7 @@
 
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
-use crate::base::text::{Utc, counted};
+use crate::base::text::{HumanTime, counted};
 use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
 use crate::history::PointInTime;
 use crate::history::shutdown::{NodeExit, StopKind};
@@ -169,7 +169,7 @@ impl Situation {
                 "This node was started, but has never had an active controller.".to_owned()
             }
             Self::NoLeader { last: Some(last) } => {
-                format!("This node has had no active controller since {}.", Utc(last.time))
+                format!("This node has had no active controller since {}.", HumanTime(last.time))
             }
             Self::NeverStarted => {
                 "Formatted, but never started: there is no cluster state here yet.".to_owned()
@@ -200,7 +200,7 @@ impl Situation {
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
                 "All brokers were stopped {}, and the controllers kept running until {}.",
                 format_date_and_time(since),
-                Utc(last.time)
+                HumanTime(last.time)
             ),
             Self::Stopped { since, how: StopKind::Clean, .. } => {
                 format!("Shut down cleanly {}.", format_date_and_time(since))
@@ -251,5 +251,5 @@ fn format_date_and_time(PointInTime { time, .. }: &PointInTime) -> String {
     if time.0 < 0 {
         return "at an unknown time".to_owned();
     }
-    format!("on {}", Utc(*time).to_string().replacen(' ', " at ", 1))
+    format!("on {}", HumanTime(*time).to_string().replacen(' ', " at ", 1))
 }

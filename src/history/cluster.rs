@@ -85,7 +85,7 @@ pub enum IntervalKind {
     /// in-sync replicas or is offline. Producers with acks=all fail. These may overlap.
     WritesRefused(AffectedPartitions),
     /// Partitions had replicas out of sync.
-    OutOfSync {
+    UnderReplicated {
         /// The most partitions at any one time.
         peak_partition_count: u64,
     },
@@ -153,7 +153,7 @@ impl Interval {
             IntervalKind::Broker { state, .. } => state.name(),
             IntervalKind::PartitionsOffline { .. } => "offline",
             IntervalKind::WritesRefused(_) => "writes-refused",
-            IntervalKind::OutOfSync { .. } => "out-of-sync",
+            IntervalKind::UnderReplicated { .. } => "out-of-sync",
             IntervalKind::ClusterStateUnknown => "unknown",
         }
     }
@@ -166,7 +166,7 @@ impl Interval {
             }
             IntervalKind::Broker { state: BrokerPhase::Down, .. }
             | IntervalKind::NoQuorumLeader
-            | IntervalKind::OutOfSync { .. }
+            | IntervalKind::UnderReplicated { .. }
             | IntervalKind::ClusterStateUnknown => Some(Severity::Warning),
             IntervalKind::QuorumLeader { .. } | IntervalKind::Broker { .. } => None,
         }
@@ -178,7 +178,8 @@ impl Interval {
 
     /// Whether it is about partitions that are offline or out of sync.
     pub(crate) fn is_partition_problem(&self) -> bool {
-        self.affected_partitions().is_some() || matches!(self.kind, IntervalKind::OutOfSync { .. })
+        self.affected_partitions().is_some()
+            || matches!(self.kind, IntervalKind::UnderReplicated { .. })
     }
 
     /// The partitions that were offline, or refused writes.

@@ -4,7 +4,7 @@ use super::log_events::missing_offset_ranges;
 use super::{HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
-use crate::base::text::Utc;
+use crate::base::text::HumanTime;
 use crate::log::{Log, Moment};
 use serde::Serialize;
 use std::fmt;
@@ -239,7 +239,7 @@ impl Gap {
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("What happened")?;
-        match (self.from.map(Utc), self.to.map(Utc)) {
+        match (self.from.map(HumanTime), self.to.map(HumanTime)) {
             (Some(from), Some(to)) => write!(f, " between {from} and {to}")?,
             (Some(from), None) => write!(f, " after {from}")?,
             (None, Some(to)) => write!(f, " before {to}")?,

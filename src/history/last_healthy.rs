@@ -32,7 +32,7 @@ impl ClusterHistory {
     /// others.
     pub(crate) fn problem_onset(&self) -> ProblemOnset<'_> {
         let started_in_log = || self.intervals.iter().filter(|interval| !interval.began_before_log);
-        for is_problem in [Interval::is_outage, Interval::is_out_of_sync] {
+        for is_problem in [Interval::is_outage, Interval::is_under_replicated] {
             let Some(mut first) =
                 started_in_log().find(|interval| interval.is_ongoing && is_problem(interval))
             else {
@@ -58,7 +58,7 @@ impl ClusterHistory {
         }
         let mut ongoing = self.intervals.iter().filter(|interval| interval.is_ongoing);
         let preexisting =
-            ongoing.find(|interval| interval.is_outage() || interval.is_out_of_sync());
+            ongoing.find(|interval| interval.is_outage() || interval.is_under_replicated());
         preexisting.map_or(ProblemOnset::NoProblem, ProblemOnset::BeforeLog)
     }
 
@@ -89,7 +89,7 @@ impl Interval {
         }
     }
 
-    fn is_out_of_sync(&self) -> bool {
-        matches!(self.kind, IntervalKind::OutOfSync { .. })
+    fn is_under_replicated(&self) -> bool {
+        matches!(self.kind, IntervalKind::UnderReplicated { .. })
     }
 }

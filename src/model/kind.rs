@@ -6,7 +6,7 @@ use crate::base::text::named;
 macro_rules! kinds {
     ($($kind:ident $name:literal $plural:literal $description:literal ;)*) => {
         named! {
-            /// A kind of object, in diff order. Each has a table in `list`, and a set of fields.
+            /// A kind of object, in diff order. Each has a set of fields.
             #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
             pub enum Kind {
                 $(#[doc = $description] $kind = $name,)*
@@ -50,13 +50,23 @@ kinds! {
         "effective configs of each broker, and where they are set";
     ConfigDifference "config-difference" "config-differences"
         "configs that differ between brokers or controllers";
-    Transaction "transaction" "transactions" "metadata transactions";
+    Transaction "transaction" "metadata-transactions" "metadata transactions";
     File "file" "files" "files that were read or ignored, or are beside the log";
     Problem "problem" "problems"
         "what `audit` finds; in the tree, only what was found while reading";
 }
 
 impl Kind {
+    /// The kinds that `list` and `export` have a table for.
+    pub fn tables() -> impl Iterator<Item = Self> {
+        Self::ALL.into_iter().filter(|kind| *kind != Self::Provenance)
+    }
+
+    /// Looks up a table by its singular or plural name.
+    pub(crate) fn from_table_name(name: &str) -> Option<Self> {
+        Self::tables().find(|kind| kind.name() == name || kind.plural() == name)
+    }
+
     /// Looks up a kind by its singular or plural name.
     pub(crate) fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name || kind.plural() == name)

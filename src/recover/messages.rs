@@ -6,7 +6,7 @@
 use super::plan_file::CopiedBatches;
 use super::{Reason, Refusal};
 use crate::base::ids::Offset;
-use crate::base::text::Hex;
+use crate::base::text::{Hex, without_errno};
 use crate::evidence::log_dirs::find_batches;
 use crate::plan::repair::BatchCopy;
 use crate::source::{FileReader, Storage};
@@ -63,7 +63,11 @@ impl Messages {
         copy: &BatchCopy,
     ) -> Result<Vec<(Offset, CopiedBatches)>, Refusal> {
         self.try_add(copy).map_err(|error| {
-            let message = format!("cannot copy messages from {}: {error}", copy.source.display());
+            let message = format!(
+                "cannot copy messages from {}: {}",
+                copy.source.display(),
+                without_errno(&error)
+            );
             let hint = "add --deep to `recover`, or to `bundle`, so that the plan knows all damage";
             Reason::Unreadable.refuse(message, hint)
         })

@@ -1,7 +1,7 @@
 //! Time on a screen: the columns of lanes, their ticks, and times without the obvious date.
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{DAY_MS, UtcNoSuffix, wall_clock};
+use crate::base::text::{BareTime, DAY_MS, wall_clock};
 use crate::history::PointInTime;
 use crate::model::nodes::EventTime;
 use std::ops::RangeInclusive;
@@ -69,7 +69,7 @@ impl TimeWindow {
 
     /// `2026-03-02`.
     pub(crate) fn start_date(self) -> String {
-        UtcNoSuffix(Timestamp(self.start_ms)).to_string().chars().take(10).collect()
+        BareTime(Timestamp(self.start_ms)).to_string().chars().take(10).collect()
     }
 
     /// Labels at round times, each with its column. They are about ten columns apart, or more.
@@ -97,7 +97,7 @@ impl TimeWindow {
             } else {
                 11..19
             };
-            let text = UtcNoSuffix(Timestamp(time)).to_string();
+            let text = BareTime(Timestamp(time)).to_string();
             ticks.push((self.column_at(time), format!("╷{}", text.get(part).unwrap_or_default())));
         }
         ticks
@@ -106,8 +106,8 @@ impl TimeWindow {
 
 /// The time of day, with as much of the date as differs from `reference_time`.
 pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> String {
-    let text = UtcNoSuffix(time).to_string();
-    let today = reference_time.map(|today| UtcNoSuffix(today).to_string()).unwrap_or_default();
+    let text = BareTime(time).to_string();
+    let today = reference_time.map(|today| BareTime(today).to_string()).unwrap_or_default();
     let shared = ["2026-03-02 ".len(), "2026-".len()]
         .into_iter()
         .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));

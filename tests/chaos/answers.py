@@ -80,7 +80,7 @@ class Kraftlens:
             try:
                 return json.loads(self.run(cluster, *args))
             except Refusal as refusal:
-                obstacle = re.search(r"would stop at (\S+)\nhint: move it out", str(refusal))
+                obstacle = re.search(r"would stop at (\S+)\nhelp: move it out", str(refusal))
                 if "--release" in str(refusal) and "--release" not in args:
                     args += ["--release", "4.4"]
                 elif obstacle and (cluster / obstacle[1]).exists():

@@ -32,7 +32,7 @@ SAMPLES = [
 
 def export(kraftlens, count):
     for name, path, options in SAMPLES:
-        command = [kraftlens, "export", ROOT / "sample-snapshots" / path, "--out", "fleet", "--cluster-id", name, *options]
+        command = [kraftlens, "export", ROOT / "sample-snapshots" / path, "--out", "fleet", "--cluster-name", name, *options]
         result = subprocess.run(command, capture_output=True, text=True)
         if result.returncode:
             sys.exit(result.stderr)
@@ -44,7 +44,7 @@ def export(kraftlens, count):
             source = originals[original]
             shutil.copytree(source, table / f"{source.parent.name}-{copy}" / source.name)
     # An export that was killed before its last file must not show in any answer.
-    subprocess.run([kraftlens, "export", "-q", ROOT / "sample-snapshots/demo", "--out", "fleet", "--cluster-id", "killed"], check=True)
+    subprocess.run([kraftlens, "export", "-q", ROOT / "sample-snapshots/demo", "--out", "fleet", "--cluster-name", "killed"], check=True)
     next(Path("fleet/clusters/cluster_id=killed").glob("*/data.parquet")).unlink()
     # The directory may be a mount point.
     Path("fleet/lost+found").mkdir()

@@ -6,6 +6,7 @@ mod denied;
 pub(crate) use denied::PermissionDenied;
 
 use crate::base::ids::{Offset, Position};
+use crate::base::text::without_errno;
 use itertools::Itertools as _;
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -65,7 +66,7 @@ pub struct Error {
 #[non_exhaustive]
 pub enum ErrorKind {
     /// An I/O error.
-    #[error("{0}")]
+    #[error("{}", without_errno(.0))]
     Io(std::io::Error),
     /// The current user lacks read permission.
     #[error("{0}")]

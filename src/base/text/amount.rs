@@ -20,15 +20,20 @@ impl fmt::Display for Thousands {
     }
 }
 
-/// `1 record`, `4096 records`: a count in a sentence, in plain digits.
+/// `1 record`, `4,096 records`: a count in a sentence.
 pub(crate) fn counted(count: impl fmt::Display, singular: &str, plural: &str) -> String {
     let count = count.to_string();
-    format!("{count} {}", if count == "1" { singular } else { plural })
+    match count.parse() {
+        Ok(1) => format!("1 {singular}"),
+        Ok(number) => format!("{} {plural}", Thousands(number)),
+        Err(_) => format!("{count} {plural}"),
+    }
 }
 
-/// Formats `1, 2 and 3`. Long lists end in `and N more`.
+/// Formats `1, 2 and 3`, or above five items `1, 2, 3 and 9 more`.
 pub(crate) fn join_and(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
-    const MAX_LISTED: usize = 7;
+    const MAX_LISTED: usize = 5;
+    const LISTED_IF_MORE: usize = 3;
     let mut items = items.into_iter().fuse();
     let listed: Vec<String> =
         items.by_ref().take(MAX_LISTED).map(|item| item.to_string()).collect();
@@ -36,7 +41,10 @@ pub(crate) fn join_and(items: impl IntoIterator<Item = impl fmt::Display>) -> St
         ([], _) => String::new(),
         ([only], _) => only.clone(),
         ([others @ .., last], 0) => format!("{} and {last}", others.join(", ")),
-        (_, more) => format!("{} and {more} more", listed.join(", ")),
+        (_, more) => {
+            let omitted = Thousands((more + MAX_LISTED - LISTED_IF_MORE) as u64);
+            format!("{} and {omitted} more", listed[..LISTED_IF_MORE].join(", "))
+        }
     }
 }
 
@@ -46,16 +54,13 @@ pub(crate) fn join_with_noun(noun: &str, items: &[impl fmt::Display]) -> String 
 }
 
 /// A number of bytes: `1.4 MiB (1,467,392 bytes)`, with `{:#}` the short form `1.4 MiB`; below 1024
-/// the bytes alone.
+/// just `331 B`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ByteSize(pub u64);
 
 impl fmt::Display for ByteSize {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let bytes = self.0;
-        if bytes == 1 {
-            return f.write_str("1 byte");
-        }
         let mut size = bytes as f64;
         let mut unit = None;
         for next in ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"] {
@@ -67,7 +72,7 @@ impl fmt::Display for ByteSize {
             unit = Some(next);
         }
         let Some(unit) = unit else {
-            return write!(f, "{bytes} bytes");
+            return write!(f, "{bytes} B");
         };
         write!(f, "{size:.1} {unit}")?;
         if !f.alternate() {
@@ -160,11 +165,25 @@ mod tests {
     }
 
     #[test]
+    fn counts_agree_with_their_noun() {
+        assert_eq!(counted(1, "topic", "topics"), "1 topic");
+        assert_eq!(counted(1212, "topic", "topics"), "1,212 topics");
+        assert_eq!(counted(Thousands(1212), "topic", "topics"), "1,212 topics");
+    }
+
+    #[test]
+    fn lists_above_five_are_cut() {
+        assert_eq!(join_and(1..=5), "1, 2, 3, 4 and 5");
+        assert_eq!(join_and(1..=6), "1, 2, 3 and 3 more");
+        assert_eq!(join_and(1..=1203), "1, 2, 3 and 1,200 more");
+    }
+
+    #[test]
     fn sizes_have_both_forms() {
         for (n, text) in [
-            (0, "0 bytes"),
-            (1, "1 byte"),
-            (1023, "1023 bytes"),
+            (0, "0 B"),
+            (1, "1 B"),
+            (1023, "1023 B"),
             (1024, "1.0 KiB (1,024 bytes)"),
             (1_467_392, "1.4 MiB (1,467,392 bytes)"),
             (1_048_575, "1.0 MiB (1,048,575 bytes)"),

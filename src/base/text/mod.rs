@@ -31,14 +31,14 @@ pub(crate) use java::order::{java_cmp, lexicographic_sort_key};
 pub use java::properties::parse_properties;
 pub(crate) use named::named;
 pub(crate) use quoted::Quoted;
-pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence};
+pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence, without_errno};
 pub use shell::shell_quote;
 pub(crate) use shell::{escape_keeping_shell_quotes, shell_comment};
 pub(crate) use similarity::distance_if_similar;
 pub use time::Rfc3339;
 pub(crate) use time::spec::{TimeSpec, parse_duration_ms};
 pub(crate) use time::zone::{TimeZone, wall_clock, zone_label, zone_name, zone_offset_ms};
-pub(crate) use time::{DAY_MS, JavaTime, Utc, UtcNoSuffix, ZonedRfc3339, parse_time};
+pub(crate) use time::{BareTime, DAY_MS, HumanTime, JavaTime, ZonedRfc3339, parse_time};
 pub(crate) use width::{PadLeft, PadRight, display_width, truncate_end, truncate_start};
 
 use std::path::{Path, PathBuf};

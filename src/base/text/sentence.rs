@@ -21,3 +21,12 @@ pub(crate) fn sentence_to_clause(sentence: &str) -> String {
     let mut chars = sentence.trim_end_matches('.').chars();
     chars.next().into_iter().flat_map(char::to_lowercase).chain(chars).collect()
 }
+
+/// The message of an I/O error, without the ` (os error 2)` that Rust appends.
+pub(crate) fn without_errno(error: &impl std::fmt::Display) -> String {
+    let message = error.to_string();
+    match message.rsplit_once(" (os error ") {
+        Some((reason, _)) => reason.to_owned(),
+        None => message,
+    }
+}

@@ -3,7 +3,7 @@
 
 use super::global::GlobalArgs;
 use crate::base::ids::Offset;
-use crate::base::text::{TimeSpec, Utc};
+use crate::base::text::{HumanTime, TimeSpec};
 use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset};
@@ -152,7 +152,7 @@ impl MomentSpec {
                         let cause = history
                             .cause(first)
                             .map_or_else(|| first.title(), ClusterEvent::title_without_duration);
-                        format!("just before {}: {cause}", Utc(first.start.time))
+                        format!("just before {}: {cause}", HumanTime(first.start.time))
                     }
                     ProblemOnset::BeforeLog(first) => {
                         format!("the problem is older than the log: {}", first.title())

@@ -48,7 +48,7 @@ pub(crate) struct GlobalArgs {
 
     /// Also apply records that fail their checksum or follow damaged data
     #[arg(long, global = true, conflicts_with = "as_kafka")]
-    pub(crate) untrusted: bool,
+    pub(crate) include_damaged: bool,
 
     /// Show the state that Kafka would have after a restart
     ///
@@ -188,7 +188,7 @@ impl GlobalArgs {
     }
 
     fn trust(&self) -> TrustMode {
-        if self.untrusted {
+        if self.include_damaged {
             TrustMode::AllReadable
         } else if self.as_kafka {
             TrustMode::AsKafka
@@ -244,10 +244,17 @@ impl GlobalArgs {
             .for_each(|warning| self.warnings.push_unique(warning));
     }
 
-    /// Prints the pending notes and warnings about how the inputs were read.
+    /// Prints the pending notes and warnings about how the inputs were read, unless `--quiet`.
     pub(crate) fn print_queued_messages(&self, err: &mut dyn Write) {
+        if !self.quiet {
+            self.print_queued_messages_even_if_quiet(err);
+        }
+    }
+
+    /// For a command that has failed, since the notes may say why.
+    pub(crate) fn print_queued_messages_even_if_quiet(&self, err: &mut dyn Write) {
         for note in self.notes.take_new().into_iter().chain(self.warnings.take_new()) {
-            let _ = writeln!(err, "kraftlens: {}", Escaped(&note));
+            let _ = writeln!(err, "note: {}", Escaped(&note));
         }
     }
 
@@ -258,8 +265,8 @@ impl GlobalArgs {
         merged.strict |= command_args.strict;
         merged.assume_compatible |= command_args.assume_compatible;
         merged.deep |= command_args.deep;
-        if command_args.untrusted || command_args.as_kafka {
-            merged.untrusted = command_args.untrusted;
+        if command_args.include_damaged || command_args.as_kafka {
+            merged.include_damaged = command_args.include_damaged;
             merged.as_kafka = command_args.as_kafka;
         }
         merged
@@ -323,10 +330,10 @@ impl GlobalArgs {
         if self.deep {
             add("--deep", None);
         }
-        if self.untrusted && !has_flag("--as-kafka") {
-            add("--untrusted", None);
+        if self.include_damaged && !has_flag("--as-kafka") {
+            add("--include-damaged", None);
         }
-        if self.as_kafka && !has_flag("--untrusted") {
+        if self.as_kafka && !has_flag("--include-damaged") {
             add("--as-kafka", None);
         }
         if let Some(dir) = &self.schema {

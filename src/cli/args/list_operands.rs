@@ -76,12 +76,12 @@ fn parse_kind(text: &str) -> Option<(Kind, Selector)> {
     }
 
     let selector: Selector = text.parse().ok()?;
-    let kind = Kind::ALL.into_iter().find(|kind| selector.targets_directly(*kind))?;
+    let kind = Kind::tables().find(|kind| selector.targets_directly(*kind))?;
     Some((kind, selector))
 }
 
 fn nearest_kind(text: &str) -> Option<&'static str> {
-    let names = Kind::ALL.into_iter().map(Kind::plural);
+    let names = Kind::tables().map(Kind::plural);
     let similar = names.filter_map(|name| Some((distance_if_similar(text, name)?, name)));
     similar.min().map(|(_, name)| name)
 }
@@ -104,7 +104,7 @@ impl TypedValueParser for KindCompleter {
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
         Some(Box::new(
-            Kind::ALL.iter().map(|kind| PossibleValue::new(kind.plural()).help(kind.description())),
+            Kind::tables().map(|kind| PossibleValue::new(kind.plural()).help(kind.description())),
         ))
     }
 }

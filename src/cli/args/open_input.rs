@@ -3,7 +3,7 @@
 use super::global::GlobalArgs;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::problem::Defects;
-use crate::base::text::{Utc, counted, join_and};
+use crate::base::text::{HumanTime, counted, join_and};
 use crate::evidence::series::Catalog;
 use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, open_unless_damaged_bundle};
 use crate::history::Gap;
@@ -261,7 +261,7 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
             parts.push(format!("up to offset {}, epoch {epoch}", end.plus(-1)));
         }
         if time.0 > 0 {
-            parts.push(Utc(time).to_string());
+            parts.push(HumanTime(time).to_string());
         }
         (log_path(node), parts.join(", "))
     });

@@ -76,7 +76,7 @@ pub(crate) struct ListArgs {
 }
 
 fn after_help() -> String {
-    let kinds: Vec<&str> = Kind::ALL.iter().map(|kind| kind.plural()).collect();
+    let kinds: Vec<&str> = Kind::tables().map(Kind::plural).collect();
     let kinds = wrap_text(&format!("Kinds: {}", kinds.join(", ")), 78).join("\n");
     format!(
         "{kinds}\n\n\
@@ -186,7 +186,7 @@ pub(crate) fn run(
         _ => None,
     };
     if let Some(note) = note {
-        writeln!(console.err, "kraftlens: {}", escape_keeping_shell_quotes(&note))?;
+        writeln!(console.err, "note: {}", escape_keeping_shell_quotes(&note))?;
     }
     Ok(Outcome { has_failed: unreadable > 0, ..Outcome::new(state.defects()) })
 }
@@ -208,7 +208,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
     let diagnosed = global.leak_if_exiting(diagnosed);
 
     let mut counts = Vec::new();
-    for kind in Kind::ALL.into_iter().take(args.limit.unwrap_or(usize::MAX)) {
+    for kind in Kind::tables().take(args.limit.unwrap_or(usize::MAX)) {
         if kind == Kind::Replica {
             counts.push((kind, count_replicas(path, global)));
             continue;

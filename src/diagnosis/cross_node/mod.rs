@@ -9,7 +9,7 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect};
-use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
+use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 use crate::diagnosis::node_files::metadata_files::at_risk_objects_fact;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{
@@ -103,8 +103,9 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
         let winning_names = cluster.node_names(&winning);
         let names = cluster.node_names(&other);
         let batch = cluster.nodes[winning[0]].log.trusted_batch_at(fork.offset);
-        let time = batch
-            .map_or_else(String::new, |batch| format!(" ({})", Utc(batch.header.base_timestamp)));
+        let time = batch.map_or_else(String::new, |batch| {
+            format!(" ({})", HumanTime(batch.header.base_timestamp))
+        });
         let mut problem = match fork.kind {
             ForkKind::SplitBrain if fork.has_equal_states => {
                 let summary = format!(

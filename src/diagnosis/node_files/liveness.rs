@@ -3,7 +3,7 @@
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::{Code, Fix, Problem, Severity};
-use crate::base::text::{HumanDuration, Utc, capitalize, counted};
+use crate::base::text::{HumanDuration, HumanTime, capitalize, counted};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, Node, NodeIndex, state_changing_records};
 use std::path::Path;
@@ -68,7 +68,7 @@ impl MaxAge {
 
         let mut problem = Problem::new(Code::OldLastRecord, Location::file(path), summary);
         if let Some(last) = last {
-            problem.labeled_facts.push(("written".to_owned(), Utc(last).to_string()));
+            problem.labeled_facts.push(("written".to_owned(), HumanTime(last).to_string()));
         }
         Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, []) })
     }
@@ -142,7 +142,7 @@ pub(crate) fn describe_running_nodes(cluster: &Cluster) -> Option<String> {
     let is_one = indexes.len() == 1;
     let mut text = if sighting.is_from_bundle {
         let were = if is_one { "was" } else { "were" };
-        format!("{names} {were} running when bundled at {}", Utc(sighting.time))
+        format!("{names} {were} running when bundled at {}", HumanTime(sighting.time))
     } else {
         format!("{names} {} running", if is_one { "is" } else { "are" })
     };
@@ -166,7 +166,7 @@ impl Diagnosis {
         match self.situation {
             Situation::Running { .. } => running.clone(),
             Situation::Stopped { since, .. } => {
-                format!("{running} The brokers began to shut down at {}.", Utc(since.time))
+                format!("{running} The brokers began to shut down at {}.", HumanTime(since.time))
             }
             _ => format!("{running} {}", self.situation.describe()),
         }

@@ -13,7 +13,7 @@ mod partitions;
 use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity};
-use crate::base::text::{Utc, counted, join_with_noun};
+use crate::base::text::{HumanTime, counted, join_with_noun};
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::predict::{
@@ -161,7 +161,7 @@ fn check_message_times(cluster: &Cluster, node: &Node) -> Option<Problem> {
         "{} has a message from {}, long after the metadata ends. Either the metadata is from a \
          backup, or a producer sets timestamps in the future",
         dir.name,
-        Utc(newest)
+        HumanTime(newest)
     );
     let location = Location::file(disk.path.join(&*dir.name));
     let fix = Fix::new("look for a newer copy, or run `kraftlens recover`, before any node starts")

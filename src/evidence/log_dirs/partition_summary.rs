@@ -7,6 +7,7 @@ use super::wrong_epochs::{WrongEpoch, find_wrong_epochs};
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::sort::sort_by;
+use crate::base::text::without_errno;
 use crate::log::{LeaderEpochs, LogOptions, ReadDepth, SideFileError, parse_log_file_offset};
 use crate::source::{DirEntry, EntryKind, Storage};
 use serde::{Deserialize, Serialize};
@@ -139,7 +140,7 @@ impl PartitionSummary {
                 result = Self::scan(storage, dir, depth);
             }
         }
-        result.map_err(|error| error.to_string())
+        result.map_err(|error| without_errno(&error))
     }
 
     fn scan(storage: &Storage, dir: &Path, depth: ReadDepth) -> io::Result<Self> {

@@ -47,7 +47,7 @@ fn describe_replica(
         partition: dir.partition,
         topic_id: dir.valid_topic_id(),
         broker,
-        disk: Arc::clone(&disk.path),
+        log_dir: Arc::clone(&disk.path),
         dir_name: Arc::from(&*dir.name),
         state: find_state(dir, broker, image),
         size_bytes: log.and_then(|log| log.size_bytes),

@@ -13,6 +13,7 @@ pub use snapshot_against_replay::check_snapshot_content;
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::text::without_errno;
 use crate::image::State;
 use crate::log::{Log, LogOptions};
 use std::path::Path;
@@ -92,7 +93,7 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
         }
         Err(error) => {
             let unreadable = || {
-                let summary = format!("the file cannot be read: {error}");
+                let summary = format!("the file cannot be read: {}", without_errno(&error));
                 Defect::new(Code::UnreadableFile, Location::file(Arc::clone(path)), summary)
             };
             return Defects::from_iter([error

@@ -1,6 +1,6 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use crate::base::text::{HumanDuration, Thousands, Utc, UtcNoSuffix, counted, join_and};
+use crate::base::text::{BareTime, HumanDuration, HumanTime, Thousands, counted, join_and};
 use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::events::fold::node_id;
@@ -125,7 +125,7 @@ impl ClusterEvent {
     /// The title of a `group` of events like this one.
     fn group_title(&self, group: &Self) -> String {
         let count = Thousands(group.children.len() as u64);
-        let until = UtcNoSuffix(group.end.time);
+        let until = BareTime(group.end.time);
         match &self.kind {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 let title = self.node_title(&group.children);
@@ -269,7 +269,9 @@ impl ClusterEvent {
             details => format!("{}: {}", self.title(), details.join("; ")),
         };
         match self.not_before {
-            Some(time) => format!("{summary} (between {} and {})", Utc(time), Utc(self.end.time)),
+            Some(time) => {
+                format!("{summary} (between {} and {})", HumanTime(time), HumanTime(self.end.time))
+            }
             None => summary,
         }
     }
@@ -350,7 +352,7 @@ impl Interval {
             IntervalKind::WritesRefused(affected) => {
                 affected.describe("refusing writes with acks=all")
             }
-            IntervalKind::OutOfSync { peak_partition_count } => {
+            IntervalKind::UnderReplicated { peak_partition_count } => {
                 format!(
                     "replicas out of sync in up to {}",
                     format_partition_count(*peak_partition_count)

@@ -216,7 +216,7 @@ impl HistoryRecorder {
             IntervalKind::Broker { id, .. } => self.selects_object(Id::Broker(id)),
             IntervalKind::PartitionsOffline(_)
             | IntervalKind::WritesRefused(_)
-            | IntervalKind::OutOfSync { .. } => selection.can_select(Kind::Partition),
+            | IntervalKind::UnderReplicated { .. } => selection.can_select(Kind::Partition),
             IntervalKind::ClusterStateUnknown => true,
         };
         is_selected && self.options.bounds.overlaps(interval.start, interval.end)
@@ -424,7 +424,7 @@ impl Observer for HistoryRecorder {
         let header = &batch.header;
         if self.is_loading_initial_state {
             self.open_initial_leadership(batch);
-            self.open_preexisting_out_of_sync();
+            self.open_preexisting_under_replicated();
             self.is_loading_initial_state = false;
         }
         let now = PointInTime { offset: header.last_offset(), time: header.max_timestamp };

@@ -37,12 +37,12 @@ pub(super) struct PartitionTracker {
     outages: Vec<Outage>,
     offline_counts: Vec<(PointInTime, u64)>,
     /// How many partitions have replicas out of sync.
-    out_of_sync_count: u64,
+    under_replicated_count: u64,
     /// The lowest such count so far: these have been out of sync since before the log begins.
-    preexisting_out_of_sync_count: u64,
+    preexisting_under_replicated_count: u64,
     /// The open intervals for the preexisting ones, and for those beyond them.
-    preexisting_out_of_sync_interval: Option<usize>,
-    new_out_of_sync_interval: Option<usize>,
+    preexisting_under_replicated_interval: Option<usize>,
+    new_under_replicated_interval: Option<usize>,
 }
 
 /// A notable change of one partition.
@@ -162,7 +162,7 @@ impl HistoryRecorder {
             is_selected = is_selected || self.selects_object(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
-                self.track_out_of_sync(true, false, record);
+                self.track_under_replicated(true, false, record);
             }
         }
         self.record_offline_count(point);
@@ -184,8 +184,8 @@ impl HistoryRecorder {
             partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated())
         {
             let selected = self.selected_fields(topic, partition.id());
-            let is_out_of_sync = selected.isr && partition.is_under_replicated();
-            self.track_out_of_sync(false, is_out_of_sync, partition.creation_record());
+            let is_under_replicated = selected.isr && partition.is_under_replicated();
+            self.track_under_replicated(false, is_under_replicated, partition.creation_record());
             if selected.leader && partition.is_offline() {
                 self.mark_offline(topic, partition.id(), event);
                 self.record_offline_count(self.log_point_of(partition.creation_record()));
@@ -242,7 +242,7 @@ impl HistoryRecorder {
                 .then_some(after.is_reassigning()),
         };
         if selected.isr {
-            self.track_out_of_sync(
+            self.track_under_replicated(
                 before.is_under_replicated(),
                 after.is_under_replicated(),
                 change.record,
@@ -412,39 +412,39 @@ impl HistoryRecorder {
     }
 
     /// Opens the interval of the partitions that are out of sync where the log begins.
-    pub(super) fn open_preexisting_out_of_sync(&mut self) {
-        let peak = self.partitions.out_of_sync_count;
-        self.partitions.preexisting_out_of_sync_count = peak;
-        self.partitions.preexisting_out_of_sync_interval = (peak > 0).then(|| {
+    pub(super) fn open_preexisting_under_replicated(&mut self) {
+        let peak = self.partitions.under_replicated_count;
+        self.partitions.preexisting_under_replicated_count = peak;
+        self.partitions.preexisting_under_replicated_interval = (peak > 0).then(|| {
             self.open_interval(
-                IntervalKind::OutOfSync { peak_partition_count: peak },
+                IntervalKind::UnderReplicated { peak_partition_count: peak },
                 self.history_start,
             )
         });
     }
 
-    fn track_out_of_sync(
+    fn track_under_replicated(
         &mut self,
-        was_out_of_sync: bool,
-        is_out_of_sync: bool,
+        was_under_replicated: bool,
+        is_under_replicated: bool,
         record: RecordRef,
     ) {
-        let count = (self.partitions.out_of_sync_count + u64::from(is_out_of_sync))
-            .saturating_sub(was_out_of_sync.into());
-        self.partitions.out_of_sync_count = count;
-        if was_out_of_sync == is_out_of_sync || self.is_loading_initial_state {
+        let count = (self.partitions.under_replicated_count + u64::from(is_under_replicated))
+            .saturating_sub(was_under_replicated.into());
+        self.partitions.under_replicated_count = count;
+        if was_under_replicated == is_under_replicated || self.is_loading_initial_state {
             return;
         }
-        if count > self.partitions.preexisting_out_of_sync_count {
-            let open = self.partitions.new_out_of_sync_interval;
+        if count > self.partitions.preexisting_under_replicated_count {
+            let open = self.partitions.new_under_replicated_interval;
             let index = open.unwrap_or_else(|| {
                 self.open_interval(
-                    IntervalKind::OutOfSync { peak_partition_count: 0 },
+                    IntervalKind::UnderReplicated { peak_partition_count: 0 },
                     self.log_point_of(record),
                 )
             });
-            self.partitions.new_out_of_sync_interval = Some(index);
-            if let IntervalKind::OutOfSync { peak_partition_count } =
+            self.partitions.new_under_replicated_interval = Some(index);
+            if let IntervalKind::UnderReplicated { peak_partition_count } =
                 &mut self.intervals[index].kind
             {
                 *peak_partition_count = count.max(*peak_partition_count);
@@ -452,10 +452,10 @@ impl HistoryRecorder {
             return;
         }
         let state = &mut self.partitions;
-        state.preexisting_out_of_sync_count = count;
+        state.preexisting_under_replicated_count = count;
         for index in [
-            state.new_out_of_sync_interval.take(),
-            state.preexisting_out_of_sync_interval.take_if(|_| count == 0),
+            state.new_under_replicated_interval.take(),
+            state.preexisting_under_replicated_interval.take_if(|_| count == 0),
         ] {
             index
                 .into_iter()

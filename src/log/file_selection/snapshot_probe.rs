@@ -5,6 +5,7 @@
 use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Position, Timestamp};
 use crate::base::problem::{Code, Defect, Severity};
+use crate::base::text::without_errno;
 use crate::log::batch::header::{BatchHeader, HEADER_SIZE};
 use crate::log::batch::scan::ScannedFile;
 use crate::source::Storage;
@@ -40,7 +41,9 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
             Some(denied) => {
                 return Some(Defect::permission_denied(path, &denied).severity(Severity::Info));
             }
-            None => (Code::UnreadableFile, None, format!("cannot be read ({error})")),
+            None => {
+                (Code::UnreadableFile, None, format!("cannot be read ({})", without_errno(&error)))
+            }
         },
     };
     let location = Location { position: position.map(Position), ..Location::file(path) };

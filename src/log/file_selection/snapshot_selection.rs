@@ -123,7 +123,7 @@ fn pick_damaged_or_fallback(
     } else {
         loader.log.snapshot_damage_note = Some(format!(
             "{name} is damaged, and no older snapshot can replace it, so objects are missing; \
-             --untrusted applies what is readable, and another node may have a complete copy"
+             --include-damaged applies what is readable, and another node may have a complete copy"
         ));
         if let Some(intact) = selected.replace(damaged.remove(0)) {
             loader.ignore(&intact.path, REASON_OLDER);

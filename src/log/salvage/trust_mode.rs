@@ -77,10 +77,11 @@ impl Log {
             TrustMode::VerifiedOnly => self.snapshot_damage_note.clone(),
             TrustMode::AllReadable => Some(
                 match self.batches().filter(|b| b.may_be_applied() && !b.is_trusted()).count() {
-                    0 => "untrusted: no damaged batch needed to be applied".to_owned(),
-                    1 => "untrusted: 1 batch is applied although it failed its checks".to_owned(),
+                    0 => "--include-damaged: no damaged batch needed to be applied".to_owned(),
+                    1 => "--include-damaged: 1 batch is applied although it failed its checks"
+                        .to_owned(),
                     n => format!(
-                        "untrusted: {n} batches are applied although they failed their checks"
+                        "--include-damaged: {n} batches are applied although they failed their checks"
                     ),
                 },
             ),

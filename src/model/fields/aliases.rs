@@ -12,12 +12,7 @@ impl Kind {
             Self::Broker => {
                 &[("status", "state"), ("fencedSince", "downSince"), ("replicas", "replicaCount")]
             }
-            Self::Topic => &[
-                ("underReplicated", "outOfSync"),
-                ("rf", "replicationFactor"),
-                ("replicas", "replicaCount"),
-            ],
-            Self::Partition => &[("underReplicated", "outOfSync")],
+            Self::Topic => &[("rf", "replicationFactor"), ("replicas", "replicaCount")],
             Self::Acl => &[
                 ("access", "permissionType"),
                 ("type", "resourceType"),

@@ -132,7 +132,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
 pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
     Field::text(
-        "most",
+        "majority",
         "the most common static value and its brokers; the dynamic value if the static ones agree",
     )
     .default_column()
@@ -147,7 +147,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
         .derive_from_state(|o, d, to| {
             to.put_all(minority_groups(o, d).iter().map(ToString::to_string))
         }),
-    Field::text("inForce", "what the brokers run with, and what overrides the static values")
+    Field::text("effective", "what the brokers run with, and what overrides the static values")
         .default_column()
         .derive_from_state(|o, d, to| {
             to.put(comparison(o, d).as_ref().map(KeyComparison::describe_effective))

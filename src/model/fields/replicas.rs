@@ -40,9 +40,9 @@ pub(super) static REPLICA: &[Field] = &[
     Field::time("lastWrite", "the timestamp of its newest message, which the producer may set")
         .default_column()
         .read(|o, to| to.put(replica(o).and_then(|r| r.last_write))),
-    Field::text("disk", "the log directory that it is in")
+    Field::text("logDir", "the log directory that it is in")
         .default_column()
-        .read(|o, to| to.put(replica(o).map(|r| r.disk.to_string_lossy()))),
+        .read(|o, to| to.put(replica(o).map(|r| r.log_dir.to_string_lossy()))),
     Field::text("directory", "the name of its own directory")
         .read(|o, to| to.put(replica(o).map(|r| &*r.dir_name))),
     Field::new("topicId", T::Uuid, "", "the id in its partition.metadata")

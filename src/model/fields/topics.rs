@@ -43,7 +43,7 @@ pub(super) static TOPIC: &[Field] = &[
         .default_column()
         .derive(|o, to| write_partition_count(o, to, Partition::is_offline)),
     Field::number(
-        "outOfSync",
+        "underReplicated",
         "partitions",
         "partitions with fewer in-sync replicas than replicas",
     )
@@ -164,7 +164,7 @@ pub(super) static PARTITION: &[Field] = &[
         },
     ),
     Field::flag(
-        "outOfSync",
+        "underReplicated",
         "fewer in-sync replicas than replicas, not counting those being added",
     )
     .derive(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),

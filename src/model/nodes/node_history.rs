@@ -2,7 +2,7 @@
 //! so they are read from the whole log.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
-use crate::base::text::{Utc, named};
+use crate::base::text::{HumanTime, named};
 use crate::image::{Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
 use crate::kafka::levels::METADATA_VERSION;
 use crate::log::{Log, Origin};
@@ -48,11 +48,11 @@ impl fmt::Display for EventTime {
         if self.time.0 < 0 {
             f.write_str("at an unknown time")
         } else if self.is_exact {
-            write!(f, "at {}", Utc(self.time))
+            write!(f, "at {}", HumanTime(self.time))
         } else if let Some(after) = self.after {
-            write!(f, "between {} and {}", Utc(after), Utc(self.time))
+            write!(f, "between {} and {}", HumanTime(after), HumanTime(self.time))
         } else {
-            write!(f, "before {}", Utc(self.time))
+            write!(f, "before {}", HumanTime(self.time))
         }
     }
 }

@@ -13,7 +13,7 @@ pub(crate) struct Replica {
     pub topic_id: Option<Uuid>,
     pub broker: Option<i32>,
     /// The log directory.
-    pub disk: Arc<Path>,
+    pub log_dir: Arc<Path>,
     /// The name of its own directory.
     pub dir_name: Arc<str>,
     pub state: Option<ReplicaState>,

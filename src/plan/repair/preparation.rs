@@ -40,7 +40,7 @@ impl Preparation {
                 let message =
                     format!("log directory {} of node {node_id} does not exist", path.display());
                 let hint = "mount its disk. If that is lost, create the directory empty, or remove \
-                     it from log.dirs. For a node that will never return, use --lost ID";
+                     it from log.dirs. For a node that will never return, use --lost-node ID";
                 Reason::MissingNodeOrDisk.refuse(message, hint)
             }
             Self::MoveAway { node_id, path } => {

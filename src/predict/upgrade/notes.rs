@@ -140,7 +140,7 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
         more => format!("and {} more have values", Thousands(more as u64)),
     };
     Some(format!(
-        "{} of topic {} {others} at which brokers of the newest 4.x do not start: `audit --rule \
+        "{} of topic {} {others} at which brokers of the newest 4.x do not start: `audit --only \
          refused-topic-config` lists them",
         first.key, first.resource.name
     ))

@@ -1,5 +1,6 @@
 //! An open directory. Every change goes through one, so that no link can redirect it.
 
+use crate::base::text::without_errno;
 use crate::plan::repair::refuse_link;
 use crate::recover::{Reason, Refusal};
 use rustix::fs::{self as sys, Access, AtFlags, FileType, Mode, OFlags, Stat};
@@ -50,7 +51,7 @@ pub(super) fn refuse_io(path: &Path, error: impl Into<io::Error>) -> Refusal {
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => "check the path",
         _ => "check that the disk is writable and has room",
     };
-    Reason::WriteFailed.refuse(format!("{}: {error}", path.display()), hint)
+    Reason::WriteFailed.refuse(format!("{}: {}", path.display(), without_errno(&error)), hint)
 }
 
 pub(super) fn refuse_changed(path: &Path) -> Refusal {

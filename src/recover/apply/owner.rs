@@ -2,6 +2,7 @@
 
 use super::dir_handle::{DirHandle, current_uid, file_type, mode, refuse_io};
 use super::disk::DiskRepair;
+use crate::base::text::without_errno;
 use crate::log::{LOG_DIR_ONLY_FILES, METADATA_DIR};
 use crate::recover::{Reason, Refusal};
 use rustix::fs::{FileType, Mode, OFlags, Stat, fchmod, fstat};
@@ -89,8 +90,11 @@ impl Owner {
         let stat = fstat(file).map_err(|error| refuse_io(path, error))?;
         if stat.st_uid != uid || stat.st_gid != gid {
             fchown(file, Some(uid), Some(gid)).map_err(|error| {
-                let message =
-                    format!("{}: cannot give new files to {uid}:{gid}: {error}", path.display());
+                let message = format!(
+                    "{}: cannot give new files to {uid}:{gid}: {}",
+                    path.display(),
+                    without_errno(&error)
+                );
                 Reason::WrongOwner.refuse(message, "run this as Kafka's user")
             })?;
         }

@@ -4,6 +4,7 @@ use super::dir_handle::{DirHandle, current_uid, refuse_changed, refuse_io};
 use super::disk::DiskRepair;
 use super::owner::Owner;
 use crate::base::ids::{Epoch, Offset};
+use crate::base::text::without_errno;
 use crate::log::{BatchHeader, HEADER_SIZE};
 use crate::recover::messages::copy_and_hash;
 use crate::recover::plan_file::CopiedBatches;
@@ -143,7 +144,7 @@ fn copy_batches(
     })?;
 
     let sha256 = copy_and_hash(&file, &batches.bytes, out).map_err(|error| {
-        let message = format!("cannot copy from {}: {error}", path.display());
+        let message = format!("cannot copy from {}: {}", path.display(), without_errno(&error));
         Reason::WriteFailed.refuse(message, "check that the log directory has room")
     })?;
     if sha256 != batches.sha256 {

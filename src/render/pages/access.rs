@@ -1,7 +1,7 @@
 //! Who may do what, as `access`, the report and the browser show it.
 
 use crate::base::text::{
-    Thousands, Utc, UtcNoSuffix, counted, join_and, to_sentence, truncate_end,
+    BareTime, HumanTime, Thousands, counted, join_and, to_sentence, truncate_end,
 };
 use crate::history::HistoryBounds;
 use crate::image::Image;
@@ -60,10 +60,10 @@ fn describe_time(when: EventTime) -> String {
         return "unknown".to_owned();
     }
     if let Some(after) = when.after {
-        return format!("between {} and {}", UtcNoSuffix(after), UtcNoSuffix(when.time));
+        return format!("between {} and {}", BareTime(after), BareTime(when.time));
     }
     let bound = if when.is_exact { "" } else { "before " };
-    format!("{bound}{}", UtcNoSuffix(when.time))
+    format!("{bound}{}", BareTime(when.time))
 }
 
 /// Names the rule, and says in what an ACL is wider than the row.
@@ -196,7 +196,7 @@ pub(crate) fn summarize_rights(
 
 fn describe_moment(moment: Moment) -> String {
     match moment {
-        Moment::Time(time) => Utc(time).to_string(),
+        Moment::Time(time) => HumanTime(time).to_string(),
         Moment::Offset(_) => moment.to_string(),
     }
 }

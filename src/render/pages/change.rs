@@ -1,6 +1,6 @@
 //! Changes field by field, for `history`, `diff -v` and the browser.
 
-use crate::base::text::UtcNoSuffix;
+use crate::base::text::BareTime;
 use crate::diff::Action;
 use crate::history::{ObjectEvent, ObjectEventKind};
 use crate::image::METADATA_VERSION;
@@ -152,7 +152,7 @@ impl Page {
         // A snapshot does not say when its objects were set.
         let before = if event.kind == ObjectEventKind::InSnapshot { "before " } else { "" };
         let time = event.time.filter(|time| time.0 >= 0);
-        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", UtcNoSuffix(time)));
+        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", BareTime(time)));
         self.line(
             format!(
                 "{time}{} {} (offset {})",

@@ -1,6 +1,6 @@
 //! The fields of a node of the tree, for what has no page in [`crate::render::subject`].
 
-use crate::base::text::{Thousands, Utc, counted};
+use crate::base::text::{HumanTime, Thousands, counted};
 use crate::diff::format_setting_value;
 use crate::image::Image;
 use crate::model::nodes::EventTime;
@@ -63,12 +63,12 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
 /// Spells out times and units, and gives each step in the life of a controller its own line.
 fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
     let value = match (value, id) {
-        (Value::Time(time), _) if time.0 >= 0 => Value::Text(Utc(time).to_string()),
+        (Value::Time(time), _) if time.0 >= 0 => Value::Text(HumanTime(time).to_string()),
         (Value::TimeAtOrBefore(time, Some(after)), _) if time.0 >= 0 => {
-            Value::Text(format!("between {} and {}", Utc(after), Utc(time)))
+            Value::Text(format!("between {} and {}", HumanTime(after), HumanTime(time)))
         }
         (Value::TimeAtOrBefore(time, None), _) if time.0 >= 0 => {
-            Value::Text(format!("before {}", Utc(time)))
+            Value::Text(format!("before {}", HumanTime(time)))
         }
         (Value::List(steps), _) if name == "life" => Value::Fields(
             (1..)
@@ -88,7 +88,7 @@ fn humanize(NamedValue { name, value }: NamedValue, id: &Id) -> NamedValue {
 
 fn describe_time(since: EventTime) -> String {
     if since.is_exact {
-        format!("{} (offset {})", Utc(since.time), since.offset)
+        format!("{} (offset {})", HumanTime(since.time), since.offset)
     } else {
         since.to_string()
     }

@@ -4,7 +4,7 @@ use super::info::bootstrap_metadata_version;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{ByteSize, Thousands, Utc, counted, join_and};
+use crate::base::text::{ByteSize, HumanTime, Thousands, counted, join_and};
 use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
 use crate::image::{
@@ -59,7 +59,7 @@ fn rows_under_label(label: &str, max: usize, texts: impl Iterator<Item = String>
 fn time_suffix(time: impl Into<Option<Timestamp>>) -> String {
     time.into()
         .filter(|time| time.0 > 0)
-        .map_or_else(String::new, |time| format!(", {}", Utc(time)))
+        .map_or_else(String::new, |time| format!(", {}", HumanTime(time)))
 }
 
 fn since_suffix(log: &Log, record: RecordRef) -> String {

@@ -203,7 +203,7 @@ fn consequence_filter(kind: ConsequenceKind) -> Option<&'static str> {
     Some(match kind {
         ConsequenceKind::Offline => "offline",
         ConsequenceKind::UnderMinIsr => "underMinIsr and not offline",
-        ConsequenceKind::UnderReplicated => "outOfSync and not offline",
+        ConsequenceKind::UnderReplicated => "underReplicated and not offline",
         ConsequenceKind::LeaderDown => "leaderNotLive",
         // No column shows these.
         ConsequenceKind::ReplicasBelowMinIsr
@@ -252,7 +252,7 @@ fn describe_offsets(first: Offset, last: Offset) -> String {
 pub(crate) fn partition_filter_for(code: Code) -> Option<&'static str> {
     Some(match code {
         Code::OFFLINE_PARTITION => "offline",
-        Code::UNDER_REPLICATED_PARTITION => "outOfSync",
+        Code::UNDER_REPLICATED_PARTITION => "underReplicated",
         Code::UNDER_MIN_ISR => "underMinIsr",
         Code::AT_MIN_ISR => "atMinIsr",
         _ => return None,

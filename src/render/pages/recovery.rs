@@ -1,6 +1,6 @@
 //! The pages of `recover` and `apply`.
 
-use crate::base::text::{Thousands, Utc, counted, join_and, shell_quote};
+use crate::base::text::{HumanTime, Thousands, counted, join_and, shell_quote};
 use crate::kafka::levels::MetadataVersionText;
 use crate::recover::{DiskPlan, Note, NoteSection, Recovery, RecoveryPlan, SimplerRepair};
 use crate::render::{Page, Row, Tone};
@@ -48,7 +48,7 @@ fn next_step_rows(Recovery { plan, source, .. }: &Recovery, path: &str) -> Vec<R
     ];
     if let Some(source) = source {
         let source = shell_quote(&source.path);
-        rows.push(Row::command("", format!("kraftlens diff {source} {path} --untrusted")));
+        rows.push(Row::command("", format!("kraftlens diff {source} {path} --include-damaged")));
     }
 
     let receivers = plan.disks.iter().filter(|disk| !disk.copied_batches.is_empty());
@@ -123,7 +123,7 @@ pub(crate) fn recovery_page(
                 "",
                 format!(
                     "It ends at {} (offset {}). Later changes are unknown.",
-                    Utc(source.time),
+                    HumanTime(source.time),
                     source.offset
                 ),
             ),

@@ -1,7 +1,7 @@
 //! The page of `whatif`.
 
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, Utc, counted, join_and, join_with_noun};
+use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 use crate::plan::Premises;
 use crate::predict::outage::{AffectedPartition, Impact, Outage, QuorumOutcome};
 use crate::render::{Page, Row, Tone};
@@ -24,7 +24,7 @@ pub(crate) fn describe_shutdown(premises: &Premises) -> Option<String> {
     Some(if before.image().cluster().brokers().values().all(|broker| broker.fenced) {
         "The cluster is shut down, and these files do not have its earlier state.".to_owned()
     } else {
-        format!("This is based on the state before the shutdown at {}.", Utc(shutdown.time))
+        format!("This is based on the state before the shutdown at {}.", HumanTime(shutdown.time))
     })
 }
 

@@ -3,7 +3,7 @@
 use super::markup::{table, text_to_html};
 use super::{ClusterReport, Report};
 use crate::base::problem::Defects;
-use crate::base::text::{Thousands, Utc, counted, join_and};
+use crate::base::text::{HumanTime, Thousands, counted, join_and};
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::sha256_hex;
 use crate::log::Log;
@@ -88,7 +88,7 @@ fn older_copies_table(copies: &[CopyReceipt]) -> Markup {
         html! {
             tr.file {
                 td { (text_to_html(&copy.path)) }
-                td { (Utc(copy.to)) }
+                td { (HumanTime(copy.to)) }
                 td.hash { (copy.sha256.as_deref().unwrap_or("not a single file")) }
             }
         }

@@ -4,9 +4,7 @@ use super::is_access_change;
 use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::{sort_by_key, sorted_by_key};
-use crate::base::text::{
-    DAY_MS, UtcNoSuffix, capitalize, escape, named, wall_clock, zone_offset_ms,
-};
+use crate::base::text::{BareTime, DAY_MS, capitalize, escape, named, wall_clock, zone_offset_ms};
 use crate::history::{BrokerPhase, ClusterHistory, Elapsed, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
@@ -30,7 +28,7 @@ enum Lane {
     QuorumLeader,
     OfflinePartitions,
     WritesRefused,
-    OutOfSync,
+    UnderReplicated,
     AccessChanges,
     Broker(i32),
     /// This many brokers share a lane.
@@ -121,7 +119,9 @@ impl Timeline {
                     (Lane::OfflinePartitions, BarSeverity::Failed)
                 }
                 IntervalKind::WritesRefused(_) => (Lane::WritesRefused, BarSeverity::Failed),
-                IntervalKind::OutOfSync { .. } => (Lane::OutOfSync, BarSeverity::Degraded),
+                IntervalKind::UnderReplicated { .. } => {
+                    (Lane::UnderReplicated, BarSeverity::Degraded)
+                }
                 IntervalKind::ClusterStateUnknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
             let cause =
@@ -202,8 +202,8 @@ impl Timeline {
             lanes.values().flatten().any(|span| span.severity == *severity)
         };
         let Self { from_ms, to_ms, .. } = *self;
-        let from = UtcNoSuffix(Timestamp(from_ms));
-        let to = UtcNoSuffix(Timestamp(to_ms));
+        let from = BareTime(Timestamp(from_ms));
+        let to = BareTime(Timestamp(to_ms));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
             div.wide { (Picture { from_ms, to_ms, width: WIDE }.draw(&lanes)) }
@@ -234,7 +234,7 @@ impl Timeline {
             html! { tr.(span.severity.name()) {
                 td.time {
                     @if span.interval.began_before_log { "before " }
-                    (UtcNoSuffix(span.interval.start.time))
+                    (BareTime(span.interval.start.time))
                 }
                 td.number { (span.interval.start.offset) }
                 td.what {
@@ -301,7 +301,7 @@ impl Picture {
         let day_of = |time| wall_clock(Timestamp(time)).0 / DAY_MS;
         html! { @for (index, &time) in ticks.iter().enumerate() {
             @let x = self.x_of_time(time);
-            @let text = UtcNoSuffix(Timestamp(time)).to_string();
+            @let text = BareTime(Timestamp(time)).to_string();
             @let (day, clock) = text.split_once(' ').unwrap_or_default();
             line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
             @if index == 0 || day_of(time) != day_of(ticks[index - 1]) {
@@ -366,7 +366,7 @@ impl Picture {
             Lane::QuorumLeader => "Quorum leader".to_owned(),
             Lane::OfflinePartitions => "Partitions offline".to_owned(),
             Lane::WritesRefused => "Writes refused".to_owned(),
-            Lane::OutOfSync => "Out of sync".to_owned(),
+            Lane::UnderReplicated => "Out of sync".to_owned(),
             Lane::AccessChanges => "Access changes".to_owned(),
             Lane::Broker(id) => format!("Broker {id}"),
             Lane::OtherBrokers(count) => format!("{count} brokers"),
@@ -381,7 +381,7 @@ impl Picture {
                 rect.(span.severity.name()) x=(bar.left) y=(top + margin)
                     width=(width) height=(height - 2 * margin) {
                     title {
-                        (UtcNoSuffix(span.interval.start.time)) " " (escape(&span.title))
+                        (BareTime(span.interval.start.time)) " " (escape(&span.title))
                         @if span.severity != BarSeverity::AccessChange {
                             " (" (span.duration_text()) ")"
                         }

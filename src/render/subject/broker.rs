@@ -113,9 +113,9 @@ impl<'a> PageBuilder<'_, 'a> {
     /// `None` if the broker has the most common value, or if its value is unknown.
     fn difference_row(&self, broker: i32, comparison: &KeyComparison) -> Option<Row> {
         let key = &comparison.key;
-        let is_in_force = comparison.agreement == ConfigAgreement::Differs;
+        let is_effective = comparison.agreement == ConfigAgreement::Differs;
         let groups =
-            if is_in_force { &comparison.effective_groups } else { &comparison.static_groups };
+            if is_effective { &comparison.effective_groups } else { &comparison.static_groups };
         let group = groups.iter().find(|group| group.brokers.contains(&broker))?;
         let others = groups.iter().find(|others| others.value != group.value)?;
         if group.brokers.len() > others.brokers.len() || group.value == ConfigValue::Unknown {
@@ -125,8 +125,8 @@ impl<'a> PageBuilder<'_, 'a> {
         let source =
             self.derived.broker_configs().effective_setting(broker, key).map(|it| it.source);
         let dynamic_resource = match source {
-            Some(ConfigSource::Broker) if is_in_force => Some(broker.to_string().into()),
-            Some(ConfigSource::ClusterDefault) if is_in_force => Some("".into()),
+            Some(ConfigSource::Broker) if is_effective => Some(broker.to_string().into()),
+            Some(ConfigSource::ClusterDefault) if is_effective => Some("".into()),
             _ => None,
         };
         let id = if let Some(name) = dynamic_resource {
@@ -142,7 +142,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut text = format!("{}{since} ({kind})", show(&group.value));
         let brokers = join_with_noun("broker", &others.brokers);
         text += &format!("; {} on {brokers}", show(&others.value));
-        let row = if is_in_force {
+        let row = if is_effective {
             Row::new(&**key, text).with_tone(Tone::Warning)
         } else {
             Row::new(&**key, text + "; overridden").with_tone(Tone::Dim)

@@ -147,7 +147,7 @@ impl<'a> PageBuilder<'_, 'a> {
                 IntervalKind::WritesRefused(_) => {
                     writable.add(LaneState::Down, interval.start, interval.end);
                 }
-                IntervalKind::OutOfSync { .. } => {
+                IntervalKind::UnderReplicated { .. } => {
                     in_sync.add(LaneState::Degraded, interval.start, interval.end);
                 }
                 _ => {}

@@ -16,7 +16,7 @@ pub(crate) use name::Subject;
 
 use super::time_axis::short_event_time;
 use super::{Link, Page, Row, Tone, stopped_cluster_note};
-use crate::base::text::Utc;
+use crate::base::text::HumanTime;
 use crate::base::text::to_sentence;
 use crate::history::{BrokerChange, ClusterEventKind};
 use crate::image::{Image, Progress, State};
@@ -100,7 +100,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let state = State::read(Arc::new(log));
 
         // The times below that have no date are of this day.
-        let then = Utc(state.image().provenance().time);
+        let then = HumanTime(state.image().provenance().time);
         let text = format!("This page shows it as it last was, at {then} (offset {before})");
         page.spans(vec![(Some(Tone::Dim), text)], Some(Link::Moment(before).into()));
 

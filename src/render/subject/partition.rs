@@ -13,7 +13,7 @@ pub(super) enum Health {
     Offline,
     LeaderDown,
     UnderMinIsr,
-    OutOfSync,
+    UnderReplicated,
     InSync,
 }
 
@@ -24,8 +24,8 @@ impl Health {
             Self::Offline => "offline".to_owned(),
             Self::LeaderDown => "led by a broker that is down".to_owned(),
             Self::UnderMinIsr => "below min.insync.replicas: writes with acks=all fail".to_owned(),
-            Self::OutOfSync if lagging_brokers.is_empty() => "out of sync".to_owned(),
-            Self::OutOfSync => {
+            Self::UnderReplicated if lagging_brokers.is_empty() => "out of sync".to_owned(),
+            Self::UnderReplicated => {
                 format!("out of sync on {}", join_with_noun("broker", lagging_brokers))
             }
             Self::InSync => "online and in sync".to_owned(),
@@ -35,7 +35,7 @@ impl Health {
     pub(super) fn symbol(self) -> &'static str {
         match self {
             Self::Offline | Self::LeaderDown | Self::UnderMinIsr => "✗",
-            Self::OutOfSync => "!",
+            Self::UnderReplicated => "!",
             Self::InSync => "●",
         }
     }
@@ -43,7 +43,7 @@ impl Health {
     pub(super) fn tone(self) -> Tone {
         match self {
             Self::Offline | Self::LeaderDown | Self::UnderMinIsr => Tone::Error,
-            Self::OutOfSync => Tone::Warning,
+            Self::UnderReplicated => Tone::Warning,
             Self::InSync => Tone::Added,
         }
     }
@@ -169,7 +169,7 @@ impl<'a> PageBuilder<'_, 'a> {
         } else if partition.isr_count() < usize::try_from(min_isr).unwrap_or(0) {
             Health::UnderMinIsr
         } else if partition.is_under_replicated() {
-            Health::OutOfSync
+            Health::UnderReplicated
         } else {
             Health::InSync
         }

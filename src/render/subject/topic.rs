@@ -49,7 +49,7 @@ impl<'a> PageBuilder<'_, 'a> {
             if health != Health::InSync {
                 *counts.entry(health).or_default() += 1;
             }
-            if health == Health::OutOfSync {
+            if health == Health::UnderReplicated {
                 lagging_brokers.extend(self.lagging_brokers(partition));
             }
         }

@@ -3,7 +3,7 @@
 use super::history::add_period;
 use super::{PageBuilder, Subject};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Utc, join_and};
+use crate::base::text::{HumanTime, join_and};
 use crate::diff::format_setting_value;
 use crate::evidence::IncompleteState;
 use crate::history::{ClusterEventKind, ClusterHistory};
@@ -31,7 +31,7 @@ impl PageBuilder<'_, '_> {
             let events = history.as_ref()?.expanded_events();
             let last =
                 events.iter().rfind(|it| matches!(it.kind, ClusterEventKind::OtherObject(_)));
-            let time = Utc(last?.end.time);
+            let time = HumanTime(last?.end.time);
             let text = format!("Its last credential, ACL or quota was removed at {time}.");
             page.line(text, Tone::Warning);
         }

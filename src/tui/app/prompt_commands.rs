@@ -66,13 +66,13 @@ impl Browser {
                 self.active_view_mut().0.set_filter(text);
                 None
             }
-            _ if Kind::from_name(line.trim_start_matches("list ")) == Some(Kind::Replica) => {
+            _ if Kind::from_table_name(line.trim_start_matches("list ")) == Some(Kind::Replica) => {
                 return PromptOutcome::Failed(
                     "replicas are not in the metadata; run `kraftlens list PATH replicas`"
                         .to_owned(),
                 );
             }
-            ("list", kind) => match Kind::from_name(kind) {
+            ("list", kind) => match Kind::from_table_name(kind) {
                 Some(kind) => return self.open_view(TableView::open(kind)),
                 None => {
                     return PromptOutcome::Failed(
@@ -85,7 +85,7 @@ impl Browser {
             _ => {
                 match (
                     ScreenId::from_unique_prefix(line),
-                    Kind::from_name(line),
+                    Kind::from_table_name(line),
                     tree_paths::find(&tree, &base, line),
                 ) {
                     (Some(id), ..) => self.go(Target::Screen(id)),
@@ -168,7 +168,7 @@ impl Browser {
                 Some(Completion { text: format!("{command} {}", completion.text), ..completion })
             }
             Some(("list", start)) => {
-                let kinds = Kind::ALL.iter().map(|kind| kind.plural());
+                let kinds = Kind::tables().map(Kind::plural);
                 complete_keyword(kinds, start).map(|completion| Completion {
                     text: format!("list {}", completion.text),
                     ..completion

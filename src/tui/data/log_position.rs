@@ -1,7 +1,7 @@
 //! A moment of the log, and the change that led to it.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
-use crate::base::text::{Thousands, UtcNoSuffix, escape};
+use crate::base::text::{BareTime, Thousands, escape};
 use crate::diff::{Action, Difference, for_each_record_diff};
 use crate::history::record_type_name;
 use crate::image::{State, TimelinePoint};
@@ -74,7 +74,7 @@ impl LogPosition {
         let offset = Thousands(self.offset.0.unsigned_abs());
         match self.time {
             _ if self.offset.0 < 0 => "before the first record".to_owned(),
-            Some(time) => format!("{} (offset {offset})", UtcNoSuffix(time)),
+            Some(time) => format!("{} (offset {offset})", BareTime(time)),
             None => format!("offset {offset}"),
         }
     }

@@ -7,7 +7,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
-use crate::base::text::{HumanDuration, Utc, counted, display_width, escape};
+use crate::base::text::{HumanDuration, HumanTime, counted, display_width, escape};
 use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::context::Context;
@@ -94,7 +94,9 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     let meta = log.side_files().meta_properties.as_ref();
     let mut parts = match log.trust_mode() {
         TrustMode::VerifiedOnly => Vec::new(),
-        TrustMode::AllReadable => vec![("UNTRUSTED".to_owned(), Status::Warning.symbol_style())],
+        TrustMode::AllReadable => {
+            vec![("INCLUDES DAMAGED".to_owned(), Status::Warning.symbol_style())]
+        }
         TrustMode::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
     let path = ctx.input.paths.first().map_or(log.path(), |path| path.as_path());
@@ -104,7 +106,7 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
     ));
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
         parts.push((
-            Utc(time).to_string(),
+            HumanTime(time).to_string(),
             if ctx.log_position.is_end { theme::TEXT } else { theme::ACCENT },
         ));
     }

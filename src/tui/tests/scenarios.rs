@@ -37,7 +37,7 @@ fn which_controllers_were_decommissioned_or_removed() {
 }
 
 #[test]
-fn which_static_configs_differ_and_what_is_in_force() {
+fn which_static_configs_differ_and_what_is_effective() {
     line_with(
         &demo_after_keys("5"),
         &["! num.io.threads", "8 on brokers 1 and 2", "2 on broker 3"],

@@ -136,7 +136,7 @@ fn assert_refused(path: &str, description: &str) {
         );
         assert!(!ran.err.contains("corrupt"), "{path}: it is not corrupt");
         assert!(
-            contains_all(&ran.err, &["hint: ", LOG]),
+            contains_all(&ran.err, &["help: ", LOG]),
             "{path}: a hint points to the log: {}",
             ran.err
         );

@@ -15,7 +15,7 @@ fn output(args: &[&str]) -> String {
 fn list_counts_rows_of_each_kind() {
     let document = run_json(&["list", NODE]);
     let counts = document["counts"].as_array().unwrap();
-    assert_eq!(counts.len(), kraftlens::Kind::ALL.len());
+    assert_eq!(counts.len(), kraftlens::Kind::tables().count());
 
     for count in counts {
         let kind = count["kind"].as_str().unwrap();
@@ -54,8 +54,7 @@ fn filters_take_kafka_terms_as_aliases() {
         ("brokers", "state = down", "state in (FENCED)"),
         ("brokers", "state = down", "state ~ fenced"),
         ("brokers", "state = up", "state = active"),
-        ("partitions", "outOfSync", "underReplicated"),
-        ("topics", "out-of-sync > 0", "under-replicated > 0"),
+        ("topics", "underReplicated > 0", "under-replicated > 0"),
     ] {
         let rows = |test| output(&["list", NODE, kind, "--at=205", "-ojsonl", "--where", test]);
         assert_ne!(rows(ours), "", "{ours}");
@@ -114,4 +113,23 @@ fn likely_mistakes_get_hints() {
         assert!(hints.any(|hint| hint.contains(expected)), "{args:?}: {}", ran.err);
         assert_eq!(ran.status, 2);
     }
+}
+
+#[test]
+fn mistyped_command_is_an_error() {
+    for args in [&["infi"][..], &["infi", NODE], &["infi", NODE, "-o", "json"]] {
+        let ran = kraftlens(args);
+        assert_eq!(ran.err, "error: unknown command 'infi'; did you mean 'info'?\n");
+        assert_eq!((ran.status, ran.out.as_str()), (2, ""));
+    }
+    // A word that names a directory is a path, and so is anything with a slash.
+    assert!(!kraftlens(["docs"]).err.contains("unknown command"));
+    assert_eq!(kraftlens(["./infi"]).err, "error: ./infi: No such file or directory\n");
+}
+
+#[test]
+fn quiet_prints_no_notes() {
+    let args = ["diff", "sample-snapshots/demo", "--from", "-1h"];
+    assert!(kraftlens(args).err.starts_with("note: "));
+    assert_eq!(kraftlens([&args[..], &["-q"]].concat()).err, "");
 }

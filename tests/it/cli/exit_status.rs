@@ -80,8 +80,8 @@ fn exit_status_and_stderr() {
         (ls(&marked), 0, &[]),
         (with(&marked, &["--strict"]), 0, &[]),
         (ls(&path_of("nothing")), 2, &["nothing: No such file or directory"]),
-        (ls(&text), 2, &["README.md: a text file", "\nhint: "]),
-        (ls(&empty), 2, &["no metadata", "\nhint: "]),
+        (ls(&text), 2, &["README.md: a text file", "\nhelp: "]),
+        (ls(&empty), 2, &["no metadata", "\nhelp: "]),
         (
             ls(&project().join("tests/cases/quorum/static-voters-dropped-from-config")),
             2,
@@ -89,7 +89,7 @@ fn exit_status_and_stderr() {
                 "2 different clusters",
                 "; choose one\n  ",
                 "dynamic-0/__cluster_metadata-0  ",
-                "hint: `kraftlens verify ",
+                "help: `kraftlens verify ",
             ],
         ),
         (
@@ -98,8 +98,8 @@ fn exit_status_and_stderr() {
             &["/image/topics/byName/order\n", " /image/topics/byName/orders\n"],
         ),
         (cat(&intact, "/topics/byName/orders"), 2, &[" /image/topics/byName/orders\n"]),
-        (cat(&intact, "/image/zzz"), 2, &[" /image/zzz\n", "\nhint: "]),
-        (cat(&intact, "/image/topics"), 2, &["/image/topics: is a directory\nhint: "]),
+        (cat(&intact, "/image/zzz"), 2, &[" /image/zzz\n", "\nhelp: "]),
+        (cat(&intact, "/image/topics"), 2, &["/image/topics: is a directory\nhelp: "]),
         (with(&intact, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
         (with(&intact, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),
         (with(&intact, &["--max-batch", "0"]), 2, &["--max-batch"]),
@@ -290,7 +290,7 @@ fn suggested_path_resolves() {
         ["/image/topics/byName/cl\\(x\\)-order", "/image/topics/byName/\"a/b\\nlonk\""]
     {
         let output = kraftlens(["cat", path, misspelled]).err;
-        let suggested = output.lines().last().unwrap().strip_prefix("hint: did you mean ");
+        let suggested = output.lines().last().unwrap().strip_prefix("help: did you mean ");
         let ran = kraftlens(["ls", path, suggested.unwrap()]);
         assert_eq!(ran.status, 0, "{output}{}", ran.err);
     }
@@ -311,11 +311,7 @@ fn color_follows_option() {
 #[test]
 fn locations_use_paths_as_typed() {
     let ran = kraftlens(["ls", "sample-snapshots/every-record"]);
-    assert!(
-        ran.err.starts_with(
-            "kraftlens: sample-snapshots/every-record/00000000000000000000.log, byte "
-        )
-    );
+    assert!(ran.err.contains("]: sample-snapshots/every-record/00000000000000000000.log, byte "));
     assert!(!ran.err.contains(arg(project())));
 }
 

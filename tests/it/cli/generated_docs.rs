@@ -28,7 +28,7 @@ fn rule_reference_is_current() {
         "# Problem codes\n\n\
          What does this code mean, and what should I do? Generated from the rules; `kraftlens \
          explain CODE` prints the same.\n\
-         `audit --rule` and `--ignore` take these codes.\n\n\
+         `audit --only` and `--ignore` take these codes.\n\n\
          | code | severity | finds |\n\
          |---|---|---|\n",
     );
@@ -80,7 +80,7 @@ fn field_reference_is_current() {
     };
     let is_origin =
         |field: &&Field| field.name.starts_with("origin") || field.name == "afterSnapshot";
-    for kind in Kind::ALL {
+    for kind in Kind::tables() {
         let fields = kind.fields().filter(|field| !is_origin(field)).map(line);
         let _ = write!(
             page,
@@ -129,13 +129,13 @@ fn table_schema_is_current() {
   {{"properties": {{"kind": {{"const": "kinds"}}}}, "required": ["counts"]}},
 "#
     );
-    let kind_schema = |kind: &Kind| {
+    let kind_schema = |kind: Kind| {
         let row = format!("#/$defs/{kind}");
         let properties =
             json!({"kind": {"const": kind.plural()}, "rows": {"items": {"$ref": row}}});
         format!("  {}", json!({ "properties": properties }))
     };
-    page.push_str(&Kind::ALL.iter().map(kind_schema).collect::<Vec<_>>().join(",\n"));
+    page.push_str(&Kind::tables().map(kind_schema).collect::<Vec<_>>().join(",\n"));
     page.push_str("\n],\n\"$defs\": {\n");
     let definition = |kind: &Kind| {
         let property = |field: &Field| {

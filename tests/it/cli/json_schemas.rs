@@ -287,7 +287,7 @@ fn tables_fit_their_schema() {
     let schema = Schema::read("tables.json");
     for sample in ["every-record", "static-configs", "kafka-4.4.0-dynamic/controller-3001"] {
         let path = samples().join(sample);
-        for kind in kraftlens::internal::model::Kind::ALL {
+        for kind in kraftlens::internal::model::Kind::tables() {
             let list = |more: &[&str]| {
                 let mut args = vec!["list", kind.plural(), arg(&path)];
                 args.extend(more);

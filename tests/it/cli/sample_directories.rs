@@ -25,7 +25,7 @@ fn info_answers_for_every_directory() {
         let ran = kraftlens(["info", arg(dir)]);
         if is_data_partition(dir) {
             assert_eq!(ran.status, 2, "{dir:?}");
-            assert!(ran.err.contains("\nhint: "), "{}", ran.err);
+            assert!(ran.err.contains("\nhelp: "), "{}", ran.err);
             continue;
         }
         assert_eq!(ran.status, 0, "{dir:?}: {}", ran.err);

@@ -108,7 +108,7 @@ fn replicas_have_the_same_size_offsets_and_time_on_disk_and_in_a_bundle() {
             json!(columns.map(|name| &orders[name])),
             json!(["orders", 0, 0, size, 0, 2100])
         );
-        assert!(orders["disk"].as_str().unwrap().starts_with(path), "{orders}");
+        assert!(orders["logDir"].as_str().unwrap().starts_with(path), "{orders}");
         assert_eq!(events["state"], "leader");
     }
 }

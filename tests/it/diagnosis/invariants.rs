@@ -602,8 +602,8 @@ fn problem_between_copies_can_be_selected() {
             );
         }
     };
-    assert_reported(&["--rule", "records-at-risk"], true);
-    assert_reported(&["--rule", "permissive-acl"], false);
+    assert_reported(&["--only", "records-at-risk"], true);
+    assert_reported(&["--only", "permissive-acl"], false);
     assert_reported(&["--ignore", "records-at-risk"], false);
     assert_reported(&["--write-baseline", arg(&baseline)], true);
     assert_reported(&["--baseline", arg(&baseline)], false);

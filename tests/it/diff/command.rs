@@ -314,10 +314,13 @@ fn truncated_snapshot_is_damage_not_deletion() {
             answer["total"] == 0 && answer["differs"].is_null() && answer["withheld"] != 0,
             "{answer}"
         );
-        assert_ne!(run_json(&["diff", first, second, "--untrusted"])["total"], 0);
-        for more in
-            [&[][..], &["--untrusted"], &["--fail-on", "never"], &["--only", "topic:orders", "-q"]]
-        {
+        assert_ne!(run_json(&["diff", first, second, "--include-damaged"])["total"], 0);
+        for more in [
+            &[][..],
+            &["--include-damaged"],
+            &["--fail-on", "never"],
+            &["--only", "topic:orders", "-q"],
+        ] {
             assert_eq!(kraftlens([&["diff", first, second], more].concat()).status, 2, "{more:?}");
         }
     }

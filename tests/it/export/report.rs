@@ -187,7 +187,7 @@ fn sha256(path: &Path) -> String {
 fn page_has_secrets_only_when_revealed() {
     let dir = write_secret_cluster();
     assert_no_secret(&report(&[arg(dir.path()), "--checksums"]));
-    assert_no_secret(&report(&[arg(dir.path()), "--untrusted"]));
+    assert_no_secret(&report(&[arg(dir.path()), "--include-damaged"]));
     // A single change is not folded, so its value would be shown.
     let dir = tempdir().unwrap();
     builder::write(dir.path(), &[builder::config(4, "1", "ssl.key.password", Some("hunter2"))]);

@@ -23,7 +23,7 @@ fn run(path: &Path, out: &Path, options: &[&str]) -> RunOutput {
 
 fn export(path: &Path, options: &[&str]) -> TempDir {
     let out = tempdir().unwrap();
-    let ran = run(path, out.path(), &[&["--cluster-id", "c"], options].concat());
+    let ran = run(path, out.path(), &[&["--cluster-name", "c"], options].concat());
     assert_eq!(ran.status, 0, "{}", ran.err);
     out
 }
@@ -209,8 +209,8 @@ fn rows_equal_kafka_tree() {
             .into_iter()
             .filter_map(|(path, text)| Some((path, text?)));
         let mut kafka: BTreeMap<String, String> = files.collect();
-        let provenance = fill("offset <offset>, epoch <epoch>, ", &rows(&out, "provenance")[0]);
-        assert!(kafka.remove("/provenance").unwrap().starts_with(&provenance), "{}", golden.name());
+        // It has no table.
+        kafka.remove("/provenance");
         // Kafka prints this when there is no record.
         kafka.retain(|path, text| {
             (path.as_str(), text.as_str()) != ("/producerIds/nextProducerId", "-1\n")
@@ -232,16 +232,16 @@ fn parquet_and_jsonl_have_the_rows_of_list() {
     {
         let parquet = export(path, &[]);
         let jsonl = export(path, &["-o", "jsonl"]);
-        assert_eq!(table_names(&parquet).len(), Kind::ALL.len() + 3);
+        assert_eq!(table_names(&parquet).len(), Kind::tables().count() + 3);
         for table in table_names(&parquet).into_iter().filter(|table| table != "events") {
             let exported = rows(&parquet, &table);
             assert_eq!(exported, rows(&jsonl, &table), "{table}");
             filled.extend(exported.first().map(|_| table));
         }
     }
-    assert!(filled.iter().unique().count() > Kind::ALL.len(), "{filled:?}");
+    assert!(filled.iter().unique().count() > Kind::tables().count(), "{filled:?}");
     let out = export(&demo(), &[]);
-    for kind in Kind::ALL {
+    for kind in Kind::tables() {
         let mut listed = items(&run_json(&["list", kind.plural(), arg(&demo())])["rows"]).to_vec();
         if kind == Kind::Problem {
             listed.iter_mut().for_each(|row| drop(row.as_object_mut().unwrap().remove("value")));
@@ -349,7 +349,7 @@ fn clusters_are_never_mixed_up() {
     assert_eq!(run(without_id.path(), out.path(), &[]).status, 2);
     let same_id = samples().join("kafka-3.9.2-static");
     assert_eq!(run(&samples().join("kafka-3.3.2-static"), out.path(), &[arg(&same_id)]).status, 2);
-    assert_eq!(run(&demo(), out.path(), &[arg(&same_id), "--cluster-id", "c"]).status, 2);
+    assert_eq!(run(&demo(), out.path(), &[arg(&same_id), "--cluster-name", "c"]).status, 2);
     assert_eq!(walk(out.path()), [] as [PathBuf; 0]);
 }
 
@@ -360,13 +360,13 @@ fn nothing_is_replaced_without_force() {
     let all = walk(out.path());
     let content = fs::read(&file).unwrap();
     fs::write(&file, "mine").unwrap();
-    assert_eq!(run(&demo(), out.path(), &["--cluster-id", "c"]).status, 2);
+    assert_eq!(run(&demo(), out.path(), &["--cluster-name", "c"]).status, 2);
     // An incomplete export is not replaced either.
     fs::remove_dir_all(out.path().join("clusters")).unwrap();
-    let refused = run(&demo(), out.path(), &["--cluster-id", "c"]);
+    let refused = run(&demo(), out.path(), &["--cluster-name", "c"]);
     assert!(refused.status == 2 && refused.err.contains("not finished"), "{}", refused.err);
     assert_eq!(fs::read(&file).unwrap(), b"mine");
-    assert_eq!(run(&demo(), out.path(), &["--cluster-id", "c", "--force"]).status, 0);
+    assert_eq!(run(&demo(), out.path(), &["--cluster-name", "c", "--force"]).status, 0);
     assert_eq!((walk(out.path()), fs::read(&file).unwrap()), (all, content));
 }
 
@@ -427,7 +427,7 @@ fn no_table_has_secrets_without_reveal() {
     };
     for format in ["parquet", "csv", "jsonl"] {
         assert_no_secret(&all_text(&["-o", format]));
-        assert_no_secret(&all_text(&["-o", format, "--untrusted"]));
+        assert_no_secret(&all_text(&["-o", format, "--include-damaged"]));
         let revealed = all_text(&["-o", format, "--reveal"]);
         assert!(
             revealed.contains("canary-bare-04") && revealed.contains("canary-file"),

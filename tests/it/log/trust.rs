@@ -1,4 +1,4 @@
-//! `--untrusted` and `--as-kafka`: which parts of a damaged log are applied.
+//! `--include-damaged` and `--as-kafka`: which parts of a damaged log are applied.
 
 use crate::cli::{RunOutput, arg, kraftlens};
 use crate::support::builder::{WRITE_TIME, batch_bytes};
@@ -36,9 +36,9 @@ pub(crate) fn run(command: &[&str], path: &Path) -> RunOutput {
     kraftlens(args)
 }
 
-// The case's expected state with `--untrusted`, then what Kafka 4.4.0 does with this log.
+// The case's expected state with `--include-damaged`, then what Kafka 4.4.0 does with this log.
 #[test]
-fn br_09_bad_batch_is_applied_only_if_untrusted() {
+fn br_09_bad_batch_is_applied_only_with_include_damaged() {
     let path = case("segments/crc-mismatch/__cluster_metadata-0");
     let state = read(&path, TrustMode::AllReadable);
     assert_eq!(topics(&state), ["audit", "nrders", "payments"]);
@@ -55,7 +55,7 @@ fn br_09_bad_batch_is_applied_only_if_untrusted() {
 
 // When Kafka 4.4.0 opens the logs a to c, each ends at offset 17.
 #[test]
-fn br_10_batches_after_zeros_are_applied_only_if_untrusted() {
+fn br_10_batches_after_zeros_are_applied_only_with_include_damaged() {
     for part in ["a", "b", "c"] {
         let path = case(&format!("segments/zero-tail/{part}/__cluster_metadata-0"));
         let state = read(&path, TrustMode::AsKafka);
@@ -137,7 +137,7 @@ fn as_kafka_drops_segments_after_first_bad_batch() {
 fn every_view_reports_trust_mode() {
     let path = case("segments/crc-mismatch/__cluster_metadata-0");
     for (flag, trust, fact) in [
-        ("--untrusted", TrustMode::AllReadable, "1 batch"),
+        ("--include-damaged", TrustMode::AllReadable, "1 batch"),
         ("--as-kafka", TrustMode::AsKafka, "byte 432"),
     ] {
         let note = &read(&path, trust).image().log().damage_handling_note().unwrap();
@@ -151,7 +151,7 @@ fn every_view_reports_trust_mode() {
         let normalized = info.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(normalized.contains(note), "{normalized}");
     }
-    assert_eq!(run(&["ls", "--untrusted", "--as-kafka"], &path).status, 2);
+    assert_eq!(run(&["ls", "--include-damaged", "--as-kafka"], &path).status, 2);
 }
 
 #[test]
@@ -168,7 +168,7 @@ fn records_mark_applied_batches() {
         [mark("payments"), mark("nrders"), mark("audit")]
     };
     assert_eq!(marks(&[]), [' ', '?', ' ']);
-    assert_eq!(marks(&["--untrusted"]), [' ', '+', ' ']);
+    assert_eq!(marks(&["--include-damaged"]), [' ', '+', ' ']);
     assert_eq!(marks(&["--as-kafka"])[1..], ['?', '-']);
 }
 
@@ -184,17 +184,17 @@ fn configs_of_untrusted_batches_are_redacted() {
     log[bad_position + position + 8..bad_position + position + 16].copy_from_slice(b"pAsswErk");
     fs::write(temp.path().join(segment_name(Offset(0))), log).unwrap();
     for command in [
-        vec!["cat", "/image/configs/BROKER:1", "--untrusted"],
-        vec!["tree", "--untrusted"],
-        vec!["tree", "--untrusted", "--format", "kafka-jsonl"],
-        vec!["list", "configs", "--untrusted"],
-        vec!["records", "--untrusted"],
-        vec!["records", "--untrusted", "--format", "jsonl"],
+        vec!["cat", "/image/configs/BROKER:1", "--include-damaged"],
+        vec!["tree", "--include-damaged"],
+        vec!["tree", "--include-damaged", "--format", "kafka-jsonl"],
+        vec!["list", "configs", "--include-damaged"],
+        vec!["records", "--include-damaged"],
+        vec!["records", "--include-damaged", "--format", "jsonl"],
     ] {
         let ran = run(&command, temp.path());
         assert!(!ran.out.contains("s3cret"), "{command:?}: {}", ran.out);
         assert!(ran.out.contains("redacted"), "{command:?}: {}", ran.out);
     }
-    let shown = run(&["tree", "--untrusted", "--reveal"], temp.path());
+    let shown = run(&["tree", "--include-damaged", "--reveal"], temp.path());
     assert!(shown.out.contains("s3cret"), "{}", shown.out);
 }

@@ -328,7 +328,7 @@ fn objects_lost_to_damage_are_not_deleted() {
     assert!(has_facts(head, &["WARNING", "first", "damaged"]), "{head}");
     let (actual_calls, _) = calls(&ran.out, &[("DELETE", "yes")]);
     assert_eq!(actual_calls, [] as [Vec<String>; 0], "{}", ran.out);
-    let ran = kraftlens(["diff", arg(&a), arg(&b), "--format", "commands", "--untrusted"]);
+    let ran = kraftlens(["diff", arg(&a), arg(&b), "--format", "commands", "--include-damaged"]);
     assert!(ran.status == 2 && !ran.out.contains("\ndestroy "), "{}", ran.out);
 
     // The other way round the script has a warning too.

@@ -44,7 +44,7 @@ fn each_node_is_judged_by_its_newest_copy() {
 fn old_log_fails_every_check_by_the_clock() {
     let node = crate::support::case("disks/copy-of-a-running-broker/complete");
     let commands: [(&[&str], i32); 6] = [
-        (&["audit", "--rule", "offline-partition"], 1),
+        (&["audit", "--only", "offline-partition"], 1),
         (&["audit"], 1),
         (&["verify"], 1),
         (&["info", "--fail-on", "error"], 1),

@@ -251,7 +251,7 @@ fn diff_treats_other_path_as_old() {
 /// The printed command line must reproduce the same view.
 #[test]
 fn command_line_includes_reading_flags() {
-    for flags in [["--as-kafka"].as_slice(), &["--untrusted", "--reveal"]] {
+    for flags in [["--as-kafka"].as_slice(), &["--include-damaged", "--reveal"]] {
         let mut session = Session::browse_with(SAMPLE, flags);
         session
             .wait_for("1 Overview")

@@ -47,7 +47,7 @@ const COMMANDS: &[&[&str]] = &[
     &["list", "problems"],
     &["list", "topics"],
     &["list", "topics", "--where", "partitions >= 0", "--format", "csv"],
-    &["info", "--untrusted"],
+    &["info", "--include-damaged"],
     &["info", "--as-kafka"],
     &["ls", "/image/topics/byName"],
     &["find", "/problems"],

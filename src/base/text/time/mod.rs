@@ -64,12 +64,12 @@ impl Serialize for Timestamp {
 
 /// A human-readable time, in UTC unless another [`zone`] is active: `2026-01-01 14:00:00 UTC`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Utc(pub Timestamp);
+pub(crate) struct HumanTime(pub Timestamp);
 
-impl fmt::Display for Utc {
+impl fmt::Display for HumanTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let is_date = Rfc3339(self.0).write_into(&mut [0; 24]).is_some();
-        write!(f, "{}", UtcNoSuffix(self.0))?;
+        write!(f, "{}", BareTime(self.0))?;
         if is_date { write!(f, " {}", zone_label(self.0)) } else { Ok(()) }
     }
 }
@@ -133,12 +133,12 @@ impl fmt::Display for Rfc3339 {
     }
 }
 
-/// A time as people read it, in its zone and to the second: `2026-01-01 00:00:03`; with `{:#}` the
-/// time of day alone.
+/// A [`HumanTime`] without its zone, for axes and for lines under a heading that names the zone:
+/// `2026-01-01 00:00:03`, or with `{:#}` only the time of day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct UtcNoSuffix(pub Timestamp);
+pub(crate) struct BareTime(pub Timestamp);
 
-impl fmt::Display for UtcNoSuffix {
+impl fmt::Display for BareTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = ZonedRfc3339(self.0).to_string();
         match text.split_once('T') {

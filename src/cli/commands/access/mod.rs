@@ -3,7 +3,7 @@
 mod json;
 mod question;
 
-use crate::base::text::Utc;
+use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::{AtArg, FromToArgs};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::period::NeededCopies;
@@ -279,7 +279,10 @@ impl<'a> AccessReview<'a> {
         }
         let end = state.image().provenance();
         if end.time.0 > 0 {
-            page.line(format!("Read up to {} (offset {}).", Utc(end.time), end.offset), Tone::Dim);
+            page.line(
+                format!("Read up to {} (offset {}).", HumanTime(end.time), end.offset),
+                Tone::Dim,
+            );
         }
         page
     }

@@ -129,7 +129,7 @@ pub(crate) struct VerifyArgs {
 Examples:
   kraftlens audit node1/ node2/ node3/
   kraftlens audit /var/lib/kafka --server-log server.log
-  kraftlens audit /var/lib/kafka --rule offline-partition,under-min-isr
+  kraftlens audit /var/lib/kafka --only offline-partition,under-min-isr
   kraftlens audit /var/lib/kafka --baseline accepted.json -o junit")]
 pub(crate) struct AuditArgs {
     #[command(flatten)]
@@ -144,7 +144,7 @@ pub(crate) struct AuditArgs {
 
     /// Report only these problems, and whatever causes them
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
-    rule: Vec<String>,
+    only: Vec<String>,
 
     /// Do not report these problems
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
@@ -159,7 +159,7 @@ pub(crate) struct AuditArgs {
     write_baseline: Option<PathBuf>,
 
     /// Use this as the current time [default: time of the last record]
-    #[arg(long, value_name = "TIME", value_parser = parse_now)]
+    #[arg(long, value_name = "TIME", value_parser = parse_now, hide = true)]
     now: Option<Timestamp>,
 
     /// Kafka release of the controllers, such as 4.4
@@ -186,7 +186,7 @@ impl AuditArgs {
                 .map(|code| explain::check_code_exists(code).map(|()| code.clone()))
                 .collect()
         };
-        filter.only_codes = check(&self.rule)?;
+        filter.only_codes = check(&self.only)?;
         filter.ignored_codes = check(&self.ignore)?;
         filter.baseline =
             self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();

@@ -307,7 +307,7 @@ impl CheckReport<'_> {
             .take(MAX_LISTED_UNREADABLE)
             .for_each(|error| print_error(error, console.err));
         if let more @ 1.. = self.read_errors.len().saturating_sub(MAX_LISTED_UNREADABLE) {
-            writeln!(console.err, "kraftlens: {more} more paths could not be read")?;
+            writeln!(console.err, "error: {more} more paths could not be read")?;
         }
         let mut outcome = self.outcome();
         for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
@@ -320,7 +320,7 @@ impl CheckReport<'_> {
         if let Some(answer) = &self.server_log
             && matches!(self.request.check_args.format, CheckFormat::Jsonl | CheckFormat::Csv)
         {
-            writeln!(console.err, "kraftlens: {}", escape(&answer.headline))?;
+            writeln!(console.err, "note: {}", escape(&answer.headline))?;
         }
         match self.request.check_args.format {
             CheckFormat::Text if self.clusters.is_empty() => {}

@@ -1,6 +1,6 @@
 //! The receipt of `verify` for bundles and for copies from different times.
 
-use crate::base::text::{Utc, counted};
+use crate::base::text::{HumanTime, counted};
 use crate::evidence::series::{CopyReceipt, Receipt};
 use crate::render::{Page, Row, Tone};
 
@@ -59,7 +59,8 @@ fn coverage_rows(receipt: &Receipt, limit: usize) -> Vec<Row> {
             0 => "without a gap".to_owned(),
             count => format!("with {}", counted(count, "gap", "gaps")),
         };
-        let text = format!("{} to {}, {gaps}", Utc(first.start.time), Utc(last.end.time));
+        let text =
+            format!("{} to {}, {gaps}", HumanTime(first.start.time), HumanTime(last.end.time));
         rows.push(Row::new("period", text));
     }
     for gap in receipt.gaps.iter().take(limit) {
@@ -73,7 +74,8 @@ fn add_copy_rows(copy: &CopyReceipt, rows: &mut Vec<Row>) {
     rows.push(Row::new(&label, copy.path.clone()));
 
     let packed = copy.packed.as_ref().map(|time| format!(", packed {time}"));
-    let period = format!("{} to {}{}", Utc(copy.from), Utc(copy.to), packed.unwrap_or_default());
+    let period =
+        format!("{} to {}{}", HumanTime(copy.from), HumanTime(copy.to), packed.unwrap_or_default());
     rows.push(Row::new("", period));
     if let Some(hash) = &copy.sha256 {
         rows.push(Row::new("", format!("SHA-256 {hash}")));

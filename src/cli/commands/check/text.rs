@@ -292,7 +292,7 @@ fn list_partitions_command(
     let test = match partition_filter_for(problem.code) {
         Some(test) if is_many => test,
         _ if has(ConsequenceKind::Offline) => "offline",
-        _ if has(ConsequenceKind::UnderReplicated) => "outOfSync",
+        _ if has(ConsequenceKind::UnderReplicated) => "underReplicated",
         _ => return None,
     };
     let path = match report.request.check_args.paths.as_slice() {

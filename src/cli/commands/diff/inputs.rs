@@ -2,7 +2,7 @@
 
 use super::DiffArgs;
 use crate::base::error::ErrorKind;
-use crate::base::text::Utc;
+use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::MomentSpec;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
@@ -55,7 +55,7 @@ impl fmt::Display for DiffInput<'_> {
         {
             f.write_str(", before the first data record")?;
         }
-        if end.time.0 >= 0 { write!(f, ", {}", Utc(end.time)) } else { Ok(()) }
+        if end.time.0 >= 0 { write!(f, ", {}", HumanTime(end.time)) } else { Ok(()) }
     }
 }
 

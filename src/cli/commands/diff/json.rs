@@ -229,7 +229,7 @@ pub(super) struct Totals {
 
     /// Changes outside `--only` and `--ignore`. They are not in `total`.
     unselected: u64,
-    /// Differences that `damage` may have caused. They are not in `total`, unless `--untrusted` is
+    /// Differences that `damage` may have caused. They are not in `total`, unless `--include-damaged` is
     /// given.
     withheld: u64,
     counts: Vec<Count>,

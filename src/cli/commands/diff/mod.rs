@@ -133,7 +133,7 @@ pub(crate) fn run(
         .with_server_properties(&global.server_properties)
         .ignoring_risks(&ignored_risks);
     let comparison =
-        if global.untrusted { comparison.include_hidden_by_damage() } else { comparison };
+        if global.include_damaged { comparison.include_hidden_by_damage() } else { comparison };
     let totals = print(args, &inputs, &comparison, global, console)?;
     console.out.flush()?;
 
@@ -180,7 +180,7 @@ pub(crate) fn run(
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
         global.queue_note(format!(
-            "left out {count} that the damage may have caused; --untrusted shows them"
+            "left out {count} that the damage may have caused; --include-damaged shows them"
         ));
     }
     Ok(outcome)

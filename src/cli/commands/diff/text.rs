@@ -2,7 +2,7 @@
 
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{
-    DAY_MS, PadRight, Thousands, Utc, UtcNoSuffix, counted, display_width, escape,
+    BareTime, DAY_MS, HumanTime, PadRight, Thousands, counted, display_width, escape,
     escape_keeping_shell_quotes, wall_clock,
 };
 use crate::cli::output::console::Console;
@@ -162,7 +162,8 @@ fn origin_row(label: &str, state: &State, record: Option<RecordRef>) -> Option<R
     let origin = state.image().log().origin(record?)?;
     let file = origin.file.file_name().unwrap_or_default().to_string_lossy();
     let bound = if origin.in_snapshot { "at or before " } else { "" };
-    let time = if origin.time.0 >= 0 { format!(", {}", Utc(origin.time)) } else { String::new() };
+    let time =
+        if origin.time.0 >= 0 { format!(", {}", HumanTime(origin.time)) } else { String::new() };
     let text = format!(
         "{bound}offset {}, epoch {}{time}, {file} byte {}",
         origin.offset, origin.epoch, origin.position
@@ -231,10 +232,10 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
     if from.0.min(to.0) < 0 {
         span
     } else if from.0 / 1000 == to.0 / 1000 {
-        format!("{span}, at {}", UtcNoSuffix(to))
+        format!("{span}, at {}", BareTime(to))
     } else if wall_clock(from).0 / DAY_MS == wall_clock(to).0 / DAY_MS {
-        format!("{span}, {} to {:#}", UtcNoSuffix(from), UtcNoSuffix(to))
+        format!("{span}, {} to {:#}", BareTime(from), BareTime(to))
     } else {
-        format!("{span}, {} to {}", UtcNoSuffix(from), UtcNoSuffix(to))
+        format!("{span}, {} to {}", BareTime(from), BareTime(to))
     }
 }

@@ -47,12 +47,12 @@ pub(super) fn run(
 
     let is_covered = history.coverage.covers_any(bounds);
     if !is_covered {
-        writeln!(console.err, "kraftlens: {}", Coverage::NOT_COVERED)?;
+        writeln!(console.err, "note: {}", Coverage::NOT_COVERED)?;
     } else if history.replayed_range.is_none() {
         let hint = "a snapshot has no history; open the whole metadata directory to read the log";
-        writeln!(console.err, "kraftlens: {hint}")?;
+        writeln!(console.err, "note: {hint}")?;
     } else if history.events.is_empty() && !args.intervals {
-        writeln!(console.err, "kraftlens: no events; name an object to see all of its changes")?;
+        writeln!(console.err, "note: no events; name an object to see all of its changes")?;
     }
 
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
@@ -152,7 +152,7 @@ pub(super) fn follow(
             None => break,
             Some(LiveUpdate::Appended { .. }) => recorder.extend_log(following.live_state.log()),
             Some(LiveUpdate::Reopened(diverged)) => {
-                writeln!(console.err, "kraftlens: {}", describe_divergence(&diverged))?;
+                writeln!(console.err, "note: {}", describe_divergence(&diverged))?;
                 options.bounds.from = Some(Moment::Offset(diverged.diverges_at));
                 recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
             }

@@ -1,7 +1,7 @@
 //! A history as a Markdown table. It is handed on without stderr, so it names its own limits.
 
 use super::{HistoryArgs, gaps_page};
-use crate::base::text::Utc;
+use crate::base::text::HumanTime;
 use crate::history::{
     ClusterEvent, ClusterHistory, Gap, HistoryBounds, ObjectEvent, ObjectEventKind,
 };
@@ -20,7 +20,7 @@ pub(super) fn begin(
     let mut rows = vec![Row::new("Source", args.path.display().to_string())];
     for (label, bound) in [("From", bounds.from), ("To", bounds.to)] {
         match bound {
-            Some(Moment::Time(time)) => rows.push(Row::new(label, Utc(time).to_string())),
+            Some(Moment::Time(time)) => rows.push(Row::new(label, HumanTime(time).to_string())),
             Some(offset) => rows.push(Row::new(label, offset.to_string())),
             None => {}
         }
@@ -56,7 +56,7 @@ pub(super) fn write_events(
         if !groups_settings {
             let start = event.start;
             write_row(
-                &[Utc(start.time).to_string(), start.offset.to_string(), event.summary()],
+                &[HumanTime(start.time).to_string(), start.offset.to_string(), event.summary()],
                 out,
             )?;
         }
@@ -77,7 +77,7 @@ pub(super) fn write_intervals(
         let before = if interval.began_before_log { "before " } else { "" };
         let cause = if interval.is_partition_problem() { history.cause(interval) } else { None };
         let cells = [
-            format!("{before}{}", Utc(interval.start.time)),
+            format!("{before}{}", HumanTime(interval.start.time)),
             interval.start.offset.to_string(),
             interval.title(),
             interval.duration().to_string(),
@@ -98,6 +98,6 @@ pub(super) fn write_object_event(
         ObjectEventKind::InSnapshot => "before ",
         _ => "",
     };
-    let time = event.time.map(|time| format!("{before}{}", Utc(time))).unwrap_or_default();
+    let time = event.time.map(|time| format!("{before}{}", HumanTime(time))).unwrap_or_default();
     write_row(&[time, event.offset.to_string(), event_summary(event, reveal)], out)
 }

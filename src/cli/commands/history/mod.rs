@@ -6,7 +6,7 @@ mod object;
 pub(super) mod rows;
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{UtcNoSuffix, zone_label};
+use crate::base::text::{BareTime, zone_label};
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::period::NeededCopies;
@@ -186,7 +186,7 @@ struct DayHeadings {
 
 impl DayHeadings {
     fn add_line(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
-        let clock = UtcNoSuffix(time).to_string();
+        let clock = BareTime(time).to_string();
         let (day, clock) = match clock.split_once(' ') {
             Some((day, clock)) if time.0 >= 0 => (format!("{day} ({})", zone_label(time)), clock),
             _ => ("At an unknown time".to_owned(), ""),

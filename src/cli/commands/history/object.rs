@@ -3,7 +3,7 @@
 use super::rows::{ChangeRow, DocumentFooter, begin_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_before_following, gaps_page, markdown};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Escaped, Thousands, UtcNoSuffix, counted};
+use crate::base::text::{BareTime, Escaped, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
@@ -70,7 +70,7 @@ pub(super) fn run(
         && let Ok(intended) = hint.parse::<Selector>()
     {
         drop(out.into_parts());
-        writeln!(console.err, "kraftlens: no topic has this name; showing {}", Escaped(hint))?;
+        writeln!(console.err, "note: no topic has this name; showing {}", Escaped(hint))?;
         return run(args, &intended, options, global, console);
     }
     let is_empty = printer.selected_event_count == 0;
@@ -79,9 +79,9 @@ pub(super) fn run(
     drop(out);
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
     if is_unknown {
-        writeln!(console.err, "kraftlens: no record mentions this object")?;
+        writeln!(console.err, "error: no record mentions this object")?;
         for hint in hints {
-            writeln!(console.err, "hint: did you mean {}", Escaped(&hint))?;
+            writeln!(console.err, "help: did you mean {}", Escaped(&hint))?;
         }
         let is_topic = matches!(object, Selector::Named(Kind::Topic, _) | Selector::Partition(..));
         let first = log.segments().first().map(|file| file.kind);
@@ -92,16 +92,16 @@ pub(super) fn run(
                 "--type",
                 "REMOVE_TOPIC_RECORD",
             ]);
-            writeln!(console.err, "hint: a deletion records only the topic id; see `{command}`")?;
+            writeln!(console.err, "help: a deletion records only the topic id; see `{command}`")?;
         }
         outcome.has_failed = true;
     } else if !coverage.covers_any(options.bounds) {
-        writeln!(console.err, "kraftlens: {}", Coverage::NOT_COVERED)?;
+        writeln!(console.err, "note: {}", Coverage::NOT_COVERED)?;
         outcome.has_failed = true;
     } else if is_empty {
         writeln!(
             console.err,
-            "kraftlens: the object has changes, but your options select none of them"
+            "note: the object has changes, but your options select none of them"
         )?;
     }
     Ok(outcome)
@@ -158,7 +158,7 @@ pub(super) fn follow(
         printer.flush_partition_events(console.out)?;
         console.out.flush()?;
         if event_count == 0 && update.is_none() {
-            writeln!(console.err, "kraftlens: no record mentions this object yet")?;
+            writeln!(console.err, "note: no record mentions this object yet")?;
         }
         update = if following.has_passed_offset(options.bounds.to) {
             None
@@ -216,7 +216,7 @@ impl PartitionEventGroup {
             line += &format!(" {} times", Thousands(self.event_count));
         }
         if self.end.0 / 1000 != self.start.0 / 1000 {
-            line += &format!(", until {}", UtcNoSuffix(self.end));
+            line += &format!(", until {}", BareTime(self.end));
         }
         if self.went_offline_count > 0 {
             line += &format!("; {} went offline", Thousands(self.went_offline_count));

@@ -287,7 +287,9 @@ impl IntervalRow {
             IntervalKind::Broker { id, .. } => (Some(id), None),
             IntervalKind::PartitionsOffline(ref affected)
             | IntervalKind::WritesRefused(ref affected) => (None, Some(affected.count)),
-            IntervalKind::OutOfSync { peak_partition_count } => (None, Some(peak_partition_count)),
+            IntervalKind::UnderReplicated { peak_partition_count } => {
+                (None, Some(peak_partition_count))
+            }
             IntervalKind::NoQuorumLeader | IntervalKind::ClusterStateUnknown => (None, None),
         };
         let topics = interval.affected_partitions().into_iter().flat_map(|it| &it.topics);

@@ -2,7 +2,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::sort::sort_by;
-use crate::base::text::{ByteSize, HumanDuration, Thousands, Utc, counted};
+use crate::base::text::{ByteSize, HumanDuration, HumanTime, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
@@ -182,7 +182,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     );
     let mut rows = vec![
         Row::new("size", size),
-        Row::new("time", format!("{} to {}", Utc(span.from), Utc(span.to))),
+        Row::new("time", format!("{} to {}", HumanTime(span.from), HumanTime(span.to))),
     ];
     let no_ops = activity.no_op_tally();
     if no_ops.records > 0 {
@@ -195,7 +195,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
         rows.push(Row::new("idle", text));
     }
     let silences = last_rows("silent", summary.silences, |s| {
-        format!("no active controller from {} to {}", Utc(s.from), Utc(s.to))
+        format!("no active controller from {} to {}", HumanTime(s.from), HumanTime(s.to))
     });
     rows.extend(silences.into_iter().map(|row| row.with_tone(Tone::Warning)));
     rows.extend(last_rows("leaders", summary.elections, |e| {
@@ -203,12 +203,12 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
             "controller {} from offset {}, {} (epoch {})",
             e.leader,
             e.offset,
-            Utc(e.time),
+            HumanTime(e.time),
             e.epoch
         )
     }));
     rows.extend(last_rows("snapshots", summary.snapshots, |s| {
-        let time = s.time.map(|time| format!(", {}", Utc(time)));
+        let time = s.time.map(|time| format!(", {}", HumanTime(time)));
         format!(
             "{:#} up to offset {}{}",
             ByteSize(s.bytes),
@@ -234,7 +234,7 @@ fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
         node.id,
         Thousands(node.run.restarts),
         rate.unwrap_or_default(),
-        Utc(node.run.last.time),
+        HumanTime(node.run.last.time),
     );
     let mut rows = vec![Row::new("flapping", text).with_tone(Tone::Error)];
     rows.extend(node.processes.iter().take(MAX_LISTED).map(|process| {
@@ -280,7 +280,7 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
             "█".repeat(changes) + &"░".repeat(scale_to_level(bytes, max, BAR_WIDTH) - changes);
         let size = format!("{:#}", ByteSize(bytes));
         vec![
-            Utc(bucket.start).to_string(),
+            HumanTime(bucket.start).to_string(),
             Thousands(bucket.total().records).to_string(),
             size,
             bar,

@@ -26,7 +26,7 @@ use std::sync::Arc;
 /// Print the records of the log, one by one
 ///
 /// For a directory, prints all segments, preceded by the snapshot if the log depends on it. Damaged
-/// records are marked: ? not applied, + applied because of --untrusted, - truncated by Kafka at its
+/// records are marked: ? not applied, + applied because of --include-damaged, - truncated by Kafka at its
 /// next start.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
@@ -168,7 +168,7 @@ pub(crate) fn run(
         } else {
             String::new()
         };
-        writeln!(console.err, "kraftlens: no record matches{begins}")?;
+        writeln!(console.err, "note: no record matches{begins}")?;
     }
     defects.extend(summary.defects);
 
@@ -216,7 +216,7 @@ fn print_ignored_segments(log: &Log, console: &mut Console<'_>) -> std::io::Resu
     if names.is_empty() {
         return Ok(());
     }
-    writeln!(console.err, "kraftlens: ignored {}; -v says why", Escaped(&join_and(&names)))
+    writeln!(console.err, "note: ignored {}; -v says why", Escaped(&join_and(&names)))
 }
 
 fn print_sources(log: &Log, files: &[LogFile], console: &mut Console<'_>) -> std::io::Result<()> {

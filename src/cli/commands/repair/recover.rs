@@ -30,7 +30,7 @@ use std::path::{Path, PathBuf};
 #[command(after_help = "\
 Examples:
   kraftlens recover bundles/ --out repair.plan
-  kraftlens recover /mnt/node-* --lost 3 --undelete orders")]
+  kraftlens recover /mnt/node-* --lost-node 3 --undelete orders")]
 pub(crate) struct RecoverArgs {
     /// The log directories or exact bundles of all nodes
     #[arg(required = true, value_name = "PATH")]
@@ -44,17 +44,17 @@ pub(crate) struct RecoverArgs {
     #[arg(long, requires = "out")]
     force: bool,
 
-    /// A node that will never return with its disks
+    /// A node that is gone for good, along with its data
     #[arg(long, value_name = "ID", value_delimiter = ',')]
-    lost: Vec<i32>,
+    lost_node: Vec<i32>,
 
-    /// Bring back a deleted topic, by name or id
+    /// Bring back a deleted topic, by name or ID
     #[arg(long, value_name = "TOPIC")]
     undelete: Vec<String>,
 
-    /// Of two topics with one name, keep this one
+    /// If two topics have the same name, keep the one with this ID
     #[arg(long, value_name = "TOPIC_ID", allow_hyphen_values = true)]
-    keep: Vec<Uuid>,
+    keep_topic: Vec<Uuid>,
 
     /// Remove this dynamic config wherever it is set
     #[arg(long, value_name = "KEY")]
@@ -111,7 +111,11 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    if global.untrusted || global.as_kafka || global.assume_compatible || global.schema.is_some() {
+    if global.include_damaged
+        || global.as_kafka
+        || global.assume_compatible
+        || global.schema.is_some()
+    {
         return Err(usage_error(
             "recover only writes intact records that it knows: leave out the options that change \
              how files are read",
@@ -160,10 +164,10 @@ impl RecoverArgs {
     fn options(&self) -> RecoverOptions {
         RecoverOptions {
             topics_to_undelete: self.undelete.clone(),
-            keep_topic_ids: self.keep.clone(),
+            keep_topic_ids: self.keep_topic.clone(),
             drop_configs: self.drop_config.clone(),
             fallback_release: self.release.clone(),
-            lost_nodes: self.lost.clone(),
+            lost_nodes: self.lost_node.clone(),
             keep_retention: self.keep_retention,
             source_copy: self.source.clone(),
             replica_dirs: self.replica.clone(),

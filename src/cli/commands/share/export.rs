@@ -55,7 +55,7 @@ pub(crate) struct ExportArgs {
 
     /// Use this name in place of the cluster.id
     #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
-    cluster_id: Option<String>,
+    cluster_name: Option<String>,
 
     /// Replace an export of the same cluster and offset
     #[arg(long)]
@@ -86,10 +86,10 @@ pub(crate) fn run(
     let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
     admit_output(&args.out, &args.paths, &assessed, global)?;
     if assessed.clusters.len() > 1
-        && (args.cluster_id.is_some() || !global.server_properties.is_empty())
+        && (args.cluster_name.is_some() || !global.server_properties.is_empty())
     {
         return Err(usage_error(
-            "these are several clusters, but --cluster-id and --server-properties apply to one",
+            "these are several clusters, but --cluster-name and --server-properties apply to one",
         ));
     }
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
@@ -120,10 +120,10 @@ fn cluster_id<'a>(
 ) -> Result<&'a str, Error> {
     let is_shared =
         |id| all.clusters.iter().filter(|other| other.cluster.id() == Some(id)).count() > 1;
-    let reason = match args.cluster_id.as_deref().or(assessment.cluster.id()) {
-        None | Some("") => "its cluster.id is unknown: name the cluster with --cluster-id",
+    let reason = match args.cluster_name.as_deref().or(assessment.cluster.id()) {
+        None | Some("") => "its cluster.id is unknown: name the cluster with --cluster-name",
         Some(id) if is_shared(id) => {
-            "another cluster has the same cluster.id: export it alone, with --cluster-id"
+            "another cluster has the same cluster.id: export it alone, with --cluster-name"
         }
         Some(id) => return Ok(id),
     };
@@ -184,7 +184,7 @@ fn export_cluster(
     let state = node.state().with_defects_from(&problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
     let replicas = assessment.cluster.list_replicas();
-    for kind in Kind::ALL {
+    for kind in Kind::tables() {
         let with_elections = state_with_elections(&state, kind);
         let state = with_elections.as_ref().unwrap_or(&state);
         let derived = DerivedState::with_server_properties(state, &configs)

@@ -66,7 +66,7 @@ impl<'a> NativeShell<'a> {
             if node.is_directory() {
                 self.cwd = path;
             } else {
-                let _ = writeln!(console.err, "kraftlens: {}: not a directory", Escaped(&path));
+                let _ = writeln!(console.err, "error: {}: not a directory", Escaped(&path));
                 status = LineStatus::Failed;
             }
         }
@@ -127,7 +127,7 @@ impl<'a> NativeShell<'a> {
         let matches = self.command.clone().try_get_matches_from(args);
         let line = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
             Ok(line) if line.global.time_zone.as_ref().is_some_and(|it| !it.is_active()) => {
-                writeln!(console.err, "kraftlens: give --time-zone when you start the shell")?;
+                writeln!(console.err, "error: give --time-zone when you start the shell")?;
                 return Ok(LineStatus::Failed);
             }
             Ok(parsed) => parsed,

@@ -1,7 +1,7 @@
 //! `cat`: the page of an object, or the fields of a tree entry.
 
 use super::entries::{EntryArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note};
-use crate::base::text::{GlobPattern, Utc, escape};
+use crate::base::text::{GlobPattern, HumanTime, escape};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::exit_status::{CommandResult, Outcome};
@@ -96,7 +96,7 @@ pub(super) fn show(
         } else if kafka_text.is_some() {
             let _ = writeln!(
                 console.err,
-                "kraftlens: {path} is not in Kafka's tree, so it has no text in Kafka's format"
+                "error: {path} is not in Kafka's tree, so it has no text in Kafka's format"
             );
             has_failed = true;
         } else {
@@ -162,14 +162,14 @@ fn show_text<'a>(
         }
         if printer.has_printed_page && !printer.options.has_slow_sections {
             let note = format!("name at most {MAX_COMPLETE_PAGES} objects to see their history");
-            writeln!(console.err, "kraftlens: {note}")?;
+            writeln!(console.err, "note: {note}")?;
         }
     }
 
     // The times on a page leave out the date of the state.
     let end = tree.state().image().provenance();
     if printer.has_printed_page && end.time.0 > 0 {
-        let text = format!("Read up to {} (offset {}).", Utc(end.time), end.offset);
+        let text = format!("Read up to {} (offset {}).", HumanTime(end.time), end.offset);
         writeln!(console.out, "\n{}", console.paint.colorize(Tone::Dim, &text))?;
     }
     Ok(Outcome::failed_if(has_failed))
@@ -251,10 +251,10 @@ impl TextPrinter<'_, '_> {
 }
 
 fn report_directory(path: &str, console: &mut Console<'_>) {
-    let _ = writeln!(console.err, "kraftlens: {path}: is a directory");
+    let _ = writeln!(console.err, "error: {path}: is a directory");
     let _ = writeln!(
         console.err,
-        "hint: `kraftlens ls` lists what is in it, `tree` shows all below it"
+        "help: `kraftlens ls` lists what is in it, `tree` shows all below it"
     );
 }
 

@@ -117,7 +117,7 @@ fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>
     if is_damaged && image.log().trust_mode() != TrustMode::AllReadable {
         writeln!(
             console.err,
-            "kraftlens: the input is damaged, or partly unreadable; --untrusted prints the rest"
+            "error: the input is damaged, or partly unreadable; --include-damaged prints the rest"
         )?;
         return Ok(Outcome::failed_if(true));
     }

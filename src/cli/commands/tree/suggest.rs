@@ -39,26 +39,25 @@ pub(super) fn report_deleted_topic(
     let Some((name, time)) = deletions.max_by_key(|(_, time)| time.offset) else { return false };
 
     let offset = time.offset;
-    let _ =
-        writeln!(err, "kraftlens: topic {} was deleted {time} (offset {offset})", Escaped(name));
+    let _ = writeln!(err, "error: topic {} was deleted {time} (offset {offset})", Escaped(name));
     let before = match time.after {
         Some(gap_start) => Rfc3339(gap_start).to_string(),
         None => offset.plus(-1).to_string(),
     };
-    let _ = writeln!(err, "hint: add --at {before} to see it as it was");
+    let _ = writeln!(err, "help: add --at {before} to see it as it was");
     true
 }
 
 /// Reports a missing entry, with a suggestion.
 pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
-    let _ = writeln!(err, "kraftlens: no such entry: {}", Escaped(path));
+    let _ = writeln!(err, "error: no such entry: {}", Escaped(path));
     if let Some((pattern, found)) = search_by_name(tree, path) {
         let _ = match found.as_slice() {
-            [one] => writeln!(err, "hint: did you mean {}", tree.path(one)),
+            [one] => writeln!(err, "help: did you mean {}", tree.path(one)),
             all => {
                 let count = all.len();
                 let pattern = shell_quote(&pattern);
-                writeln!(err, "hint: {count} names contain it: {pattern}")
+                writeln!(err, "help: {count} names contain it: {pattern}")
             }
         };
         return;
@@ -67,8 +66,8 @@ pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Wri
     let input = shell_quote(&input);
     let _ = match most_similar_path(tree, path) {
         // Tree paths are safe to print, and escaping would make them unusable as input.
-        Some(near) => writeln!(err, "hint: did you mean {near}"),
-        None => writeln!(err, "hint: `kraftlens ls {input} /` lists the top of the tree"),
+        Some(near) => writeln!(err, "help: did you mean {near}"),
+        None => writeln!(err, "help: `kraftlens ls {input} /` lists the top of the tree"),
     };
 }
 

@@ -7,7 +7,7 @@ use super::placement::{BrokerPartitionCounts, PartitionImpact};
 use super::rack_index::RackIndex;
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
-use crate::base::text::Utc;
+use crate::base::text::HumanTime;
 use crate::history::log_activity::LogActivity;
 use crate::image::{Broker, Image, Partition, State, Topic};
 use crate::kafka::admin_commands::AdminCommand;
@@ -139,8 +139,10 @@ impl<'a> Context<'a> {
     /// in a snapshot.
     pub(crate) fn format_since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
-            Some(origin) if origin.in_snapshot => format!("since before {}", Utc(origin.time)),
-            Some(origin) => format!("since {}", Utc(origin.time)),
+            Some(origin) if origin.in_snapshot => {
+                format!("since before {}", HumanTime(origin.time))
+            }
+            Some(origin) => format!("since {}", HumanTime(origin.time)),
             None => "at an unknown time".to_owned(),
         }
     }

@@ -38,7 +38,11 @@ pub(crate) fn report_migration_state(
     let mut detail = wanted.display_name().to_string();
     if let Some(origin) = context.log().origin(record_ref) {
         let duration = context.now.millis_since(origin.time).max(0);
-        detail.push_str(&format!(" since {}, for {}", Utc(origin.time), HumanDuration(duration)));
+        detail.push_str(&format!(
+            " since {}, for {}",
+            HumanTime(origin.time),
+            HumanDuration(duration)
+        ));
     }
     if let Some(copy) = context.state.open_transaction() {
         let name = copy.name.as_deref().unwrap_or("without a name");

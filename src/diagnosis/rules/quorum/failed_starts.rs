@@ -61,7 +61,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let node = last.leader;
     let count = failed_start_elections.len();
     let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);
-    let detail = format!("{count} starts from {} to {}", Utc(first.time), Utc(last.time));
+    let detail =
+        format!("{count} starts from {} to {}", HumanTime(first.time), HumanTime(last.time));
     violations.add(Id::EpochLeader(last.epoch), record, detail);
     if last.active_until.is_none() {
         violations.set_summary_if_one(format!(

@@ -65,7 +65,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         });
         let leaders = run.iter().map(|election| election.leader.0).sorted().dedup().join(", ");
         let duration = HumanDuration(last.time.millis_since(first.time));
-        let from = Utc(first.time);
+        let from = HumanTime(first.time);
         let epoch = last.epoch;
         let detail = format!(
             "{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were \

@@ -37,7 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let last = elections.last().unwrap_or(first);
 
     let leader = last.leader;
-    let since = Utc(first.time);
+    let since = HumanTime(first.time);
     let won = quorum
         .leader_history()
         .iter()

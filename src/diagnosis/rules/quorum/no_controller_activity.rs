@@ -18,8 +18,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         let record = batch.records().next().and_then(Result::ok);
-        let from = Utc(gap.from);
-        let to = Utc(gap.to);
+        let from = HumanTime(gap.from);
+        let to = HumanTime(gap.to);
         let duration = HumanDuration(gap.to.millis_since(gap.from));
         let detail =
             format!("nothing after offset {} from {from} to {to}, for {duration}", gap.after);

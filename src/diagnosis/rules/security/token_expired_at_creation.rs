@@ -26,8 +26,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if end <= token.issue_timestamp {
             let detail = format!(
                 "issued {}, expired {}",
-                Utc(Timestamp(token.issue_timestamp)),
-                Utc(Timestamp(end))
+                HumanTime(Timestamp(token.issue_timestamp)),
+                HumanTime(Timestamp(end))
             );
             violations.add(Id::Token(id.clone()), record, detail);
         }

@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             // Whoever sets it on a broker expects the controllers to act on it.
             let is_misplaced = reader == ConfigReader::Controllers && file.get(key).is_some();
             if (is_read || is_misplaced)
-                && let Some(value) = value_in_force(context, id, file, key)
+                && let Some(value) = effective_value(context, id, file, key)
             {
                 nodes_by_value.entry(value).or_default().push(id);
                 is_read_anywhere |= is_read;
@@ -103,7 +103,7 @@ fn offers_listener(context: &Context<'_>, broker: &Broker, listener: &str) -> bo
 }
 
 /// The file's value or Kafka's default. `None` if it is overridden, unknown or hidden.
-fn value_in_force(
+fn effective_value(
     context: &Context<'_>,
     node: i32,
     file: &ServerProperties,

@@ -116,13 +116,13 @@ impl FormerMembers {
                     path.display()
                 );
                 let hint = "give each node's whole log directories, with its server.properties \
-                     beside them. For a node that will never return, use --lost ID";
+                     beside them. For a node that will never return, use --lost-node ID";
                 return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
             }
 
             let message = format!("the log directories of these nodes are not here: {missing}");
             let hint = "they may have the newest data: give them too. For a replacement, give its \
-                 formatted disk. For a node that will never return, use --lost ID";
+                 formatted disk. For a node that will never return, use --lost-node ID";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
 

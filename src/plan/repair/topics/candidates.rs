@@ -111,7 +111,7 @@ impl TopicPlanner<'_, '_> {
         }
         for id in &self.options.keep_topic_ids {
             if wanted.iter().all(|candidate| candidate.topic.id != *id) {
-                let message = format!("--keep {id}: no topic has this id");
+                let message = format!("--keep-topic {id}: no topic has this id");
                 let hint = "a deleted topic also needs --undelete";
                 return Err(Reason::InvalidOption.refuse(message, hint));
             }
@@ -133,7 +133,7 @@ impl TopicPlanner<'_, '_> {
         {
             let all = namesakes.iter().map(Candidate::describe).join("; ");
             let message = format!("several topics are called {}: {all}", first.topic.name);
-            let hint = "choose one with --keep TOPIC_ID; the others are set aside";
+            let hint = "choose one with --keep-topic TOPIC_ID; the others are set aside";
             return Err(Reason::NeedsOption.refuse(message, hint));
         }
 

@@ -1,7 +1,7 @@
 //! Whether the cluster lived on after its remaining metadata ends, and what is unknown then.
 
 use super::{Candidate, TopicDefinition, TopicPlanner};
-use crate::base::text::{Utc, counted};
+use crate::base::text::{HumanTime, counted};
 use crate::evidence::inventory::Inventory;
 use crate::image::State;
 use crate::model::{Id, Kind, Object, ids};
@@ -75,7 +75,7 @@ impl TopicPlanner<'_, '_> {
         let tips = self.copies.branch_tips.iter();
         let end = tips.map(|tip| tip.image().provenance().time).max()?;
         let newest = find_later_message(self.disks.summaries(), end)?;
-        Some(format!("the newest message is from {}", Utc(newest)))
+        Some(format!("the newest message is from {}", HumanTime(newest)))
     }
 
     pub(super) fn note_what_stale_metadata_hides(&mut self, topics: &[TopicDefinition]) {

@@ -1,6 +1,6 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
-use crate::base::text::{HumanDuration, Thousands, Utc, counted};
+use crate::base::text::{HumanDuration, HumanTime, Thousands, counted};
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::LogCopy;
@@ -66,13 +66,13 @@ fn load(ctx: &Context) -> Listing {
         };
         let end = copy.last_record.as_ref().ok();
         let (offset, time) = end
-            .map(|(offset, time)| (offset.to_string(), Utc(*time).to_string()))
+            .map(|(offset, time)| (offset.to_string(), HumanTime(*time).to_string()))
             .unwrap_or_default();
         let mut details = Page::default();
-        let last_record = copy
-            .last_record
-            .clone()
-            .map_or_else(|reason| reason, |(_, time)| format!("{} (offset {offset})", Utc(time)));
+        let last_record = copy.last_record.clone().map_or_else(
+            |reason| reason,
+            |(_, time)| format!("{} (offset {offset})", HumanTime(time)),
+        );
         let path = copy.path.to_string_lossy().into_owned();
         let facts = [
             ("directory", Some(path)),

@@ -5,7 +5,7 @@ mod reader;
 
 use super::{Response, Selection, Target, View};
 use crate::base::ids::Offset;
-use crate::base::text::{UtcNoSuffix, escape};
+use crate::base::text::{BareTime, escape};
 use crate::log::Log;
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
@@ -140,7 +140,7 @@ impl RecordsView {
     fn build_visible_rows(&mut self, ctx: &Context, width: usize, height: usize) {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
-        let now = ctx.log_position.time.map(|time| UtcNoSuffix(time).to_string());
+        let now = ctx.log_position.time.map(|time| BareTime(time).to_string());
         let lines = shown.map(|row| {
             let (status, mut texts) = status_and_cells(ctx, self.topic_names.get(), *row);
             if width < MIN_WIDTH_FOR_DATE

@@ -1,6 +1,6 @@
 //! Reads the log forward or backward until a screen is filled.
 
-use crate::base::text::{UtcNoSuffix, escape};
+use crate::base::text::{BareTime, escape};
 use crate::image::{DecodedRecord, Progress as _, RecordResolver, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
@@ -260,7 +260,7 @@ pub(super) fn format_cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> 
         (true, _) => "-".to_owned(),
     };
     let time = match record.origin_time().0 {
-        0.. => UtcNoSuffix(record.origin_time()).to_string(),
+        0.. => BareTime(record.origin_time()).to_string(),
         _ => "-".to_owned(),
     };
     let type_name = record_type_label(record);

@@ -88,7 +88,7 @@ pub(super) fn cell<'a>(
         _ if text == "-" => theme::DIM,
         _ if !is_running => theme::TEXT,
         "offline" | "underMinIsr" if !is_nothing => theme::ERROR,
-        "outOfSync" if !is_nothing => theme::WARNING,
+        "underReplicated" if !is_nothing => theme::WARNING,
         "isr" | "state" => health(object, table).style(),
         _ => theme::TEXT,
     };

@@ -12,7 +12,7 @@
 //! ```
 
 use crate::base::ids::Timestamp;
-use crate::base::text::UtcNoSuffix;
+use crate::base::text::BareTime;
 use crate::history::{BrokerPhase, Interval, IntervalKind};
 pub(super) use crate::render::time_axis::{LABEL_WIDTH, TimeWindow};
 use crate::tui::data::event_history::EventHistory;
@@ -56,7 +56,7 @@ enum Lane {
     Leader,
     /// By its index among the lanes of brokers.
     Brokers(usize),
-    OutOfSync,
+    UnderReplicated,
     Offline,
     Changes,
     Cursor,
@@ -84,7 +84,7 @@ pub(super) fn draw(
     let extra = usize::from(cursor_ms.is_some());
     let upper = [(Lane::Axis, 1), (Lane::Leader, 5 + extra)];
     let lower = [
-        (Lane::OutOfSync, 6 + extra),
+        (Lane::UnderReplicated, 6 + extra),
         (Lane::Offline, 2),
         (Lane::Changes, 4 + extra),
         (Lane::Cursor, if cursor_ms.is_some() { 4 } else { usize::MAX }),
@@ -103,10 +103,10 @@ pub(super) fn draw(
             Lane::Axis => draw_axis(window, line, canvas),
             Lane::Leader => draw_leaders(&visible, &unknown, line, canvas),
             Lane::Brokers(index) => draw_cells(&brokers[index].0, &brokers[index].1, line, canvas),
-            Lane::OutOfSync => {
+            Lane::UnderReplicated => {
                 let mut peaks = vec![0; window.column_count];
                 for (interval, columns) in &visible {
-                    if let IntervalKind::OutOfSync { peak_partition_count } = interval.kind {
+                    if let IntervalKind::UnderReplicated { peak_partition_count } = interval.kind {
                         raise_cells_to_at_least(&mut peaks, columns, peak_partition_count);
                     }
                 }
@@ -137,7 +137,7 @@ pub(super) fn draw(
             Lane::Cursor => {
                 let time = cursor_ms.unwrap_or_default();
                 let column = window.column_at(time);
-                let clock = format!("{:#}", UtcNoSuffix(Timestamp(time)));
+                let clock = format!("{:#}", BareTime(Timestamp(time)));
                 let mut writer = canvas.line_writer(line);
                 let fits_right = column + clock.len() + 2 <= window.column_count;
                 writer.skip((LABEL_WIDTH + column).saturating_sub(if fits_right {

@@ -10,7 +10,7 @@ pub(super) use panels::{open_latest_events, open_timeline_strip};
 use super::records::record_at;
 use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Rfc3339, Thousands, UtcNoSuffix, counted, escape, zone_label};
+use crate::base::text::{BareTime, Rfc3339, Thousands, counted, escape, zone_label};
 use crate::history::PointInTime;
 use crate::model::Value;
 use crate::model::nodes::EventTime;
@@ -268,7 +268,7 @@ impl TimelineView {
         let mut rows: Vec<Row> = steps.collect();
         rows.push(Row::new(
             "when",
-            format!("{}{until} {}", UtcNoSuffix(start.time), zone_label(start.time)),
+            format!("{}{until} {}", BareTime(start.time), zone_label(start.time)),
         ));
         rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
         rows.extend(

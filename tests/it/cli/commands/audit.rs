@@ -23,13 +23,13 @@ fn fail_on_sets_severity_threshold() {
     for (more, status) in [
         (vec![], 1),
         (vec!["--fail-on", "never"], 0),
-        (vec!["--rule", "recovering-partition"], 1),
-        (vec!["--rule", "recovering-partition", "--fail-on", "error"], 0),
+        (vec!["--only", "recovering-partition"], 1),
+        (vec!["--only", "recovering-partition", "--fail-on", "error"], 0),
     ] {
         assert_eq!(audit(&more).status, status, "{more:?}");
     }
     let tokens = project().join("tests/cases/security/tokens-and-secrets");
-    let info = ["audit", arg(&tokens), "--rule", "dropped-config"];
+    let info = ["audit", arg(&tokens), "--only", "dropped-config"];
     assert_eq!(
         (kraftlens(info).status, kraftlens([&info[..], &["--fail-on", "info"]].concat()).status),
         (0, 1)
@@ -53,7 +53,7 @@ fn damage_fails_like_other_errors() {
 
 #[test]
 fn unknown_code_is_refused_with_suggestion() {
-    let ran = audit(&["--rule", "ofline-partition"]);
+    let ran = audit(&["--only", "ofline-partition"]);
     assert_eq!(ran.status, 2);
     assert!(ran.err.contains("offline-partition"), "{}", ran.err);
 }
@@ -121,7 +121,7 @@ fn baseline_accepts_damage_by_location() {
 
 #[test]
 fn junit_has_a_case_for_each_rule() {
-    let ran = audit(&["--format", "junit", "--rule", "offline-partition,lost-directory"]);
+    let ran = audit(&["--format", "junit", "--only", "offline-partition,lost-directory"]);
     assert!(ran.out.starts_with("<?xml"), "{}", ran.out);
     // The third is broker-down, which is why a partition is offline.
     assert!(ran.out.contains("tests=\"3\" failures=\"2\""), "{}", ran.out);

@@ -112,7 +112,7 @@ fn unreadable_required_file_fails() {
             );
             assert!(ran.err.contains("permission denied"), "{args:?} {}", ran.err);
             assert!(ran.err.contains("mode 0000"), "{args:?} {}", ran.err);
-            assert!(ran.err.contains("hint: run kraftlens as"), "{}", ran.err);
+            assert!(ran.err.contains("help: run kraftlens as"), "{}", ran.err);
         }
     }
 }

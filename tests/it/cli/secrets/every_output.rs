@@ -250,14 +250,14 @@ fn no_output_has_the_secrets_of_a_damaged_log() {
     let path = arg(log.path());
     let extra_lines = choices(&[
         &[path],
-        &["export", path, "--cluster-id=a", "--out", arg(&inputs.out)],
+        &["export", path, "--cluster-name=a", "--out", arg(&inputs.out)],
         &["list", "configs", path, "--count-by=value"],
         &["list", "scram", path, "--count-by=salt"],
         &["list", "scram", path, "--count-by=storedKey"],
         &["cat", path, "/*/*/*/*", "/*/*/*/*/*"],
-        &["tree", path, "--untrusted", "-o", "lines"],
-        &["diff", path, arg(other.path()), "--untrusted", "-v"],
-        &["diff", arg(other.path()), path, "--untrusted", "-v"],
+        &["tree", path, "--include-damaged", "-o", "lines"],
+        &["diff", path, arg(other.path()), "--include-damaged", "-v"],
+        &["diff", arg(other.path()), path, "--include-damaged", "-v"],
     ]);
     inputs.search(&canaries(), extra_lines);
 }

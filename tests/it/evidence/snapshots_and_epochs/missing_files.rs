@@ -180,7 +180,7 @@ fn damaged_snapshot_is_used_without_alternative() {
         let log = copy.log(TrustMode::VerifiedOnly);
         assert!(log.snapshot().unwrap().path.ends_with(NEWEST));
         let message = log.damage_handling_note().unwrap();
-        assert!(message.contains("--untrusted"), "{message}");
+        assert!(message.contains("--include-damaged"), "{message}");
     }
     // With `TrustMode::AllReadable`, the damaged snapshot is used even if there is an alternative.
     let untrusted = NodeCopy::node().flipped(NEWEST, 300).log(TrustMode::AllReadable);

@@ -134,7 +134,7 @@ fn write_hiding_places(node: &Path) -> Vec<String> {
 
 /// The report, and all exported tables.
 fn report_and_export(path: &Path, out: &Path) -> [String; 2] {
-    kraftlens(["export", arg(path), "-o", "jsonl", "--cluster-id", "c", "--out", arg(out)]);
+    kraftlens(["export", arg(path), "-o", "jsonl", "--cluster-name", "c", "--out", arg(out)]);
     let tables = walk(out)
         .into_iter()
         .filter(|path| path.is_file())
@@ -152,7 +152,7 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
     let exact = decompress(&pack(&node, &temp.path().join("exact.tar.gz"), true));
     let masked = pack(&node, &temp.path().join("masked.tar.gz"), false);
     let printed =
-        kraftlens(["records", arg(&masked), "--reveal", "--untrusted", "-o", "jsonl"]).out;
+        kraftlens(["records", arg(&masked), "--reveal", "--include-damaged", "-o", "jsonl"]).out;
     assert!(printed.contains("ssl.keystore.password"));
     let original = assess_path(&node);
     let packed = assess_path(&masked);

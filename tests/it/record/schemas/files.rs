@@ -55,7 +55,7 @@ fn invalid_schema_reports_file_line_and_hint() {
             "{facts:?}: {}",
             ran.err
         );
-        assert!(ran.err.contains("\nhint: "), "{}", ran.err);
+        assert!(ran.err.contains("\nhelp: "), "{}", ran.err);
     }
 }
 
