@@ -234,9 +234,9 @@ impl Fix {
     }
 
     /// The rest of the quorum works: what this node lacks can be copied from it.
-    pub const WHEN_QUORUM_HAS_LEADER: &'static str = "the others have a leader";
+    pub const WHEN_QUORUM_HAS_LEADER: &'static str = "if the other voters have a leader";
     /// A node that starts now takes part in the election.
-    pub const WHEN_NO_LEADER: &'static str = "no leader yet";
+    pub const WHEN_NO_LEADER: &'static str = "if there is no leader yet";
 }
 
 /// The objects that a problem affects. All are counted, but only the first few are listed.

@@ -314,12 +314,12 @@ fn run_rules(
 fn downgrade_absence_problem(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
         Code::LoneSegment | Code::NoBaseSnapshot => {
-            "the missing object may predate the log, whose beginning is lost"
+            "the missing object may have been created before the start of the available log"
         }
-        _ => "the missing object may be in unreadable records",
+        _ => "the missing object may be in records that cannot be read",
     };
     demote_to_symptom(problem, &missing.location, why);
-    problem.fixes = vec![Fix::new("Check a complete copy before you act on this.")];
+    problem.fixes = vec![Fix::new("check a complete copy of the metadata before you act on this")];
 }
 
 struct LogRuleObserver {

@@ -2,14 +2,15 @@ use super::stale_broker::is_stale_broker;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("drained-broker", Severity::Info, Check::State(check), {
-    title: "Brokers without replicas that were shut down",
+    title: "Brokers that were drained and shut down",
     summary: SummaryTemplate::WithNames(
-        "broker", "{has|have} no replicas, and {was|were} shut down",
+        "broker", "{was|were} shut down and {has|have} no replicas",
     ),
     meaning:
-        "This is how a scale-down ends, and no partition is affected. But the broker is still \
-         registered, so Kafka can assign new replicas to it, and checks it before upgrades.",
-    advice: "If the broker will not come back, unregister it.",
+        "This is the normal result of scaling down, and no partition is affected. However, the \
+         broker is still registered, so Kafka can assign new replicas to it and still checks it \
+         before upgrades.",
+    advice: "If the broker is not coming back, unregister it.",
     kafka_references: "ClusterControlManager, StripedReplicaPlacer, UnregisterBrokerRecord",
 });
 

@@ -5,13 +5,14 @@ pub(crate) const RULE: Rule = rule!("flapping-node", Severity::Warning, Check::S
     title: "Brokers and controllers that keep re-registering",
     summary: SummaryTemplate::WithNames("node", "{keeps|keep} re-registering"),
     meaning:
-        "Each process registers under a new incarnation id, which invalidates the epoch of the \
-         previous one. If processes alternate, several of them share one node.id. Reported after \
-         five restarts at most ten minutes apart, or when an earlier process comes back. After a \
-         quick restart, DUPLICATE_BROKER_REGISTRATION is normal until the old session expires.",
+        "Each process registers with a new incarnation ID, which invalidates the previous \
+         process's epoch. If incarnations alternate, several processes are using the same node.id. \
+         This is reported after five restarts at most ten minutes apart, or when an earlier \
+         incarnation reappears. After a quick restart, DUPLICATE_BROKER_REGISTRATION is normal \
+         until the old session expires.",
     advice:
-        "Check the node's server log to see why it stops. If it registers from several hosts, \
-         stop all but one, and give the others their own node.id.",
+        "Check the node's server log to see why it keeps stopping. If it registers from several \
+         hosts, stop all but one of the processes and give the others their own node.id.",
     kafka_references: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
 });
 
@@ -42,13 +43,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let hosts: BTreeSet<&str> =
                 node.processes.iter().filter_map(|process| process.host.as_deref()).collect();
             let hosts: Vec<&str> = hosts.into_iter().take(MAX_LISTED).collect();
-            let processes = counted(node.processes.len(), "process runs", "processes run");
+            let processes =
+                counted(node.processes.len(), "process is running", "processes are running");
             violations.set_summary_if_one(format!(
-                "{processes} as {}, on {}",
+                "{processes} as {} on {}",
                 id.describe(None),
                 join_and(&hosts)
             ));
-            violations.add_fix("stop all but one, and give the others their own node.id");
+            violations
+                .add_fix("stop all but one of the processes and give the others their own node.id");
         }
     }
 
@@ -71,18 +74,20 @@ fn describe(node: &NodeRegistrations, flapping: &Flapping) -> String {
     };
     let first = flapping.first.offset;
     let last = flapping.last.offset;
-    let mut description =
-        format!("restarted {times} within {}, offsets {first} to {last}", HumanDuration(duration));
+    let mut description = format!(
+        "restarted {times} within {}, between offsets {first} and {last}",
+        HumanDuration(duration)
+    );
     if let Some(rate) = flapping.restarts_per_minute().filter(|rate| *rate >= 0.1) {
-        description.push_str(&format!(" ({rate:.1} a minute)"));
+        description.push_str(&format!(" ({rate:.1} per minute)"));
     }
     if flapping.id_conflicts > 0 {
         let mut processes = node.processes.iter().take(MAX_LISTED).map(|process| {
-            let host = process.host.as_deref().unwrap_or("no host");
+            let host = process.host.as_deref().unwrap_or("an unknown host");
             let count = counted(process.registration_count, "registration", "registrations");
             format!("{} at {host} ({count})", process.incarnation)
         });
-        description.push_str(&format!("; several processes use this id: {}", processes.join(", ")));
+        description.push_str(&format!("; several processes use this ID: {}", processes.join(", ")));
     }
     description
 }

@@ -1,16 +1,16 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("future-broker-epoch", Severity::Info, Check::State(check), {
-    title: "Brokers with an epoch from the future",
+    title: "Brokers with an impossibly high epoch",
     summary: SummaryTemplate::WithNames(
-        "broker",
-        "{has an epoch|have epochs} above the offset(s) of {its registration|their registrations}",
+        "broker", "{has an epoch|have epochs} higher than {its|their} registration offset(s)",
     ),
     meaning:
-        "A broker's epoch is the offset at which the controller answered its registration, so it \
-         never exceeds the record's offset. This one was damaged, or comes from another log.",
+        "A broker's epoch is the offset at which the controller handled its registration, so it \
+         can never exceed the offset of the registration record. This record is either corrupt or \
+         from a different log.",
     advice:
-        "Compare the copies of other controllers with kraftlens verify. A restart of the broker \
+        "Compare the metadata of all controllers with `kraftlens verify`. Restarting the broker \
          gives it a new epoch.",
     kafka_references: "QuorumController.registerBroker",
 });
@@ -20,7 +20,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let origin = context.log().origin(broker.registration);
         let offset = origin.map(|origin| origin.offset).filter(|offset| offset.0 >= 0);
         if let Some(offset) = offset.filter(|offset| broker.epoch > offset.0) {
-            let detail = format!("epoch {}, registered at offset {offset} or before", broker.epoch);
+            let detail =
+                format!("epoch {}, but registered at or before offset {offset}", broker.epoch);
             violations.add(Id::Broker(broker.id), broker.registration, detail);
         }
     }

@@ -5,13 +5,14 @@ pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check:
     title: "Nodes that share an address",
     summary: SummaryTemplate::WithNames("node", "{has|have} the same address as another node"),
     meaning:
-        "Only one process can listen on a host and port. Either one of the brokers was replaced \
-         under a new id, or clients reach the wrong one. Voters that all use localhost or one \
-         load balancer cannot reach each other, and elect no leader.",
+        "Only one process can listen on a given host and port. Either one of the brokers was \
+         replaced by a broker with a new ID, or clients are reaching the wrong one. Voters that \
+         all advertise localhost or the same load balancer cannot reach each other, so they cannot \
+         elect a leader.",
     advice:
-        "If a node is gone, move the replicas of the old broker id with \
-         kafka-reassign-partitions.sh and unregister it. If both run, give each its own host and \
-         port in advertised.listeners.",
+        "If one of the brokers is gone, reassign its replicas with kafka-reassign-partitions.sh \
+         and unregister it. If both are running, give each its own host and port in \
+         advertised.listeners.",
     kafka_references: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
 });
 
@@ -57,7 +58,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             owners.claim_and_find_conflict((broker.id, broker.registration), addresses)
         {
             let since = context.format_since(since);
-            let detail = format!("at {address}, where broker {other} is registered {since}");
+            let detail = format!("uses {address}, which broker {other} has used {since}");
             violations.add(Id::Broker(broker.id), broker.registration, detail);
             sharing.extend([broker.id, other]);
         }
@@ -71,7 +72,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             if let Some((address, (other, _))) =
                 owners.claim_and_find_conflict((voter.id.0, set.record), addresses)
             {
-                let detail = format!("at {address}, which voter {other} uses too");
+                let detail = format!("uses {address}, as does voter {other}");
                 violations.add(Id::Voter(voter.id.0), set.record, detail);
                 shared = Some(address);
             }
@@ -100,10 +101,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             owners.claim_and_find_conflict((id, registration), addresses)
         {
             let since = context.format_since(since);
-            let detail = format!("at {address}, where controller {other} is registered {since}");
+            let detail = format!("uses {address}, which controller {other} has used {since}");
             violations.add(Id::Controller(id), registration, detail);
             violations.add_fix(format!(
-                "if tools must reach controller {id}, give it its own address in listeners"
+                "if admin tools need to reach controller {id}, give it its own address in \
+                 listeners"
             ));
         }
     }
@@ -113,7 +115,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
     let down: Vec<i32> = ids.iter().copied().filter(|id| context.brokers.is_down(*id)).collect();
     let separate = format!(
-        "give each of brokers {} its own address in advertised.listeners, and restart them",
+        "give brokers {} different addresses in advertised.listeners, and restart them",
         join_and(ids)
     );
     match down.as_slice() {
@@ -121,13 +123,13 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
         [] => violations.add_fix(separate),
         [first, ..] => {
             let gone = format!(
-                "move the replicas of broker {} with kafka-reassign-partitions.sh, then \
-                 unregister it",
-                join_and(&down)
+                "reassign the replicas on {} with kafka-reassign-partitions.sh, then unregister it",
+                join_with_noun("broker", &down)
             );
             let unregister = context.admin_command(AdminCommand::UnregisterBroker(NodeId(*first)));
-            violations.add_fix(Fix::new(gone).when("if it is gone").command(unregister));
-            violations.add_fix_when("if all are in use", separate);
+            violations
+                .add_fix(Fix::new(gone).when("if the old broker is gone").command(unregister));
+            violations.add_fix_when("if they are all in use", separate);
         }
     }
 }
@@ -150,25 +152,30 @@ fn report_shared_voter_address(
     let state = context.newest_quorum_state.or(context.quorum_state());
     if state.is_some_and(|file| file.leader_id.0 < 0) {
         violations.set_summary(format!(
-            "the quorum has no leader, because several voters are recorded at {address}"
+            "the quorum has no leader because several voters share the address {address}"
         ));
         violations.set_kafka_behavior(
-            "takes these addresses from the log, so corrected files and a restart do not help",
+            "Kafka reads these addresses from the metadata log, so correcting the config files and \
+             restarting would not help.",
         );
         violations.add_fix(forward);
-        let start = Fix::new(format!("with that in place, start each controller with {correct}"));
+        let start =
+            Fix::new(format!("with the forwarding in place, start each controller with {correct}"));
         violations.add_fix(start.with_nodes_to_start(context.image().quorum().voter_ids()));
         violations.add_fix_when(
-            "if that is impossible",
-            "correct the files, stop all nodes, and let `kraftlens recover` write a new voter set",
+            "if forwarding is not possible",
+            "correct the config files, stop all nodes, and use `kraftlens recover` to write a new \
+             voter set",
         );
         return;
     }
 
     violations.set_summary(format!(
-        "several voters are recorded at {address}, so the quorum will not survive their restart"
+        "the quorum would not survive a restart because several voters share the address {address}"
     ));
-    violations.set_kafka_behavior("keeps the open connections, and each restart closes some");
+    violations.set_kafka_behavior(
+        "Existing connections keep working, but each restart closes some of them.",
+    );
     let quorum = context.image().quorum();
     let last_elected = quorum.leader_history().last().map(|last| last.leader);
     if let Some(leader) = state.map(|file| file.leader_id).or(last_elected) {
@@ -180,11 +187,12 @@ fn report_shared_voter_address(
             join_with_noun("controller", &followers)
         ));
         violations.add_fix(format!(
-            "once the quorum knows their new addresses, do the same with controller {leader}"
+            "once the quorum has their new addresses, do the same for controller {leader}"
         ));
     } else {
         violations.add_fix(format!(
-            "give each controller {correct}, and restart them one at a time, the leader last"
+            "give each controller {correct}, and restart them one at a time, ending with the \
+             leader"
         ));
     }
     violations.add_fix_when(Fix::WHEN_NO_LEADER, forward);

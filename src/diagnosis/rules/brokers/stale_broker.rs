@@ -1,16 +1,16 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::State(check), {
-    title: "Brokers that are registered but seem to be gone",
+    title: "Registered brokers that appear to be gone",
     summary: SummaryTemplate::WithNames(
-        "broker", "{is|are} registered but {seems|seem} to be gone",
+        "broker", "{is|are} still registered but {appears|appear} to be gone",
     ),
     meaning:
-        "The broker has been down for a day or longer while the cluster kept running, and no \
-         partition depends on it. Its registration stays, and still decides which upgrades are \
-         accepted.",
+        "The broker has been down for at least a day while the cluster kept running, and no \
+         partition depends on it. It stays registered, so it still limits which upgrades Kafka \
+         accepts.",
     advice:
-        "If the broker will not come back, move its replicas elsewhere with \
+        "If the broker is not coming back, reassign its replicas with \
          kafka-reassign-partitions.sh, then unregister it.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
 });
@@ -46,8 +46,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     if !with_replicas.is_empty() {
         let action = format!(
-            "move the replicas of {} elsewhere with kafka-reassign-partitions.sh",
-            join_and(&with_replicas)
+            "reassign the replicas on {} with kafka-reassign-partitions.sh",
+            join_with_noun("broker", &with_replicas)
         );
         violations.add_fix_when(IF_NODE_GONE, action);
     }
@@ -66,11 +66,11 @@ pub(super) fn is_stale_broker(
 
 fn describe_replicas(placement: &BrokerPartitionCounts<'_>) -> String {
     match (placement.first_partition, placement.replicas) {
-        (None, _) => "safe to unregister: it has no replicas".to_owned(),
-        (Some(first), 0) => format!("a reassignment of {first} still includes it"),
+        (None, _) => "has no replicas and is safe to unregister".to_owned(),
+        (Some(first), 0) => format!("is still part of the reassignment of {first}"),
         (Some(first), 1) => format!("still holds a replica of {first}"),
         (Some(first), many) => {
-            format!("still holds {} replicas, starting with {first}", Thousands(many))
+            format!("still holds {} replicas, including {first}", Thousands(many))
         }
     }
 }

@@ -16,13 +16,16 @@ impl StalledReassignment {
     /// What to do if the broker does not come back.
     pub(super) fn fix(&self) -> Fix {
         let action = if self.can_cancel {
-            format!("cancel the move of {} with kafka-reassign-partitions.sh", self.partition_name)
+            format!(
+                "cancel the reassignment of {} with kafka-reassign-partitions.sh",
+                self.partition_name
+            )
         } else {
             let name = &self.partition_name;
             let in_sync = join_and(&self.in_sync);
             format!(
-                "move {name} to a new target that keeps broker {in_sync}: it cannot go back to \
-                 the old replicas, because none of them is in sync"
+                "reassign {name} to a replica set that includes broker {in_sync}. It cannot go \
+                 back to its original replicas, because none of them is in the ISR"
             )
         };
         Fix::new(action).when("if it stays down")

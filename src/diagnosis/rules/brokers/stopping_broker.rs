@@ -5,12 +5,12 @@ pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::St
     title: "Brokers in controlled shutdown",
     summary: SummaryTemplate::WithNames("broker", "{is|are} in controlled shutdown"),
     meaning:
-        "The broker asked to shut down, and the controller is moving its leaderships away. It is \
-         fenced when that is done. A shutdown of ten minutes or more is reported as \
-         stuck-shutdown.",
+        "The broker has asked to shut down, and the controller is moving leadership of its \
+         partitions to other brokers. It is fenced once that is done. A shutdown that takes ten \
+         minutes or more is reported as stuck-shutdown.",
     advice:
-        "Nothing, if it is being restarted. Partitions that it still leads have no other replica \
-         in sync: they go offline when it stops.",
+        "If the broker is being restarted, no action is needed. Any partitions it still leads have \
+         no other in-sync replica, and will go offline when it stops.",
     kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
 });
 
@@ -27,7 +27,7 @@ pub(super) fn ms_in_shutdown(context: &Context<'_>, broker: &Broker) -> Option<i
 
 pub(super) fn describe_leaderships(placement: &BrokerPartitionCounts<'_>) -> String {
     match placement.leaderships {
-        0 => "no longer leads any partition".to_owned(),
+        0 => "no longer leads any partitions".to_owned(),
         count => format!("still leads {}", counted(Thousands(count), "partition", "partitions")),
     }
 }

@@ -4,16 +4,16 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("stuck-shutdown", Severity::Warning, Check::State(check), {
     title: "Brokers stuck in controlled shutdown",
     summary: SummaryTemplate::WithNames(
-        "broker", "{has|have} been in controlled shutdown for ten minutes or more",
+        "broker", "{has|have} been in controlled shutdown for at least ten minutes",
     ),
     meaning:
-        "A controlled shutdown takes seconds, or minutes if many leaders have to move. Then the \
-         broker stops and is fenced. This one was never fenced: either it hangs but still sends \
-         heartbeats, or it stopped and cannot register again.",
+        "A controlled shutdown normally takes seconds, or minutes if the broker leads many \
+         partitions. The broker then stops and is fenced. This broker was never fenced: either it \
+         is hung but still sending heartbeats, or it stopped and cannot re-register.",
     advice:
-        "Check whether the process is running. If so, its log shows why it hangs. Partitions \
-         that it still leads have no other replica in sync. If it leads nothing, it may be \
-         killed. If it was started again and does not register, see KAFKA-19047.",
+        "Check whether the process is still running, and if so, look in its server log for why it \
+         is stuck. Any partitions it still leads have no other in-sync replica. If it leads none, \
+         it is safe to kill. If it was restarted and does not register, see KAFKA-19047.",
     kafka_references:
         "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
 });
@@ -29,12 +29,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let in_sync = match placement.in_sync {
             0 => String::new(),
             count => {
-                format!("; in sync with {}", counted(Thousands(count), "partition", "partitions"))
+                format!("; in the ISR of {}", counted(Thousands(count), "partition", "partitions"))
             }
         };
         let since = context.format_since(broker.shutdown_change_record);
         let leads = describe_leaderships(&placement);
-        let detail = format!("{since}, for {}; {leads}{in_sync}", HumanDuration(duration));
+        let detail =
+            format!("shutting down {since} ({}); {leads}{in_sync}", HumanDuration(duration));
         violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
     }
     if !context.has_fenced_broker() {

@@ -1,17 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHECK, {
-    title: "Replicas on brokers that are not registered",
+    title: "Replicas on unregistered brokers",
     summary: SummaryTemplate::WithNames(
-        "broker", "{has|have} replicas, but {is|are} not registered",
+        "broker", "{has|have} replicas but {is|are} not registered",
     ),
     meaning:
         "The broker was unregistered, or never registered, but partitions still list it as a \
-         replica, a member of the ISR, or even the leader. Kafka does not take an unregistered \
-         broker out of partitions.",
+         replica, an ISR member or even the leader. Kafka does not remove an unregistered broker \
+         from replica assignments.",
     advice:
-        "The broker registers again if it returns with its disk. If it is gone, move its \
-         replicas to other brokers with kafka-reassign-partitions.sh.",
+        "If the broker comes back with its existing data, it will re-register. If it is gone, \
+         reassign its replicas with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
 });
 
@@ -58,7 +58,7 @@ fn add_upgrade_fix(
         && let Some(release) = levels::first_production_release(level)
     {
         violations.add_fix(format!(
-            "first install Kafka {release} or later on broker {}: the release that it last ran \
+            "first install Kafka {release} or later on broker {}, because the release it last ran \
              cannot register at this metadata.version",
             join_and(&outdated)
         ));
@@ -91,26 +91,28 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     let offline = offline.min(context.down_broker_impact.offline);
     violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));
     let brokers = join_with_noun("broker", &ids);
-    let disks =
-        if ids.len() == 1 { "its disk: it registers" } else { "their disks: they register" };
-    let start =
-        format!("start {brokers} with {disks} again, and the partitions get their leaders back");
+    let data = if ids.len() == 1 {
+        "its existing data. Once it re-registers"
+    } else {
+        "their existing data. Once they re-register"
+    };
+    let start = format!("start {brokers} with {data}, the partitions will have leaders again");
     violations.add_fix(Fix::new(start).with_nodes_to_start(ids.into_iter().map(NodeId)));
-    let action = "the records of these partitions are lost; move other replicas with \
-         kafka-reassign-partitions.sh";
-    violations.add_fix_when("if a disk is lost", action);
+    let action = "reassign its other replicas with kafka-reassign-partitions.sh. The messages in \
+         the offline partitions are lost";
+    violations.add_fix_when("if a broker's data is lost", action);
 }
 
 fn describe(placement: &BrokerPartitionCounts<'_>) -> String {
-    let Some(first) = placement.first_partition else { return "it has no replicas".to_owned() };
+    let Some(first) = placement.first_partition else { return "has no replicas".to_owned() };
     let counts = [
         (placement.replicas, if placement.replicas == 1 { "replica" } else { "replicas" }),
         (placement.in_sync, "in sync"),
-        (placement.leaderships, "leading"),
+        (placement.leaderships, "as leader"),
         (placement.in_elr_or_last_known, "eligible to lead"),
-        (placement.reassigning, "being moved"),
+        (placement.reassigning, "being reassigned"),
     ];
     let counts = counts.iter().filter(|(count, _)| *count > 0);
     let counts = counts.map(|(count, label)| format!("{} {label}", Thousands(*count))).join(", ");
-    format!("{counts}; the first of {first}")
+    format!("{counts}; includes {first}")
 }

@@ -1,16 +1,16 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::State(check), {
-    title: "Connection limits that lock the cluster's own nodes out",
+    title: "Connection limits that lock out the cluster's own nodes",
     summary: SummaryTemplate::WithCount(
         "connection limit(s) {is|are} too low for the cluster's own nodes",
     ),
     meaning:
-        "Controllers obey these dynamic broker configs, too. Every node needs one connection to \
-         the active controller for the metadata log, and another for its heartbeats. Existing \
-         connections may keep the cluster going. After a restart no broker registers, and Kafka's \
-         tools cannot connect to undo the change.",
-    advice: "Delete the config before any node is restarted.",
+        "These dynamic broker configs also apply to controllers. Every node needs one connection \
+         to the active controller to fetch the metadata log, and another for heartbeats. Existing \
+         connections may keep the cluster running, but after a restart no broker can register, and \
+         Kafka's tools cannot connect to undo the change.",
+    advice: "Delete the config before you restart any node.",
     kafka_references: "ConnectionQuotas, DynamicListenerConfig",
 });
 
@@ -54,19 +54,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 image.config_value(record).and_then(|value| value.trim().parse::<usize>().ok());
             if let Some(limit) = limit.filter(|limit| *limit < needed) {
                 violations.set_summary_if_one(format!(
-                    "{key}={limit} locks the nodes out: after a restart no broker comes up"
+                    "{key}={limit} would lock all brokers out after a restart"
                 ));
                 let detail = format!(
-                    "{limit} {}; the cluster's own nodes need at least {needed}",
+                    "set to {limit} {}, but the cluster's own nodes need at least {needed}",
                     context.format_since(record)
                 );
                 violations.add(Id::Config(resource.clone(), key.clone()), record, detail);
             }
         }
     }
-    violations.add_fix_per_object("if the nodes still run", delete_config_fix);
+    violations.add_fix_per_object("if the nodes are still running", delete_config_fix);
     // Checked with Kafka 4.4.0: kafka-configs.sh times out, also with --bootstrap-controller.
     let offline =
-        "no tool can connect: the config has to be removed from the metadata files. Do not format";
-    violations.add_fix_when("after a restart", offline);
+        "remove the config from the metadata files, because no tool can connect. Do not reformat";
+    violations.add_fix_when("if they have already been restarted", offline);
 }

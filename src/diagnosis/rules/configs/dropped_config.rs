@@ -6,12 +6,13 @@ pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::Sta
     title: "Configs that Kafka 4.2 and later drop",
     summary: SummaryTemplate::WithCount("config(s) {is|are} dropped by Kafka 4.2 and later"),
     meaning:
-        "Since 4.2, nodes silently skip unknown topic, group and client metrics configs, and all \
-         broker logger configs. These have no effect, and disappear with the next snapshot. Kafka \
-         4.0 and 4.1 keep them, but reject any config change that leaves a topic with one.",
+        "Kafka 4.2 and later silently skip unknown topic, group and client metrics configs, as \
+         well as all broker logger configs. These configs have no effect and disappear with the \
+         next snapshot. Kafka 4.0 and 4.1 keep them, but reject any config change that would leave \
+         one on a topic.",
     advice:
-        "Before 4.2, delete all such keys of a topic in one command. If Kafka never had the key, \
-         look for a typo, or for other software that reads it.",
+        "On releases before 4.2, delete all of a topic's unknown keys in a single command. If the \
+         key never existed in Kafka, check for a typo, or for other software that reads it.",
     kafka_references: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
 });
 
@@ -41,7 +42,7 @@ fn warn_of_frozen_topics(context: &Context<'_>, violations: &mut Violations<'_>)
     if !topics.is_empty() {
         violations.set_severity(Severity::Warning);
         violations.set_summary(format!(
-            "Kafka {release} refuses config changes to {}, because of a key that it no longer has",
+            "Kafka {release} rejects config changes to {} because of a key it no longer supports",
             join_with_noun("topic", &topics)
         ));
     }
@@ -56,14 +57,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 let known =
                     Scope::from_resource_type(kind).and_then(|scope| exact_definition(scope, key));
                 let detail = match known {
-                    Some(known) => format!("gone after {}", known.last_release),
-                    None => "Kafka has no such key for this resource".to_owned(),
+                    Some(known) => format!("removed after Kafka {}", known.last_release),
+                    None => "not a valid key for this resource type".to_owned(),
                 };
                 (Id::Config(resource.clone(), key.clone()), Some(*record), detail)
             });
         }
     }
-    violations.add_fix_per_object("before Kafka 4.2", |id| delete_dropped_keys_fix(context, id));
+    violations.add_fix_per_object("if you run a release before 4.2", |id| {
+        delete_dropped_keys_fix(context, id)
+    });
 }
 
 /// Deletes all dropped keys of a config's resource, since Kafka validates what would be left.

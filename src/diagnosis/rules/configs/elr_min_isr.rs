@@ -2,18 +2,18 @@ use crate::diagnosis::rules::framework::*;
 use crate::model::availability::MIN_ISR_KEY;
 
 pub(crate) const RULE: Rule = rule!("elr-min-isr", Severity::Error, Check::State(check), {
-    title: "Settings of min.insync.replicas that conflict with eligible leader replicas",
+    title: "Values of min.insync.replicas that conflict with eligible leader replicas",
     summary: SummaryTemplate::WithCount(
-        "setting(s) of min.insync.replicas {breaks|break} eligible leader replicas",
+        "min.insync.replicas setting(s) {conflicts|conflict} with eligible leader replicas",
     ),
     meaning:
-        "With eligible.leader.replicas.version 1 the controller uses min.insync.replicas to \
-         decide which replicas can lead without loss. This needs a cluster-wide default and no \
-         per-broker values. Otherwise a broker acknowledges writes with a different number of \
-         copies than the controller assumes. Kafka refuses to set such a value.",
+        "With eligible.leader.replicas.version 1, the controller uses min.insync.replicas to \
+         decide which replicas can become leader without data loss. That requires a cluster-wide \
+         default and no per-broker overrides. Otherwise, a broker could acknowledge writes with a \
+         different number of replicas than the controller assumes. Kafka rejects attempts to set \
+         such a value.",
     advice:
-        "Set a cluster-wide default for min.insync.replicas, and delete the values of single \
-         brokers.",
+        "Set a cluster-wide default for min.insync.replicas, and delete the per-broker overrides.",
     kafka_references: "ConfigurationControlManager.maybeGenerateElrSafetyRecords, KIP-966",
 });
 
@@ -35,7 +35,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         let default = default.as_deref().unwrap_or("not set");
-        let detail = format!("{value}, but the cluster default is {default}");
+        let detail = format!("set to {value}, but the cluster-wide default is {default}");
         violations.add(Id::Config(resource.clone(), MIN_ISR_KEY.into()), record, detail);
     }
     if default.is_none() {
@@ -45,8 +45,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(Id::Config(resource, MIN_ISR_KEY.into()), record, detail);
         let set = AdminCommand::AlterConfigs(ConfigChange::set("brokers", None, MIN_ISR_KEY, "2"));
         violations.add_fix(
-            Fix::new("set a default for the cluster, such as 2")
-                .command(context.admin_command(set)),
+            Fix::new("set a cluster-wide default, such as 2").command(context.admin_command(set)),
         );
     }
 

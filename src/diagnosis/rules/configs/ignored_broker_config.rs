@@ -6,9 +6,9 @@ pub(crate) const RULE: Rule = rule!("ignored-broker-config",
     title: "Dynamic configs that brokers ignore",
     summary: SummaryTemplate::WithCount("dynamic broker config(s) {has|have} no effect"),
     meaning:
-        "Brokers ignore such a config when they start, with a line in their log: the value is \
-         not allowed, or the key cannot be set there. They fall back to the cluster default, then \
-         to the configuration file. Checked against Kafka 4.4.",
+        "The value is invalid, or the key cannot be set at this level. On startup, brokers log a \
+         message and ignore the config, falling back to the cluster-wide default and then to \
+         server.properties. Checked against Kafka 4.4.",
     advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
     kafka_references: "DynamicBrokerConfig, AbstractKafkaConfig",
 });

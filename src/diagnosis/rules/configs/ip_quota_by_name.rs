@@ -2,16 +2,16 @@ use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = rule!("ip-quota-by-name", Severity::Warning, Check::State(check), {
-    title: "IP quotas set for a host name",
+    title: "IP quotas set on a hostname",
     summary: SummaryTemplate::WithCount(
-        "quota(s) {is for a host name|are for host names}, not for {an address|addresses}",
+        "IP quota(s) {uses a hostname|use hostnames} instead of {an IP address|IP addresses}",
     ),
     meaning:
-        "A broker resolves the name at startup. If that fails, it logs one line and stops \
-         loading quotas, so some unrelated quotas are not enforced either.",
+        "Brokers resolve the hostname on startup. If that fails, the broker logs one line and \
+         stops loading quotas, so some unrelated quotas are not enforced either.",
     advice:
-        "Set the quota for the address with kafka-configs.sh. Then delete the host name's quota \
-         while the name still resolves.",
+        "Set the quota on the IP address with kafka-configs.sh. Then delete the quota on the \
+         hostname while the name still resolves.",
     kafka_references: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
 });
 
@@ -23,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         };
         for (key, quota) in quotas.iter() {
-            let detail = format!("{name} is not an address");
+            let detail = format!("{name} is not an IP address");
             violations.add(Id::Quota(entity.clone(), Arc::clone(key)), quota.record, detail);
         }
     }

@@ -1,18 +1,19 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("leftover-throttle", Severity::Warning, Check::State(check), {
-    title: "Replication throttles that outlived their reassignment",
+    title: "Replication throttles left over from a reassignment",
     summary: SummaryTemplate::WithNames(
-        "topic", "{is|are} still throttled, although {it is|they are} not being reassigned",
+        "topic", "{is|are} still throttled but not being reassigned",
     ),
     meaning:
-        "The throttle of a reassignment stays until somebody removes it. It slows down only \
-         replicas that are out of sync, so it goes unnoticed until a broker restarts. Then they \
-         may never catch up. This is only a note in the first 10 minutes, and for a throttle on \
-         all replicas (*) of a topic that was not seen to move.",
+        "A reassignment's throttle stays in place until someone removes it. It only slows down \
+         replicas that are not in the ISR, so it goes unnoticed until a broker restarts and its \
+         replicas struggle to catch up, or never do. This is only a note for the first 10 minutes, \
+         or if the throttle covers all replicas (*) of a topic with no known reassignment.",
     advice:
-        "Run kafka-reassign-partitions.sh with --verify and the file of that reassignment, which \
-         removes the throttle. Without the file, delete the configs with kafka-configs.sh.",
+        "Remove the throttle by running kafka-reassign-partitions.sh with --verify and the \
+         reassignment's JSON file. If you no longer have the file, delete the configs with \
+         kafka-configs.sh.",
     kafka_references: "ReassignPartitionsCommand, ReplicationQuotaManager, KIP-73",
 });
 
@@ -57,7 +58,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_lazy(|| {
             let rate = ByteSize(throttled.rate);
             let since = context.format_since(throttled.record);
-            let detail = format!("replicas catch up at as little as {rate:#} per second, {since}");
+            let detail = format!("throttled to as little as {rate:#} per second {since}");
             (Id::Topic(throttled.topic.id()), Some(throttled.record), detail)
         });
     }
@@ -106,10 +107,10 @@ fn lowest_rate(context: &Context<'_>, key: &str) -> Option<u64> {
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.add_fix(
-        "run kafka-reassign-partitions.sh with --verify and the file of the reassignment, which \
-         removes the throttle",
+        "remove the throttle by running kafka-reassign-partitions.sh with --verify and the \
+         reassignment's JSON file",
     );
-    violations.add_fix_per_object("without that file", |id| {
+    violations.add_fix_per_object("if you no longer have that file", |id| {
         let name = context.image().topics().by_id(id.topic()?)?.name();
         let configs = context.image().configs().for_topic(name)?;
         let keys = LIST_AND_RATE_KEYS.into_iter().map(|(list_key, _)| list_key);
@@ -118,6 +119,6 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
             delete: keys.filter(|key| configs.contains_key(*key)).map(str::to_owned).collect(),
             ..ConfigChange::default()
         };
-        Some((format!("delete the throttle of topic {name}"), AdminCommand::AlterConfigs(change)))
+        Some((format!("delete the throttle on topic {name}"), AdminCommand::AlterConfigs(change)))
     });
 }

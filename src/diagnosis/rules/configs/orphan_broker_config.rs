@@ -1,14 +1,14 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("orphan-broker-config", Severity::Info, Check::State(check), {
-    title: "Configs of nodes that are not registered",
+    title: "Configs for unregistered nodes",
     summary: SummaryTemplate::WithCount(
-        "config(s) {belongs to a node that is|belong to nodes that are} not registered",
+        "config(s) {belongs to an unregistered node|belong to unregistered nodes}",
     ),
     meaning:
-        "Unregistering a broker does not remove its dynamic configs. A new broker with the same \
-         id inherits them, passwords and throttles included.",
-    advice: "If the id will not be used again, delete them.",
+        "Unregistering a broker does not remove its dynamic configs. A new broker with the same ID \
+         would inherit them, including any passwords and throttles.",
+    advice: "If the ID will not be reused, delete the configs.",
     kafka_references: "ConfigurationControlManager, UnregisterBrokerRecord",
 });
 
@@ -29,10 +29,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         for (key, record) in configs.iter() {
             let detail = match id {
                 Some(id) => format!("node {id} is not registered"),
-                None => "that is not a node id".to_owned(),
+                None => "the resource name is not a node ID".to_owned(),
             };
             violations.add(Id::Config(resource.clone(), key.clone()), *record, detail);
         }
     }
-    violations.add_fix_per_object("if the id is not used again", delete_config_fix);
+    violations.add_fix_per_object("if the ID will not be reused", delete_config_fix);
 }

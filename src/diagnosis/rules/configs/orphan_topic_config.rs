@@ -1,14 +1,15 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Check::State(check), {
-    title: "Configs of topics that do not exist",
+    title: "Configs for topics that do not exist",
     summary: SummaryTemplate::WithCount(
         "config(s) {belongs to a topic that does|belong to topics that do} not exist",
     ),
     meaning:
-        "Kafka deletes a topic's configs with the topic, unless it was created, configured and \
-         deleted in one batch. A later topic with the same name inherits these configs.",
-    advice: "Create a topic of that name and delete it again, or create it and delete the configs.",
+        "Kafka deletes a topic's configs along with the topic, unless the topic was created, \
+         configured and deleted in a single batch. A new topic with the same name would inherit \
+         these configs.",
+    advice: "Create a topic with that name, then delete either the topic or its configs.",
     kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord)",
 });
 
@@ -23,14 +24,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         for (key, record) in configs.iter() {
             violations.add_lazy(|| {
                 let detail = match &*resource.name {
-                    "" => "empty topic name: topics have no default entity",
-                    _ => "no such topic",
+                    "" => "the topic name is empty, and topics have no default entity",
+                    _ => "the topic does not exist",
                 };
                 let key = Id::Config(resource.clone(), key.clone());
                 (key, Some(*record), detail.to_owned())
             });
         }
     }
-    violations.add_fix("create a topic of that name and delete it again");
-    violations.add_fix_per_object("if you keep the new topic", delete_config_fix);
+    violations.add_fix("create a topic with that name, then delete it");
+    violations.add_fix_per_object("if you want to keep the new topic", delete_config_fix);
 }

@@ -1,16 +1,14 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, CHECK, {
-    title: "Dynamic thread counts that a broker refuses at its next start",
-    summary: SummaryTemplate::WithCount(
-        "dynamic thread count(s) {is|are} refused at the next start",
-    ),
+    title: "Dynamic thread counts that a broker would reject on restart",
+    summary: SummaryTemplate::WithCount("dynamic thread count(s) would be rejected on restart"),
     meaning:
-        "A broker at most doubles or halves a thread count in one step. At its start it goes \
-         from the value in its file straight to the last dynamic one. If that is too far, it \
-         drops all dynamic configs that are set in the same place. From 4.1 on it starts with the \
-         values in its newest snapshot instead.",
-    advice: "Put the value into server.properties.",
+        "A broker can at most double or halve a thread count in one step. On startup, it goes \
+         straight from the value in server.properties to the latest dynamic value. If that step is \
+         too large, it ignores all dynamic configs at the same level (per-broker or cluster-wide). \
+         Kafka 4.1 and later start from the values in the latest snapshot instead.",
+    advice: "Set the value in server.properties.",
     kafka_references:
         "DynamicThreadPool.validateReconfiguration, \
          DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
@@ -66,19 +64,18 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         let unless = if is_known {
             String::new()
         } else {
-            format!(", unless its file sets {low} to {high}")
+            format!(" unless server.properties sets it to between {low} and {high}")
         };
         violations.set_summary_if_one(format!(
-            "broker {broker} refuses {key}={requested} at its next start{unless}"
+            "broker {broker} would reject {key}={requested} on restart{unless}"
         ));
         let detail = format!(
-            "{requested}, but broker {broker} starts with {start}; it then ignores the other \
-             dynamic configs of the same scope too"
+            "set to {requested}, but broker {broker} starts with {start}, and would also ignore \
+             the other dynamic configs at the same level"
         );
         violations.add(id, setting.record, detail);
-        violations.add_fix(format!(
-            "put {key}={requested} into server.properties before the next restart"
-        ));
+        violations
+            .add_fix(format!("set {key}={requested} in server.properties before the next restart"));
     }
 }
 

@@ -1,19 +1,19 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Check::State(check), {
-    title: "Topic configs that keep brokers from starting",
+    title: "Topic configs that prevent brokers from starting",
     summary: SummaryTemplate::WithCount(
-        "topic config(s) {has a value|have values} that {keeps|keep} every broker from starting",
+        "invalid topic config(s) would prevent every broker from starting",
     ),
     meaning:
-        "A broker reads the configs of all topics when it starts, even those it has no replicas \
-         of, and stops with \"Error starting LogManager\" at an invalid value. Running brokers \
-         keep working until their next restart. Checked against Kafka 4.4. A value that was valid \
-         when it was set can break an upgrade if the new release has a higher minimum.",
+        "On startup, a broker reads the configs of all topics, even those it does not host, and \
+         exits with \"Error starting LogManager\" if a value is invalid. Running brokers keep \
+         working until their next restart. A value that was valid when it was set can break an \
+         upgrade if the new release has a higher minimum. Checked against Kafka 4.4.",
     advice:
-        "Set a valid value, or delete the config. From metadata.version 3.7-IV0 on the \
-         controllers accept this even when no broker is up. Do it before a broker is restarted or \
-         upgraded.",
+        "Set a valid value or delete the config before you restart or upgrade any broker. With \
+         metadata.version 3.7-IV0 or later, the controllers accept this change even when no broker \
+         is up.",
     kafka_references:
         "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
 });
@@ -44,7 +44,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let can_reach_controllers = context.metadata_version() >= levels::CONTROLLER_REGISTRATION;
     if !can_reach_controllers {
         violations.add_fix(
-            "take a broker back to the release that allowed the value, then change it there",
+            "roll one broker back to the release that allowed the value, then change the config \
+             through that broker",
         );
     } else if image
         .quorum()
@@ -53,8 +54,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .any(|id| image.cluster().brokers().contains_key(&id.0))
     {
         // Kafka: a combined node exits when its broker fails.
-        let detail = "the controllers are brokers, too: first give them \
-             process.roles=controller, and only the controller listener in listeners";
+        let detail = "first set process.roles=controller on the combined nodes, and leave only the \
+             controller listener in listeners";
         violations.add_fix(detail);
     }
     for (topic, keys) in topics.iter().take(MAX_TOPICS_WITH_FIX) {
@@ -64,12 +65,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             is_sent_to_controllers: can_reach_controllers,
             ..ConfigChange::default()
         };
-        let action = format!("delete {} of topic {topic}", join_and(keys));
+        let action = format!("delete {} from topic {topic}", join_and(keys));
         violations.add_fix(
             Fix::new(action).command(context.admin_command(AdminCommand::AlterConfigs(change))),
         );
     }
     if let more @ 1.. = topics.len().saturating_sub(MAX_TOPICS_WITH_FIX) {
-        violations.add_fix(format!("the same for {}", counted(more, "more topic", "more topics")));
+        violations
+            .add_fix(format!("do the same for {}", counted(more, "more topic", "more topics")));
     }
 }

@@ -2,16 +2,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-controller",
     Severity::Info, Check::State(check), {
-    title: "Controllers that are decommissioned",
+    title: "Decommissioned controllers",
     summary: SummaryTemplate::WithNames("controller", "{is|are} decommissioned"),
     meaning:
-        "Its registration lists the feature __decommissioned_controller, which a patched Kafka \
-         writes because nothing removes a registration below metadata.version 4.4-IV2 (33). \
-         Patched Kafka ignores the controller when it decides on an upgrade; stock Kafka still \
-         checks what it supports.",
+        "The controller's registration lists the feature __decommissioned_controller. Patched \
+         Kafka writes this marker because registrations cannot be removed below metadata.version \
+         4.4-IV2 (33). Patched Kafka ignores the controller when it validates an upgrade, but \
+         stock Kafka still checks its supported features.",
     advice:
-        "In a static quorum, take the id out of controller.quorum.voters on every node. To delete \
-         the registration, raise metadata.version to 4.4-IV2 and unregister the controller.",
+        "In a static quorum, remove the ID from controller.quorum.voters on every node. To delete \
+         the registration, upgrade metadata.version to 4.4-IV2 and unregister the controller.",
     kafka_references: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",
 });
 
@@ -32,7 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     if context.image().quorum().voters().is_some() {
         violations.add_fix(
-            "to delete the registration, raise metadata.version to 4.4-IV2 and unregister the \
+            "to delete the registration, upgrade metadata.version to 4.4-IV2 and unregister the \
              controller",
         );
     }

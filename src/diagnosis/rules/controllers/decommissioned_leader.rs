@@ -2,14 +2,13 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Check::State(check), {
     title: "Decommissioned controllers that led the quorum",
-    summary: SummaryTemplate::WithNames(
-        "controller", "led the quorum although {it was|they were} decommissioned",
-    ),
+    summary: SummaryTemplate::WithNames("controller", "led the quorum after being decommissioned"),
     meaning:
-        "A controller that leads is a voter and in use, but patched Kafka ignores it when it \
-         decides on an upgrade: a level may be finalized that this voter cannot read.",
+        "A controller that becomes leader is clearly still a voter, but patched Kafka ignores it \
+         when it validates an upgrade. It could finalize a feature level that this voter cannot \
+         read.",
     advice:
-        "Do not raise any feature. Restart the controller: it then registers again, and Kafka \
+        "Do not upgrade any features yet. Restart the controller so that it re-registers and Kafka \
          checks it before upgrades. To retire it, remove it from the quorum first.",
     kafka_references: "LeaderChangeMessage, KAFKA-20395",
 });
@@ -36,20 +35,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let more = match led.count() {
             0 => String::new(),
-            1 => " and another epoch".to_owned(),
-            more => format!(" and {more} more epochs"),
+            1 => ", as well as one later epoch".to_owned(),
+            more => format!(", as well as {more} later epochs"),
         };
-        let since = context.format_since(first.record);
+        let elected = context.format_at(first.record);
         let detail = format!(
-            "{}, and led epoch {} {since}{more}",
+            "{}, then became leader of epoch {} {elected}{more}",
             context.describe_decommission(decommission),
             first.epoch
         );
         violations.add(Id::Controller(id), first.record, detail);
     }
     violations.add_fix(
-        "do not raise any feature before you have restarted the controller: it then registers \
-         again",
+        "restart the controller so that it re-registers. Do not upgrade any features until then",
     );
-    add_remove_voter_fixes(context, violations, "to retire it");
+    add_remove_voter_fixes(context, violations, "if you want to retire it");
 }

@@ -7,12 +7,13 @@ pub(crate) const RULE: Rule = rule!("decommissioned-no-ranges",
         "decommissioned controller(s) {lists|list} no supported features",
     ),
     meaning:
-        "Every known patch keeps or widens the ranges of the other features when it adds \
-         __decommissioned_controller. Kafka reads a feature that is not listed as 0 to 0, so this \
-         registration blocks every upgrade while stock Kafka leads.",
+        "Every known patch keeps or widens the other feature ranges when it adds \
+         __decommissioned_controller. Kafka treats an unlisted feature as supported only at level \
+         0, so this registration blocks every upgrade while the active controller runs stock \
+         Kafka.",
     advice:
-        "Let only patched controllers lead while you upgrade. If the controller registers again, \
-         decommission it with a patched Kafka.",
+        "Make sure the active controller runs patched Kafka during the upgrade. If this controller \
+         re-registers, decommission it again with patched Kafka.",
     kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
 });
 
@@ -28,9 +29,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.add_fix(
-        "let only patched controllers lead while you upgrade, or let this one register again",
+        "make sure the active controller runs patched Kafka during the upgrade, or let this \
+         controller re-register",
     );
-    violations.add_fix_per_object("once it has registered again", |id| {
-        retire_controller_fix(context, id)
-    });
+    violations
+        .add_fix_per_object("once it has re-registered", |id| retire_controller_fix(context, id));
 }

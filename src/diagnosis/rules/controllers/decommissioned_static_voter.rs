@@ -2,17 +2,17 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-static-voter",
     Severity::Error, Check::State(check), {
-    title: "Decommissioned controllers among the static voters",
+    title: "Decommissioned controllers that are still static voters",
     summary: SummaryTemplate::WithCount(
-        "decommissioned controller(s) {is a static voter|are static voters}",
+        "decommissioned controller(s) {is still a static voter|are still static voters}",
     ),
     meaning:
-        "Each id in controller.quorum.voters of the active controller must have a valid \
-         registration. Patched Kafka ignores a decommissioned one, and refuses every upgrade with \
-         \"has not registered\", even where stock Kafka accepts it.",
+        "Every ID in the active controller's controller.quorum.voters must have a valid \
+         registration. Patched Kafka ignores decommissioned registrations, so it rejects every \
+         upgrade with \"has not registered\", even those that stock Kafka would accept.",
     advice:
-        "Take the id out of controller.quorum.voters on every node, and restart the controllers \
-         one by one.",
+        "Remove the ID from controller.quorum.voters on every node, and restart the controllers \
+         one at a time.",
     kafka_references: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
 });
 
@@ -23,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     {
         let source = voters.source.describe();
         let detail = format!(
-            "{}, and a static voter ({source})",
+            "{}, but still a static voter ({source})",
             context.describe_decommission(decommission)
         );
         violations.add(Id::Controller(id), decommission.first_record, detail);

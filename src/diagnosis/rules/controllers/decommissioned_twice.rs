@@ -4,13 +4,14 @@ pub(crate) const RULE: Rule = rule!("decommissioned-twice",
     Severity::Warning, Check::State(check), {
     title: "Controllers that were decommissioned twice",
     summary: SummaryTemplate::WithNames(
-        "controller", "{was|were} decommissioned twice without registering in between",
+        "controller", "{was|were} decommissioned twice without re-registering",
     ),
     meaning:
-        "A patched Kafka writes nothing for a controller that is decommissioned already. A \
-         second record means that something else wrote one, or that the leader did not know of \
-         the first.",
-    advice: "Compare both records: the later one wins, and its feature ranges may differ.",
+        "Patched Kafka does not write a record for a controller that is already decommissioned. A \
+         second record means that something else wrote it, or that the leader was unaware of the \
+         first.",
+    advice:
+        "Compare the two records. The later one takes effect, and its feature ranges may differ.",
     kafka_references: "RegisterControllerRecord, KAFKA-20395",
 });
 

@@ -2,16 +2,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-while-leading",
     Severity::Error, Check::State(check), {
-    title: "Controllers that were decommissioned while they led",
+    title: "Controllers that were decommissioned while active",
     summary: SummaryTemplate::WithNames(
-        "controller", "{was|were} decommissioned while {it|they} led the quorum",
+        "controller", "{was|were} decommissioned while leading the quorum",
     ),
     meaning:
-        "The active controller writes this record, and must never write one about itself. A \
-         patched Kafka refuses to, so something else wrote it.",
+        "The active controller writes decommission records, and must never write one for itself. \
+         Patched Kafka refuses to do so, which means that something else wrote this record.",
     advice:
-        "Do not raise any feature before you have restarted the controller: it then registers \
-         again, and Kafka checks it before upgrades. Find out what wrote the record.",
+        "Restart the controller so that it re-registers and Kafka checks it before upgrades. Do \
+         not upgrade any features until then. Find out what wrote the record.",
     kafka_references: "LeaderChangeMessage, KAFKA-20395",
 });
 

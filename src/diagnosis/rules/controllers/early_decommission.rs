@@ -6,11 +6,11 @@ pub(crate) const RULE: Rule = rule!("early-decommission", Severity::Warning, Che
         "controller", "{was|were} decommissioned below metadata.version 3.7-IV0 (15)",
     ),
     meaning:
-        "Below metadata.version 3.7-IV0 controllers do not register: snapshots cannot hold the \
-         record, and a patched Kafka does not write it.",
+        "Controllers do not register below metadata.version 3.7-IV0. Snapshots cannot hold this \
+         record, and patched Kafka does not write it.",
     advice:
-        "Find out what wrote this record. If the controller still blocks an upgrade at 3.7-IV0 \
-         or above, decommission it again.",
+        "Find out what wrote this record. If the controller still blocks upgrades at 3.7-IV0 or \
+         later, decommission it again.",
     kafka_references: "MetadataVersion.isControllerRegistrationSupported, KAFKA-20395",
 });
 
@@ -20,7 +20,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             decommission.metadata_version.filter(|level| *level < levels::CONTROLLER_REGISTRATION)
         {
             let detail = format!(
-                "{}, at {}",
+                "{}, at metadata.version {}",
                 context.describe_decommission(decommission),
                 MetadataVersionText(level)
             );

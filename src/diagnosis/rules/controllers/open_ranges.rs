@@ -1,17 +1,19 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::State(check), {
-    title: "Controllers that claim to support every level",
+    title: "Controllers that claim to support every feature level",
     summary: SummaryTemplate::WithNames(
-        "controller", "{claims|claim} to support every level, but {is|are} not decommissioned",
+        "controller",
+        "{claims|claim} to support every feature level but {is|are} not decommissioned",
     ),
     meaning:
-        "No software registers ranges up to 32767. Somebody widened them so that a controller \
-         that has left no longer blocks upgrades, but did not decommission it. A controller that \
-         is still in use would accept a level that it cannot read.",
+        "No Kafka release registers ranges up to 32767. Someone widened them so that a retired \
+         controller would stop blocking upgrades, but did not decommission it. If the controller \
+         is still in use, Kafka could finalize a level that it cannot read.",
     advice:
-        "If the controller runs, restart it: it registers what it supports. If it has left, \
-         decommission it with a patched Kafka, or unregister it from metadata.version 4.4-IV2 on.",
+        "If the controller is running, restart it so that it registers its real ranges. If it has \
+         been retired, decommission it with patched Kafka, or unregister it (requires \
+         metadata.version 4.4-IV2).",
     kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
 });
 
@@ -24,7 +26,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let open = open.map(|(name, (min, max))| format!("{name} {min} to {max}")).join(", ");
         violations.add(Id::Controller(node.id), node.registration, open);
     }
-    violations.add_fix_when("if it runs", "restart it: it registers what it supports");
+    violations.add_fix_when("if it is running", "restart it so that it registers its real ranges");
     let when = if can_unregister_controllers(context) {
         IF_NODE_GONE
     } else {

@@ -1,14 +1,14 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("returned-controller", Severity::Info, Check::State(check), {
-    title: "Controllers that came back after they were decommissioned",
-    summary: SummaryTemplate::WithCount("decommissioned controller(s) {has|have} registered again"),
+    title: "Controllers that came back after being decommissioned",
+    summary: SummaryTemplate::WithCount("decommissioned controller(s) {has|have} re-registered"),
     meaning:
-        "A controller that was decommissioned started again. Its new registration counts again \
-         when an upgrade is decided.",
+        "A decommissioned controller was started again. Kafka takes its new registration into \
+         account when it validates an upgrade.",
     advice:
-        "If that was not intended, stop it, make sure that it is not a voter, and decommission it \
-         again; from metadata.version 4.4-IV2 on unregister it.",
+        "If this was not intended, stop the controller, make sure it is not a voter, and \
+         decommission it again. With metadata.version 4.4-IV2 or later, unregister it instead.",
     kafka_references: "ClusterControlManager.registerController, KAFKA-20395",
 });
 
@@ -23,14 +23,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let began = context.describe_decommission(decommission);
         let cleared = context.format_at(end);
-        violations.add(Id::Controller(id), end, format!("{began}, and registered again {cleared}"));
+        violations.add(Id::Controller(id), end, format!("{began}, then re-registered {cleared}"));
     }
     let when = "if that was not intended";
     if context.image().quorum().voters().is_some() {
         add_remove_voter_fixes(context, violations, when);
     }
     if context.decommissions.iter().any(|(id, _)| may_be_static_voter(context, id)) {
-        violations.add_fix_when(when, "stop it, and take its id out of controller.quorum.voters");
+        violations.add_fix_when(when, "stop it and remove its ID from controller.quorum.voters");
     } else {
         violations.add_fix_when(when, "stop it");
     }

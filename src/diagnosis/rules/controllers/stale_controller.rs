@@ -1,17 +1,18 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check::State(check), {
-    title: "Controllers that are registered but not voters",
+    title: "Registered controllers that are not voters",
     summary: SummaryTemplate::WithNames(
         "controller", "{is|are} registered but not {a voter|voters}",
     ),
     meaning:
-        "It left the quorum, or has not been added yet. Controllers are never fenced, so its \
-         registration stays, and its supported feature ranges can still block an upgrade.",
+        "The controller has left the quorum, or has not been added yet. Controllers are never \
+         fenced, so it stays registered, and its supported feature ranges can still block an \
+         upgrade.",
     advice:
-        "If it will not come back, unregister it, which needs metadata.version 4.4-IV2. Below \
-         that level, stock Kafka needs the node to start once on the newer release. Patched Kafka \
-         can decommission it.",
+        "If it is not coming back, unregister it (requires metadata.version 4.4-IV2). Below that \
+         level, stock Kafka needs the node to be started once on the newer release, while patched \
+         Kafka can decommission it.",
     kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
 });
 
@@ -50,7 +51,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
 
         let since = context.format_since(controller.registration);
-        let detail = format!("registered {since}; voters are {}", voters.iter().join(", "));
+        let detail = format!("registered {since}; the voters are {}", voters.iter().join(", "));
         violations.add(Id::Controller(controller.id), controller.registration, detail);
         stale_ids.push(controller.id);
     }
@@ -60,7 +61,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     } else if blocking == stale_ids.len() {
         violations.set_summary_template(SummaryTemplate::WithNames(
             "controller",
-            "{blocks|block} upgrades, although {it is not a voter|they are not voters}",
+            "{blocks|block} upgrades even though {it is not a voter|they are not voters}",
         ));
     }
 }
@@ -71,12 +72,13 @@ fn add_fixes(context: &Context<'_>, stale_ids: &[i32], violations: &mut Violatio
         return violations
             .add_fix_per_object(IF_NODE_GONE, |id| retire_controller_fix(context, id));
     }
-    let each = if stale_ids.len() == 1 { "id" } else { "each of the ids" };
+    let each = if stale_ids.len() == 1 { "ID" } else { "each of the IDs" };
     let start = format!(
-        "start a controller with {each} {} on the new release once: it registers again",
+        "start a controller with {each} {} once on the new release, so that it re-registers",
         join_and(stale_ids)
     );
     let start = Fix::new(start).with_nodes_to_start(stale_ids.iter().copied().map(NodeId));
-    violations.add_fix_when("stock Kafka", start);
-    violations.add_fix_per_object("patched Kafka", |id| retire_controller_fix(context, id));
+    violations.add_fix_when("if you run stock Kafka", start);
+    violations
+        .add_fix_per_object("if you run patched Kafka", |id| retire_controller_fix(context, id));
 }

@@ -8,11 +8,11 @@ pub(crate) const RULE: Rule = rule!("unknown-controller-tag",
          release writes",
     ),
     meaning:
-        "A fork may have decommissioned the controller in this way. Stock Kafka skips the field \
-         and does not write it into its snapshots, so it is lost with the next one.",
+        "A fork of Kafka may use this field to mark the controller as decommissioned. Stock Kafka \
+         skips the field and leaves it out of snapshots, so it is lost with the next snapshot.",
     advice:
-        "Ask whoever maintains the fork what the field means. If it decommissions a controller \
-         that is no longer a voter, do that again with the fork's current version.",
+        "Ask the fork's maintainers what the field means. If it decommissions a controller that is \
+         no longer a voter, decommission that controller again with the fork's current version.",
     kafka_references: "RegisterControllerRecord, KAFKA-20395",
 });
 
@@ -28,7 +28,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let tags = record
             .unknown_tags
             .iter()
-            .map(|(tag, bytes)| format!("tag {tag} of {} bytes", bytes.len()))
+            .map(|(tag, bytes)| format!("tag {tag} ({} bytes)", bytes.len()))
             .join(", ");
         if !tags.is_empty() {
             violations.add(Id::Controller(controller.id), controller.registration, tags);

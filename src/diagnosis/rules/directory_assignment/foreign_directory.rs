@@ -1,18 +1,16 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("foreign-directory", Severity::Error, CHECK, {
-    title: "Replicas in a log directory of another broker",
+    title: "Replicas assigned to another broker's log directory",
     summary: SummaryTemplate::WithNames(
-        "partition",
-        "{has a replica in a log directory|have replicas in log directories} of {another \
-         broker|other brokers}",
+        "partition", "{has a replica|have replicas} assigned to another broker's log directory",
     ),
     meaning:
-        "The replica's directory id is registered by a different broker. A disk was moved or \
-         copied between nodes.",
+        "The replica's directory ID is registered to a different broker. A log directory was moved \
+         or copied between nodes.",
     advice:
-        "Give each log directory to one node only. Move the disk back to its node, or format it \
-         again so that it gets a new id.",
+        "Make sure each log directory is used by only one node. Move it back to its original node, \
+         or reformat it so that it gets a new ID.",
     kafka_references: "ClusterControlManager.registerBroker, DirectoryId, KIP-858",
 });
 
@@ -23,7 +21,10 @@ const CHECK: Check = Check::Partitions {
             .context
             .brokers
             .describe_ids(partition.replicas_with_dir_status(DirectoryStatus::OnOtherBroker));
-        (partition.state.last_record(), format!("on broker {on}, in another broker's directory"))
+        (
+            partition.state.last_record(),
+            format!("the replica on broker {on} is in another broker's directory"),
+        )
     },
     consequences: &[],
     add_fixes: None,

@@ -1,16 +1,15 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("foreign-log-directory", Severity::Error, Check::State(check), {
-    title: "A log directory that another broker has registered",
+    title: "A log directory that is registered to another broker",
     summary: SummaryTemplate::WithCount(
-        "log {directory is|directories are} registered by another broker",
+        "log {directory is|directories are} registered to another broker",
     ),
     meaning:
-        "The disk is in the wrong machine, or node.id is wrong. As long as the other broker has \
-         this directory.id, the controllers refuse the registration, and the broker does not come \
-         up.",
-    advice:
-        "Put the disk back into the machine of the broker that registered it, or correct node.id.",
+        "Either the disk is attached to the wrong machine, or node.id is wrong. As long as the \
+         other broker has this directory.id, the controllers reject this broker's registration and \
+         it fails to start.",
+    advice: "Move the disk back to the broker that registered it, or correct node.id.",
     kafka_references: "ClusterControlManager.registerBroker, KIP-858",
 });
 
@@ -31,10 +30,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 format!("registered directory.id {directory}"),
             );
             violations.set_summary_if_one(format!(
-                "node {node} has a log directory of broker {id}, so it does not come up"
+                "node {node} would fail to start because it has one of broker {id}'s log \
+                 directories"
             ));
             violations.add_fix(format!(
-                "put the disk back into the machine of broker {id}, or set node.id={id} here"
+                "move the disk back to broker {id}, or set node.id={id} on this machine"
             ));
         }
     }

@@ -1,17 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("lost-directory", Severity::Error, CHECK, {
-    title: "Replicas in a log directory that failed",
+    title: "Replicas in a failed log directory",
     summary: SummaryTemplate::WithNames(
         "partition",
-        "{has a replica in a log directory|have replicas in log directories} that failed",
+        "{has a replica in a failed log directory|have replicas in failed log directories}",
     ),
     meaning:
-        "The broker reported the directory as failed (the reserved id LOST), and cannot serve \
-         these replicas. They stay offline until the directory is back or they are moved.",
+        "The broker reported the directory as failed (the reserved ID LOST) and cannot serve these \
+         replicas. They stay offline until the directory is restored or they are reassigned.",
     advice:
-        "Repair or replace the disk and restart the broker: replicas whose directory is lost are \
-         copied again from their leaders. Or move them to other brokers with \
+        "Repair or replace the disk and restart the broker, which then fetches any lost replicas \
+         from their leaders. Alternatively, move them to other brokers with \
          kafka-reassign-partitions.sh.",
     kafka_references:
         "DirectoryId.LOST, ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
@@ -24,10 +24,10 @@ const CHECK: Check = Check::Partitions {
             .context
             .brokers
             .describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Lost));
-        (partition.state.last_record(), format!("lost on broker {on}"))
+        (partition.state.last_record(), format!("its directory is lost on broker {on}"))
     },
     consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
     add_fixes: Some(|_, violations| {
-        violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)
+        violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX)
     }),
 };

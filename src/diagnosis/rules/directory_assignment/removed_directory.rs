@@ -1,18 +1,19 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK, {
-    title: "Replicas in a log directory that their broker does not have",
+    title: "Replicas in a log directory that their broker no longer has",
     summary: SummaryTemplate::WithNames(
         "partition",
-        "{has a replica in a log directory|have replicas in log directories} that {its broker \
-         does|their brokers do} not have",
+        "{has a replica in a missing log directory|have replicas in missing log directories}",
     ),
     meaning:
-        "The broker registered without the directory that the replica is assigned to: the disk \
-         failed, or was taken out of log.dirs. For brokers the replica is offline.",
-    advice: "Compare log.dirs and the meta.properties of the broker's disks with its registration \
-         (`kraftlens verify` does it), and bring the directory back, or let the broker report \
-         where the replica is now.",
+        "The broker registered without the directory that the replica is assigned to. Either the \
+         disk failed, or the directory was removed from log.dirs. Brokers treat the replica as \
+         offline.",
+    advice:
+        "Run `kraftlens verify` to compare the broker's registration with its log.dirs and \
+         meta.properties files. Then restore the directory, or let the broker report the replica's \
+         new location.",
     kafka_references: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
 });
 
@@ -31,6 +32,6 @@ const CHECK: Check = Check::Partitions {
     },
     consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
     add_fixes: Some(|_, violations| {
-        violations.add_fix_for_consequence(ConsequenceKind::Offline, RESTORE_DISK_FIX)
+        violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX)
     }),
 };

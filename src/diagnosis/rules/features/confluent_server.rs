@@ -4,9 +4,9 @@ pub(crate) const RULE: Rule = rule!("confluent-server", Severity::Info, Check::S
     title: "A cluster that runs Confluent Server",
     summary: SummaryTemplate::WithCount("cluster(s) {runs|run} Confluent Server"),
     meaning:
-        "Confluent Server has features and record types of its own. kraftlens shows these \
-         records, but does not know what they do. Apache Kafka does not start on such a log.",
-    advice: "Nothing, as long as Confluent Server runs it.",
+        "Confluent Server has its own features and record types. kraftlens shows these records but \
+         cannot interpret them. Apache Kafka would fail to start on this log.",
+    advice: "No action is needed as long as the cluster stays on Confluent Server.",
     kafka_references: "MetadataRecordSerde",
 });
 
@@ -15,8 +15,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let unknown =
             context.state.defects().counts().filter(|(code, ..)| *code == Code::UnknownRecordType);
         let unknown = unknown.map(|(.., count)| count).sum();
-        let detail =
-            format!("{} of its own types", counted(Thousands(unknown), "record", "records"));
+        let detail = format!(
+            "{} of Confluent-specific types",
+            counted(Thousands(unknown), "record", "records")
+        );
         violations.set_summary_if_one("this cluster runs Confluent Server");
         violations.add(Id::Feature(name.clone()), record, detail);
     }

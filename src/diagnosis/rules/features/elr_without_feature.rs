@@ -2,17 +2,17 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::admin_commands::UpgradeType;
 
 pub(crate) const RULE: Rule = rule!("elr-without-feature", Severity::Warning, CHECK, {
-    title: "Eligible leader replicas while the feature is off",
+    title: "Eligible leader replicas while the feature is disabled",
     summary: SummaryTemplate::WithNames(
-        "partition", "{has|have} eligible leader replicas, but the feature is off",
+        "partition", "{has|have} eligible leader replicas even though the feature is disabled",
     ),
     meaning:
-        "With eligible.leader.replicas.version 0 the next snapshot leaves these lists out: nodes \
-         that start from that snapshot no longer know which replicas can lead without loss, while \
-         the other nodes still know.",
+        "With eligible.leader.replicas.version 0, the next snapshot omits the ELR lists. Nodes \
+         that start from that snapshot no longer know which replicas can become leader without \
+         data loss, while the other nodes still do.",
     advice:
-        "Bring the partitions back into their ISR before a controller restarts, or turn the \
-         feature on again.",
+        "Get the replicas back into the ISR before any controller restarts, or re-enable the \
+         feature.",
     kafka_references: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
 });
 
@@ -22,7 +22,7 @@ const CHECK: Check = Check::Partitions {
     },
     describe: |partition| {
         let detail = format!(
-            "eligible {:?}, last known {:?}",
+            "ELR {:?}, last known ELR {:?}",
             partition.view.elr, partition.view.last_known_elr
         );
         (partition.state.last_record(), detail)
@@ -36,20 +36,20 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     if context.cluster_features().metadata_version.is_some_and(|level| level < levels::ELR) {
         violations.set_severity(Severity::Error);
         violations.set_kafka_behavior(
-            "the active controller resigns whenever this partition changes, because it cannot \
-             write its ELR",
+            "The active controller resigns whenever such a partition changes, because it cannot \
+             write the ELR.",
         );
         return violations.add_fix(format!(
-            "with all nodes on Kafka 4.0 or later, keep the brokers off and raise \
+            "with all nodes on Kafka 4.0 or later and the brokers shut down, upgrade \
              metadata.version to {}",
             MetadataVersionText(levels::ELR)
         ));
     }
     let upgrade =
         AdminCommand::UpdateFeatures(UpgradeType::Upgrade, vec![(ELR_VERSION.to_owned(), 1)]);
-    violations.add_fix("bring the partitions back into their ISR before a controller restarts");
+    violations.add_fix("get the replicas back into the ISR before any controller restarts");
     violations.add_fix(
-        Fix::new("turn the feature on again")
+        Fix::new("re-enable the feature")
             .when("if that is not possible")
             .command(context.admin_command(upgrade)),
     );

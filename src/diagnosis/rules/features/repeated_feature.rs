@@ -4,11 +4,11 @@ pub(crate) const RULE: Rule = rule!("repeated-feature", Severity::Warning, Check
     title: "Registrations that list a feature twice",
     summary: SummaryTemplate::WithCount("registration(s) {lists|list} a feature more than once"),
     meaning:
-        "Kafka uses the last entry for each feature, so a tool that uses the first one sees a \
-         different range. No release writes such a list by itself.",
+        "Kafka uses the last entry for each feature, so a tool that uses the first entry sees a \
+         different range. No Kafka release writes such a list.",
     advice:
-        "Restart the node: it registers again. If a controller has left, find out whether its \
-         registration was written by hand.",
+        "Restart the node so that it re-registers. If it is a retired controller, find out whether \
+         its registration was written manually.",
     kafka_references: "BrokerRegistration, ControllerRegistration",
 });
 

@@ -7,13 +7,13 @@ pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Ch
     title: "Nodes that do not support a finalized feature",
     summary: SummaryTemplate::WithNames("node", "{does|do} not support a finalized feature"),
     meaning:
-        "A broker that registers must support every finalized level, so this one was down when \
-         the level was raised: it cannot come back on its old release. A controller stops when it \
-         reads the level. Controllers are not checked if they are decommissioned, or below \
-         metadata.version 3.7-IV0.",
+        "A broker must support every finalized feature level in order to register. This one was \
+         down when the feature was upgraded, so it cannot rejoin on its old release. A controller \
+         shuts down when it reads an unsupported level. Controllers are not checked if they are \
+         decommissioned, or if metadata.version is below 3.7-IV0.",
     advice:
-        "Upgrade the node before you start it. If it will not come back, unregister it; a \
-         controller needs metadata.version 4.4-IV2 for that.",
+        "Upgrade the node before you start it. If it is not coming back, unregister it (for a \
+         controller, this requires metadata.version 4.4-IV2).",
     kafka_references: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
 });
 
@@ -26,13 +26,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     {
         let version = MetadataVersionText(level);
         violations.set_summary_if_one(format!(
-            "Kafka {release} does not start on metadata.version {version}"
+            "Kafka {release} would fail to start with metadata.version {version}"
         ));
         violations.add(
             Id::Feature(METADATA_VERSION.into()),
             record,
-            record.map_or("set by formatting".to_owned(), |record| {
-                format!("raised {}", context.format_at(record))
+            record.map_or("set when the node was formatted".to_owned(), |record| {
+                format!("upgraded {}", context.format_at(record))
             }),
         );
         violations.set_severity(Severity::Error);
@@ -51,7 +51,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             finalized.filter_map(|(name, level)| describe_mismatch(node, name, level)).collect();
         if !mismatches.is_empty() {
             if matches!(id, Id::Controller(_)) {
-                violations.set_kafka_behavior("stops a controller when it reads such a level");
+                violations.set_kafka_behavior(
+                    "A controller shuts down when it reads a feature level that it does not \
+                     support.",
+                );
             }
             violations.add(id, node.registration, mismatches.join(", "));
         }
@@ -64,7 +67,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         unregister_broker_fix(id).or_else(|| unregister_controller(id))
     });
     if !can_unregister_controllers(context) {
-        violations.add_fix_per_object("patched Kafka", |id| retire_controller_fix(context, id));
+        violations.add_fix_per_object("if you run patched Kafka", |id| {
+            retire_controller_fix(context, id)
+        });
     }
 }
 
@@ -83,8 +88,8 @@ fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<St
     }
     let level = levels::format_level(name, level);
     Some(match max {
-        0 => format!("{name} is {level}, but it does not know the feature"),
-        _ => format!("{name} is {level}, but it supports {min} to {max}"),
+        0 => format!("{name} is {level}, but the node does not support this feature"),
+        _ => format!("{name} is {level}, but the node supports {min} to {max}"),
     })
 }
 

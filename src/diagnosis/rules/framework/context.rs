@@ -135,12 +135,12 @@ impl<'a> Context<'a> {
         self.image().log()
     }
 
-    /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since before` if it is
-    /// in a snapshot.
+    /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since at least` if it
+    /// is in a snapshot.
     pub(crate) fn format_since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
             Some(origin) if origin.in_snapshot => {
-                format!("since before {}", HumanTime(origin.time))
+                format!("since at least {}", HumanTime(origin.time))
             }
             Some(origin) => format!("since {}", HumanTime(origin.time)),
             None => "at an unknown time".to_owned(),

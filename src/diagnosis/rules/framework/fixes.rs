@@ -12,9 +12,13 @@ use crate::model::Id;
 /// The condition for removing a node.
 pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
 
+/// The condition of [`RESTORE_DISK_FIX`] when only some of the partitions are offline.
+pub(crate) const IF_OFFLINE: &str = "if a partition is offline";
+
 /// The action for offline partitions whose only complete replica is in a missing log directory.
-pub(crate) const RESTORE_DISK_FIX: &str = "restore the disk and restart the broker: no other \
-    replica is known to be complete. If the disk is lost, so are the records that only it had";
+pub(crate) const RESTORE_DISK_FIX: &str = "restore the log directory and restart the broker, \
+    because no other replica is known to be complete. If the directory cannot be restored, any \
+    messages that were stored only there are lost";
 
 pub(crate) fn unregister_broker_fix(object: &Id) -> Option<(String, AdminCommand)> {
     let Id::Broker(id) = object else { return None };
@@ -52,7 +56,12 @@ pub(crate) fn add_empty_brokers_fact(context: &Context<'_>, violations: &mut Vio
     let empty = context.empty_brokers();
     if !empty.is_empty() {
         let brokers = join_with_noun("broker", &empty);
-        violations.add_fact("no replicas", format!("{brokers}; Kafka moves none by itself"));
+        violations.add_fact(
+            "no replicas",
+            format!(
+                "There are no replicas on {brokers}, and Kafka does not rebalance automatically."
+            ),
+        );
     }
 }
 
@@ -64,7 +73,7 @@ pub(crate) fn add_remove_voter_fixes(
 ) {
     let Some(set) = context.image().quorum().voters() else {
         return violations
-            .add_fix_when(when, "take it out of controller.quorum.voters on every node");
+            .add_fix_when(when, "remove it from controller.quorum.voters on every node");
     };
     violations.add_fix_per_object(when, |object| {
         let (Id::Voter(id) | Id::Controller(id)) = object else { return None };

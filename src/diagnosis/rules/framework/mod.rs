@@ -17,7 +17,7 @@ pub(crate) use broker_map::BrokerMap;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{
-    IF_NODE_GONE, RESTORE_DISK_FIX, add_empty_brokers_fact, add_remove_voter_fixes,
+    IF_NODE_GONE, IF_OFFLINE, RESTORE_DISK_FIX, add_empty_brokers_fact, add_remove_voter_fixes,
     can_unregister_controllers, delete_config_fix, may_be_static_voter, retire_controller_fix,
     unregister_broker_fix,
 };

@@ -133,7 +133,7 @@ impl<'a> PartitionContext<'a> {
 
     /// `2 of 3 in sync`.
     pub(crate) fn describe_isr(&self) -> String {
-        format!("{} of {} in sync", self.isr_count(), self.state.replica_count())
+        format!("{} of {} replicas in sync", self.isr_count(), self.state.replica_count())
     }
 
     /// The replicas that are not in sync, without those that a reassignment adds.

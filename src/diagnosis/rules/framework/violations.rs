@@ -4,7 +4,7 @@ use super::{PartitionImpact, Rule};
 use crate::base::problem::{
     AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity,
 };
-use crate::base::text::{Thousands, join_and};
+use crate::base::text::{Thousands, join_and, sentence_to_clause};
 use crate::image::{Image, record_location};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::model::nodes::admin_endpoints;
@@ -234,7 +234,7 @@ impl<'a> Violations<'a> {
     }
 
     pub(crate) fn add_general_advice(&mut self) {
-        self.add_fix(Fix::new(self.rule.advice));
+        self.add_fix(sentence_to_clause(self.rule.advice));
     }
 
     /// Adds a fix for each of the first few objects for which `fix` returns an action and its
@@ -296,9 +296,14 @@ impl<'a> Violations<'a> {
         &self.first_ids
     }
 
-    /// Adds a fix for the partitions that were counted under `kind`, and the general advice for any
-    /// others.
-    pub(crate) fn add_fix_for_consequence(&mut self, kind: ConsequenceKind, action: &str) {
+    /// Adds a fix for the partitions that were counted under `kind`. If there are others too, the
+    /// fix gets the condition `when`, and the general advice follows.
+    pub(crate) fn add_fix_for_consequence(
+        &mut self,
+        kind: ConsequenceKind,
+        when: &'static str,
+        action: &str,
+    ) {
         let Some(part) = self.consequences.iter().find(|consequence| consequence.kind == kind)
         else {
             return;
@@ -306,7 +311,7 @@ impl<'a> Violations<'a> {
         if part.partition_count >= self.affected.count {
             return self.add_fix(Fix::new(action));
         }
-        self.add_fix(Fix::new(action).when(kind.label()));
+        self.add_fix(Fix::new(action).when(when));
         self.add_general_advice();
     }
 

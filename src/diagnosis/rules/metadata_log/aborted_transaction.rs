@@ -2,14 +2,14 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::TransactionEnd;
 
 pub(crate) const RULE: Rule = rule!("aborted-transaction", Severity::Info, Check::State(check), {
-    title: "Metadata transactions that were aborted",
+    title: "Aborted metadata transactions",
     summary: SummaryTemplate::WithCount("metadata transaction(s) {was|were} aborted"),
     meaning:
-        "A metadata transaction groups records that must apply together. These were aborted, \
-         usually by a controller failover, and have no effect.",
+        "A metadata transaction groups records that must be applied together. These transactions \
+         were aborted, usually because of a controller failover, and have no effect.",
     advice:
-        "Nothing: the new controller redoes what is needed. The objects in these transactions \
-         never existed.",
+        "No action is needed, because the new controller retries whatever is required. The objects \
+         in these transactions were never created.",
     kafka_references: "OffsetControlManager, AbortTransactionRecord, KIP-868",
 });
 
@@ -18,10 +18,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let TransactionEnd::Aborted { reason, .. } = &transaction.end else {
             continue;
         };
-        let name = transaction.name.as_deref().unwrap_or("without a name");
+        let name = transaction.name.as_deref().unwrap_or("(unnamed)");
         let records = counted(transaction.record_count, "record", "records");
         let mut detail =
-            format!("{records}, begun {}", context.format_at(transaction.begin_record));
+            format!("{records}, started {}", context.format_at(transaction.begin_record));
         if let Some(reason) = reason {
             detail.push_str(&format!("; {reason}"));
         }

@@ -2,14 +2,17 @@ use crate::diagnosis::rules::framework::*;
 use crate::history::log_activity::RecordType;
 
 pub(crate) const RULE: Rule = rule!("fast-growth", Severity::Warning, Check::State(check), {
-    title: "Logs that grow by more than 1 GiB a day",
-    summary: SummaryTemplate::WithCount("log(s) {grows|grow} by more than 1 GiB a day"),
+    title: "Metadata logs that grow by more than 1 GiB a day",
+    summary: SummaryTemplate::WithCount(
+        "metadata log(s) {is|are} growing by more than 1 GiB a day",
+    ),
     meaning:
-        "An idle cluster writes about 12 MiB a day, a busy one a few hundred. More than that \
-         means constant churn: flapping brokers, automated topic creation and deletion, or \
-         configs that an operator writes in a loop. Only logs of an hour or more are checked.",
+        "An idle cluster writes about 12 MiB of metadata a day, and a busy one a few hundred MiB. \
+         Anything more points to constant churn: flapping brokers, automated topic creation and \
+         deletion, or an operator that rewrites configs in a loop. Only logs that span at least an \
+         hour are checked.",
     advice:
-        "See what grows with `kraftlens growth`, and look at those records with `kraftlens \
+        "Run `kraftlens growth` to see what is growing, then inspect those records with `kraftlens \
          records`.",
     kafka_references: "QuorumController, KIP-876",
 });
@@ -35,7 +38,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             _ => None,
         };
         let share = tally.bytes as f64 * 100.0 / activity.total().bytes.max(1) as f64;
-        format!("; {share:.0} % are {}", name.unwrap_or("other records"))
+        format!("; {share:.0}% of it is in {}", name.unwrap_or("other records"))
     });
     let span = HumanDuration(activity.total_uptime_ms());
     let detail = format!("{:#} a day, based on {span} of log{largest}", ByteSize(per_day));

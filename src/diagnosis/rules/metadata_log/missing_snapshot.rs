@@ -1,16 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check::State(check), {
-    title: "Logs with an overdue snapshot",
-    summary: SummaryTemplate::WithCount("log(s) {is|are} long overdue for a snapshot"),
+    title: "Metadata logs with an overdue snapshot",
+    summary: SummaryTemplate::WithCount("metadata log(s) {is|are} long overdue for a snapshot"),
     meaning:
         "Every node writes a snapshot after metadata.log.max.record.bytes.between.snapshots (20 \
-         MiB) and, from 3.4 on, after metadata.log.max.snapshot.interval.ms (an hour). Without \
-         one old segments are never deleted: the disk fills, and starts take longer and longer. \
-         Only complete directories are checked; a copy without its snapshots looks the same.",
+         MiB) and, since Kafka 3.4, after metadata.log.max.snapshot.interval.ms (1 hour). Without \
+         snapshots, old segments are never deleted, so the disk fills up and startup gets slower \
+         and slower. Only entire directories are checked. A directory that was copied without its \
+         snapshots looks the same.",
     advice:
-        "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. \
-         `kraftlens verify` shows whether the state can be read.",
+        "Check the node's server log for errors from SnapshotGenerator and SnapshotEmitter. Run \
+         `kraftlens verify` to confirm that the metadata is readable.",
     kafka_references: "SnapshotGenerator, KIP-876",
 });
 
@@ -84,8 +85,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         Offset(0) => "no snapshot".to_owned(),
         end => format!("the last snapshot ends at offset {end}"),
     };
-    let detail =
-        format!("{since}, {:#} and {} of log since", ByteSize(bytes), HumanDuration(longest_run));
+    let detail = format!(
+        "{since}; the log has grown by {:#} over {}",
+        ByteSize(bytes),
+        HumanDuration(longest_run)
+    );
     let amount = if is_late {
         HumanDuration(longest_run).to_string()
     } else {

@@ -4,9 +4,9 @@ pub(crate) const RULE: Rule = rule!("producer-ids", Severity::Warning, CHECK, {
     title: "Producer ID blocks out of sequence",
     summary: SummaryTemplate::WithCount("producer ID block(s) {is|are} out of sequence"),
     meaning:
-        "Brokers get consecutive blocks of 1000 producer ids. A step that is not a multiple of \
-         1000 was not written by Kafka.",
-    advice: "Find out where the log was restored or written by hand.",
+        "Brokers are allocated consecutive blocks of 1,000 producer IDs. A jump that is not a \
+         multiple of 1,000 was not written by Kafka.",
+    advice: "Find out whether the log was restored or edited manually.",
     kafka_references: "ProducerIdControlManager, ProducerIdsBlock",
 });
 
@@ -36,7 +36,7 @@ fn check(_: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'
         violations.add(
             Id::ProducerIds,
             *record,
-            format!("the next id jumped from {before} to {after}"),
+            format!("the next ID jumped from {before} to {after}"),
         );
     }
     violations.add_unlisted(kept.omitted_count);

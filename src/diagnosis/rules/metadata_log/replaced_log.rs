@@ -1,17 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("replaced-log", Severity::Warning, Check::State(check), {
-    title: "A log that is older than the snapshot of its only voter",
+    title: "A single voter whose log is older than its snapshot",
     summary: SummaryTemplate::WithCount(
         "log(s) {is|are} older than {its snapshot|their snapshots}",
     ),
     meaning:
-        "The node is the only voter: it writes its snapshots from its own log, and has nobody to \
-         fetch one from. So the log was cut, or replaced by an older one. What came after the \
-         snapshot is lost.",
+        "This node is the only voter, so it writes snapshots from its own log and cannot have \
+         fetched one from another node. The log must have been truncated or replaced with an older \
+         one. Anything written after the snapshot is lost.",
     advice:
-        "Look for a newer copy of the log before the node starts: Kafka deletes the old segments \
-         then, and continues from the snapshot.",
+        "Look for a newer copy of the log before you start the node. On startup, Kafka would \
+         delete the old segments and continue from the snapshot.",
     kafka_references: "KafkaRaftLog.createLog",
 });
 
@@ -23,8 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     if context.image().quorum().voter_ids().len() == 1 {
         violations.set_summary_if_one(
-            "the log of the only voter ends before its own snapshot, so it was truncated or \
-             replaced",
+            "the only voter's log was truncated or replaced, and ends before its own snapshot",
         );
         violations.add_file(&snapshot.path, None, ahead.summary.clone());
     }

@@ -2,20 +2,20 @@ use super::migration_pending::{MAX_LEVEL_WITH_ZK_MIGRATION, is_zk_broker};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
-    title: "Brokers in ZooKeeper mode whose migration cannot start",
+    title: "ZooKeeper-mode brokers whose migration cannot start",
     summary: SummaryTemplate::WithNames(
-        "broker", "{expects|expect} a migration from ZooKeeper that cannot start",
+        "broker", "{is|are} waiting for a ZooKeeper migration that cannot start",
     ),
     meaning:
-        "The controllers were first started without zookeeper.metadata.migration.enable, and \
-         Kafka never migrates into such a cluster. Topics, configs and ACLs exist only in \
-         ZooKeeper. A broker that is restarted in KRaft mode finds none of its partitions here, \
-         treats them all as strays, and renames or deletes them.",
+        "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka \
+         never migrates into such a cluster. Topics, configs and ACLs exist only in ZooKeeper. A \
+         broker restarted in KRaft mode would find none of its partitions in the metadata, treat \
+         them all as strays, and rename or delete them.",
     advice:
-        "Do not restart any broker in KRaft mode: leave them all in ZooKeeper mode, where they \
-         keep working. Stop the controllers, empty their metadata log directories, format them \
-         again with the cluster id that ZooKeeper has, and set \
-         zookeeper.metadata.migration.enable=true and zookeeper.connect before their first start.",
+        "Do not restart any broker in KRaft mode. Leave them all in ZooKeeper mode, where they \
+         keep working. Stop the controllers, empty their metadata log directories, and reformat \
+         them with the cluster ID from ZooKeeper. Set zookeeper.metadata.migration.enable=true and \
+         zookeeper.connect before you start them again.",
     kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
 });
 
@@ -35,13 +35,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let state = match image.zk_migration() {
         Some((_, record)) => {
-            format!("the migration state is NONE {}", context.format_since(record))
+            format!("the migration state has been NONE {}", context.format_since(record))
         }
         None => "the log has no migration record".to_owned(),
     };
     let topics = match image.topics().len() {
-        0 => "no topic is here".to_owned(),
-        count => format!("{} here", counted(Thousands(count as u64), "topic is", "topics are")),
+        0 => "KRaft has no topics".to_owned(),
+        count => format!("KRaft has {}", counted(Thousands(count as u64), "topic", "topics")),
     };
     for broker in context.registered_brokers().filter(|broker| is_zk_broker(context, broker)) {
         let registered = context.format_at(broker.registration);

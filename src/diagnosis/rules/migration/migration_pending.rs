@@ -1,18 +1,20 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-pending", Severity::Warning, CHECK, {
-    title: "A migration from ZooKeeper that has not copied anything yet",
-    summary: SummaryTemplate::WithCount("migration(s) from ZooKeeper {is|are} not finished"),
+    title: "A ZooKeeper migration that has not copied any metadata yet",
+    summary: SummaryTemplate::WithCount("ZooKeeper migration(s) {is|are} not finished"),
     meaning:
-        "The controllers wait until every one of them is ready and all brokers of the ZooKeeper \
-         cluster have registered. Then the active one copies the metadata in one transaction. \
-         Until then, topics, configs and ACLs exist only in ZooKeeper. Kafka 3.4 swapped the \
-         codes of this state and the next.",
-    advice: "If a controller is not ready, or a broker has not registered: set \
-         zookeeper.metadata.migration.enable=true and zookeeper.connect there, on brokers also \
-         controller.quorum.voters, and restart it. If the copy started but did not finish, the \
-         log of the controller that was active says why; the next one aborts it and copies again. \
-         Leave the brokers in ZooKeeper mode until then.",
+        "The migration waits until every controller is ready and every ZooKeeper-mode broker has \
+         registered. The active controller then copies the metadata in a single transaction. Until \
+         then, topics, configs and ACLs exist only in ZooKeeper. In Kafka 3.4, the codes for this \
+         state and the next were swapped.",
+    advice:
+        "If a controller is not ready or a broker has not registered, set \
+         zookeeper.metadata.migration.enable=true and zookeeper.connect on it (and \
+         controller.quorum.voters on a broker), then restart it. If copying started but did not \
+         finish, check the server log of the controller that was active at the time. The next \
+         active controller aborts the transaction and starts over. Leave the brokers in ZooKeeper \
+         mode until the metadata has been copied.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
 });
 
@@ -39,15 +41,15 @@ pub(crate) fn report_migration_state(
     if let Some(origin) = context.log().origin(record_ref) {
         let duration = context.now.millis_since(origin.time).max(0);
         detail.push_str(&format!(
-            " since {}, for {}",
+            " since {} ({})",
             HumanTime(origin.time),
             HumanDuration(duration)
         ));
     }
     if let Some(copy) = context.state.open_transaction() {
-        let name = copy.name.as_deref().unwrap_or("without a name");
+        let name = copy.name.as_deref().unwrap_or("(unnamed)");
         detail.push_str(&format!(
-            "; the copy from ZooKeeper (transaction {name}) began {} and has not ended",
+            "; copying from ZooKeeper (transaction {name}) started {} and has not finished",
             context.format_at(copy.begin_record)
         ));
     }
@@ -59,8 +61,8 @@ pub(crate) fn report_migration_state(
         detail.push_str("; no broker has registered yet");
         reasons.push("no broker has registered".to_owned());
         violations.add_fix(format!(
-            "{ENABLE_MIGRATION} each broker, with controller.quorum.voters, and restart it in \
-             ZooKeeper mode"
+            "{ENABLE_MIGRATION} each broker, along with controller.quorum.voters, and restart it \
+             in ZooKeeper mode"
         ));
     }
     let records = image.records();
@@ -75,12 +77,12 @@ pub(crate) fn report_migration_state(
         let not_ready = join_and(&not_ready);
         detail.push_str(&format!("; controller{s} not ready: {not_ready}"));
         reasons.push(format!("controller{s} {not_ready} {are} not ready"));
-        violations.add_fix(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, and restart"));
+        violations.add_fix(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, then restart"));
     }
     if !reasons.is_empty() {
         violations.set_summary_if_one(format!(
-            "the migration from ZooKeeper is not finished: {}",
-            reasons.join(", and ")
+            "the ZooKeeper migration is not finished because {}",
+            reasons.join(" and ")
         ));
     }
     let in_zk_mode = brokers
@@ -92,7 +94,7 @@ pub(crate) fn report_migration_state(
         detail.push_str(&format!("; brokers in ZooKeeper mode: {in_zk_mode}"));
     }
     if level <= levels::ZK_MIGRATION {
-        detail.push_str("; if 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
+        detail.push_str("; if Kafka 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
     }
     violations.add(Id::ZkMigration, record_ref, detail);
 }

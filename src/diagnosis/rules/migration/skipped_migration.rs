@@ -1,15 +1,15 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("skipped-migration", Severity::Warning, CHECK, {
-    title: "A migration from ZooKeeper that skipped its steps",
-    summary: SummaryTemplate::WithCount("migration(s) from ZooKeeper skipped {its|their} steps"),
+    title: "A ZooKeeper migration that skipped a step",
+    summary: SummaryTemplate::WithCount("ZooKeeper migration(s) skipped a step"),
     meaning:
-        "A migration goes from PRE_MIGRATION through MIGRATION, in which the metadata is copied, \
-         to POST_MIGRATION. Here one of these steps is missing.",
+        "A migration goes from PRE_MIGRATION to MIGRATION, where the metadata is copied, and then \
+         to POST_MIGRATION. One of these steps is missing here.",
     advice:
-        "Do not finish this migration: if ZooKeeper still has topics, they would be lost to the \
-         cluster. Check what ZooKeeper has, and repeat the migration with controllers that \
-         are formatted for it.",
+        "Do not finalize this migration, because the cluster would lose any topics that are still \
+         in ZooKeeper. Check what is in ZooKeeper, and repeat the migration with controllers \
+         formatted for it.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
 });
 
@@ -30,26 +30,27 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         && in_log(record)
         && state == ZkMigrationState::POST_MIGRATION
     {
-        let detail = format!("finished {}, without the earlier steps", context.format_at(record));
-        violations.set_summary_if_one("the migration from ZooKeeper skipped some of its steps");
+        let detail = format!("finalized {} without the earlier steps", context.format_at(record));
+        violations.set_summary_if_one("the ZooKeeper migration skipped some steps");
         violations.add(Id::ZkMigration, record, detail);
-        let fix = "keep ZooKeeper until you have compared its topics with those here: this cluster \
-             lacks what was not copied";
+        let fix = "keep ZooKeeper until you have compared its topics with this cluster's. Anything \
+             that was not copied is missing from KRaft";
         violations.add_fix(fix);
     } else if let Some((state, record)) = image.zk_migration()
         && state == ZkMigrationState::MIGRATION
         && has_no_migrated_data(context)
     {
         let detail = format!(
-            "MIGRATION {}, but no topic, config or ACL was copied",
+            "MIGRATION {}, but no topics, configs or ACLs were copied",
             context.format_since(record)
         );
         violations.set_summary_if_one(
-            "the migration is in dual-write mode, but nothing came from ZooKeeper",
+            "the migration is in dual-write mode, but nothing was copied from ZooKeeper",
         );
         violations.add(Id::ZkMigration, record, detail);
         violations.add_fix(
-            "unless the cluster really has no topics, stop the controllers, and do not finish it",
+            "stop the controllers and do not finalize the migration, unless the cluster really has \
+             no topics",
         );
         violations.add_general_advice();
     }

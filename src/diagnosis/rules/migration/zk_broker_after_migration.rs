@@ -4,15 +4,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("zk-broker-after-migration",
     Severity::Error, Check::State(check), {
-    title: "Brokers that a migration from ZooKeeper left behind",
+    title: "Brokers left behind by a ZooKeeper migration",
     summary: SummaryTemplate::WithNames(
-        "broker", "{is|are} still in ZooKeeper mode, but the migration is over",
+        "broker", "{is|are} still in ZooKeeper mode after the migration was finalized",
     ),
     meaning:
-        "The migration was finished before the broker had restarted in KRaft mode. It gets no \
-         more updates: it serves stale metadata, and its replicas fall behind.",
-    advice: "Restart the broker in KRaft mode: with process.roles=broker, and without \
-         zookeeper.metadata.migration.enable and zookeeper.connect. If it is gone, move its \
+        "The migration was finalized before this broker was restarted in KRaft mode. It no longer \
+         receives updates, so it serves stale metadata and its replicas fall behind.",
+    advice:
+        "Restart the broker in KRaft mode, with process.roles=broker and without \
+         zookeeper.metadata.migration.enable or zookeeper.connect. If it is gone, reassign its \
          replicas with kafka-reassign-partitions.sh and unregister it.",
     kafka_references: "KRaftMigrationDriver, RegisterBrokerRecord.IsMigratingZkBroker, KAFKA-20960",
 });
@@ -25,7 +26,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let finished = match image.zk_migration() {
         Some((ZkMigrationState::PRE_MIGRATION | ZkMigrationState::MIGRATION, _)) => return,
         Some((ZkMigrationState::POST_MIGRATION, record)) => {
-            format!(", the migration was finished {}", context.format_at(record))
+            format!("; the migration was finalized {}", context.format_at(record))
         }
         _ => String::new(),
     };
@@ -37,16 +38,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             1 => "; it holds a replica".to_owned(),
             held => format!("; it holds {held} replicas"),
         };
-        let detail = format!("registered {registered} and never again{finished}{held}");
+        let detail = format!("last registered {registered}{finished}{held}");
         violations.add(Id::Broker(broker.id), broker.registration, detail);
         left.push(NodeId(broker.id));
     }
-    let restart = "restart it in KRaft mode: with process.roles=broker, and without \
-                   zookeeper.metadata.migration.enable and zookeeper.connect";
+    let restart = "restart it in KRaft mode, with process.roles=broker and without \
+         zookeeper.metadata.migration.enable or zookeeper.connect";
     violations.add_fix(Fix::new(restart).with_nodes_to_start(left));
-    violations.add_fix_when(
-        IF_NODE_GONE,
-        "move its replicas elsewhere with kafka-reassign-partitions.sh",
-    );
+    violations
+        .add_fix_when(IF_NODE_GONE, "reassign its replicas with kafka-reassign-partitions.sh");
     violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
 }

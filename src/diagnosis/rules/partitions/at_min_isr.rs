@@ -1,17 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("at-min-isr", Severity::Info, CHECK, {
-    title: "Partitions that can lose no more replicas",
-    summary: SummaryTemplate::WithNames(
-        "partition", "{has|have} exactly min.insync.replicas replicas in sync",
-    ),
+    title: "Partitions at min ISR",
+    summary: SummaryTemplate::WithNames("partition", "{is|are} at min ISR"),
     meaning:
-        "If one more broker stops, even for a restart, writes with acks=all fail. kafka-topics \
-         --at-min-isr-partitions also counts partitions with a single replica and those without a \
-         leader, which are left out here.",
+        "The ISR has exactly min.insync.replicas members. If one more broker stops, even for a \
+         restart, writes with acks=all will fail. The --at-min-isr-partitions option of \
+         kafka-topics.sh also counts single-replica and offline partitions, which are not included \
+         here.",
     advice:
-        "Bring missing replicas back before the next restart. If all replicas are in sync, the \
-         partition has no headroom: add replicas, or lower min.insync.replicas.",
+        "Get any missing replicas back into the ISR before the next restart. If all replicas are \
+         already in sync, the partition has no headroom, so add replicas or lower \
+         min.insync.replicas.",
     kafka_references:
         "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
 });

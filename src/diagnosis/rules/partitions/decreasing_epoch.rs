@@ -7,12 +7,12 @@ pub(crate) const RULE: Rule = rule!("decreasing-epoch", Severity::Error, CHECK, 
         "partition", "{has an epoch|have epochs} that went backwards",
     ),
     meaning:
-        "Partition epochs only increase. Brokers that saw the higher leader epoch treat the new \
-         leader as stale and do not follow it. No controller writes this: the log may contain \
-         records from another cluster or an older copy.",
+        "Partition epochs should only ever increase. Brokers that have seen the higher leader \
+         epoch treat the new leader as stale and do not follow it. Controllers never write such a \
+         change, so the log may contain records from another cluster or an older copy.",
     advice:
-        "Compare the copies of all controllers with `kraftlens verify`. If all have it, restart \
-         the brokers that hold the partition, so that they load its current state.",
+        "Compare the metadata of all controllers with `kraftlens verify`. If they all contain this \
+         change, restart the brokers that host the partition so that they load its current state.",
     kafka_references: "PartitionRegistration.merge, Partition.makeLeader",
 });
 
@@ -29,14 +29,14 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
 
 fn describe_decrease(PartitionEvent { before, after, .. }: &PartitionEvent<'_>) -> Option<String> {
     let describe = |name: &str, before: Epoch, after: Epoch| {
-        (after < before).then(|| format!("{name} epoch {after} after {before}"))
+        (after < before).then(|| format!("{name} epoch dropped to {after} from {before}"))
     };
     let old = before.leader_epoch();
     let new = after.leader_epoch();
     let leader = describe("leader", old, new).or_else(|| {
         // From metadata.version 35 on, the record contains the epoch.
         let is_same_epoch = new == old && after.leader() != before.leader();
-        is_same_epoch.then(|| format!("another leader in the same epoch {new}"))
+        is_same_epoch.then(|| format!("the leader changed within epoch {new}"))
     });
     let partition = describe("partition", before.partition_epoch(), after.partition_epoch());
     leader.into_iter().chain(partition).reduce(|leader, partition| format!("{leader}, {partition}"))

@@ -5,11 +5,12 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
     title: "Partitions in an invalid state",
     summary: SummaryTemplate::WithNames("partition", "{is|are} in an invalid state"),
     meaning:
-        "The replica lists contradict each other, for example a leader outside the ISR or a \
-         duplicate replica. No controller writes this. Brokers do not validate it, so their \
-         behavior is undefined.",
-    advice: "Find out from the partition's history what wrote the record. A reassignment with \
-             kafka-reassign-partitions.sh sets the replicas again.",
+        "The partition's replica lists are inconsistent: for example, the leader is not in the \
+         ISR, or a replica is listed twice. Controllers never write such a state. Brokers do not \
+         validate it, so their behavior is undefined.",
+    advice:
+        "Check the partition's history to find out what wrote the record. Reset the replica list \
+         by reassigning the partition with kafka-reassign-partitions.sh.",
     kafka_references: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
 });
 
@@ -49,13 +50,13 @@ fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'stati
     let in_sync = ReplicaSet::new(isr);
     [
         (replicas.is_empty(), "no replicas"),
-        (replicas.iter().any(|id| id < 0), "a replica with a negative id"),
-        (has_duplicates(replicas), "a replica twice"),
-        (has_duplicates(isr), "a replica twice in the ISR"),
+        (replicas.iter().any(|id| id < 0), "a replica with a negative ID"),
+        (has_duplicates(replicas), "a duplicate replica"),
+        (has_duplicates(isr), "a duplicate ISR member"),
         (!among_replicas.contains_all(isr), "an ISR member that is not a replica"),
         // Kafka: with eligible leader replicas, the last replica may leave the ISR.
         (isr.is_empty() && !partition.context.elr_enabled, "an empty ISR"),
-        (leader < -1, "a leader with a negative id"),
+        (leader < -1, "a leader with a negative ID"),
         (leader >= 0 && !in_sync.contains(leader), "a leader outside the ISR"),
         (
             view.elr.iter().any(|id| in_sync.contains(id)),
@@ -76,5 +77,5 @@ fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'stati
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let history = violations.first_ids().first().map(|first| context.history_command(first));
     violations.add_fix(Fix::new("find out what wrote the record").command(history));
-    violations.add_fix("set the replicas again with kafka-reassign-partitions.sh");
+    violations.add_fix("reset the replica list with kafka-reassign-partitions.sh");
 }

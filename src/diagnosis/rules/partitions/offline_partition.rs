@@ -3,16 +3,17 @@ use crate::diagnosis::rules::framework::*;
 use crate::model::availability::LeaderCandidates;
 
 pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check::State(check), {
-    title: "Partitions that are offline though brokers are up",
+    title: "Partitions that are offline even though brokers are up",
     summary: SummaryTemplate::WithNames("partition", "{has|have} no leader"),
     meaning:
-        "Clients cannot read or write them, and starting a broker is not enough. Partitions that \
-         only need a broker to come back are reported under broker-down.",
+        "Clients cannot produce to or consume from these partitions, and starting a broker is not \
+         enough to fix them. Partitions that are only waiting for a broker to come back are \
+         reported as broker-down.",
     advice:
-        "A broker that is in the ISR or the ELR of the partition has to return. `kraftlens \
-         audit` on the directories of all nodes says whether that is safe, and in which order. \
-         Only when none of them comes back, elect a leader from the rest in an unclean election: \
-         records that it lacks are lost.",
+        "Bring back a broker that is in the partition's ISR or ELR. First run `kraftlens audit` on \
+         the directories of all nodes to see whether that is safe, and in what order to start \
+         them. Only if none of those brokers can come back, run an unclean election. Any messages \
+         that the new leader does not have are lost.",
     kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
 });
 
@@ -96,19 +97,22 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> 
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match prediction {
         ElectionPrediction::CleanElection => Fix::new(format!(
-            "check that a controller is active: it elects {leader} for {name} without loss"
+            "check that there is an active controller. It would elect {leader} for {name} without \
+             data loss"
         )),
-        ElectionPrediction::ManualElectionFromElr => {
-            Fix::new(format!("elect {leader} for {name}, which loses no committed record"))
-                .command(election)
-        }
+        ElectionPrediction::ManualElectionFromElr => Fix::new(format!(
+            "elect {leader} as leader of {name}. No committed messages would be lost"
+        ))
+        .command(election),
         ElectionPrediction::UncleanElection => Fix::new(format!(
-            "wait: a controller elects {leader} for {name}, and any records it lacks are lost"
+            "wait for the controller to elect {leader} for {name}. Any messages that broker does \
+             not have will be lost"
         )),
-        ElectionPrediction::NoCompleteReplica => {
-            Fix::new(format!("elect {leader} for {name}, which loses any records it lacks"))
-                .command(election)
-        }
+        ElectionPrediction::NoCompleteReplica => Fix::new(format!(
+            "elect {leader} as leader of {name}. Any messages that broker does not have would be \
+             lost"
+        ))
+        .command(election),
     }
 }
 
@@ -128,28 +132,30 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
     let unless_none = |text: String| if awaited.is_empty() { String::new() } else { text };
     if let Some(first) = electable.first() {
         let list = membership(*first);
-        let others = unless_none(format!("; {complete} has all records too"));
+        let others = unless_none(format!("; broker {complete} also has all messages"));
         return format!(
-            "{first} is up and {list}: an active controller elects it without loss{others}"
+            "broker {first} is up and {list}, so an active controller would elect it without data \
+             loss{others}"
         );
     }
     if let Some(first) = partition.lossless_unclean_candidate() {
         return format!(
-            "{first} is up and in the ELR, so it has all committed records; {complete} is in the \
-             ISR"
+            "broker {first} is up and in the ELR, so it has all committed messages; broker \
+             {complete} is in the ISR"
         );
     }
     if partition.will_elect_unclean(&out_of_sync_active) {
         let first = out_of_sync_active[0];
-        let lost = unless_none(format!(": records that only {complete} has are lost"));
+        let lost =
+            unless_none(format!("; messages that are only on broker {complete} would be lost"));
         return format!(
-            "an active controller elects {first} although it lacks records, because \
-             unclean.leader.election.enable is on{lost}"
+            "an active controller would elect broker {first} even though it is missing messages, \
+             because unclean.leader.election.enable is true{lost}"
         );
     }
 
     let alive = if !out_of_sync_active.is_empty() {
-        format!("up, but out of sync: {}", describe_ids(&out_of_sync_active))
+        format!("up but not in the ISR: {}", describe_ids(&out_of_sync_active))
     } else if partition.state.replica_count() == 1 {
         "there is no other replica".to_owned()
     } else {
@@ -157,14 +163,14 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
     };
     match (awaited.first(), last_known_leader) {
         (Some(first), _) => {
-            let one_of = if awaited.len() > 1 { "one of " } else { "" };
-            format!("waits for {one_of}{complete}, {}; {alive}", membership(*first))
+            let one_of = if awaited.len() > 1 { "one of brokers " } else { "broker " };
+            format!("waiting for {one_of}{complete}, {}; {alive}", membership(*first))
         }
         (None, Some(last)) => {
             let last = describe_ids(&[last]);
             format!(
-                "no replica is known to be complete; electing {last}, the last leader, may lose \
-                 records"
+                "no replica is known to be complete; electing the last leader, broker {last}, \
+                 could lose messages"
             )
         }
         (None, None) => format!("no replica is known to be complete; {alive}"),

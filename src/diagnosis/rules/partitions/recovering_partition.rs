@@ -6,10 +6,11 @@ pub(crate) const RULE: Rule = rule!("recovering-partition", Severity::Warning, C
         "partition", "{is|are} recovering from an unclean election",
     ),
     meaning:
-        "Its leader was elected although it lacked records, and has not yet reported that it has \
-         recovered. Records that only other replicas had are lost.",
+        "The new leader was elected even though it was missing messages, and it has not yet \
+         reported that it has recovered. Messages that existed only on other replicas are lost.",
     advice:
-        "Inform the topic owners: consumers may see the same offsets again with different records.",
+        "Notify the topic owners, because consumers may see different messages at offsets they \
+         have already read.",
     kafka_references: "LeaderRecoveryState, PartitionChangeBuilder, KIP-704",
 });
 
@@ -17,7 +18,7 @@ const CHECK: Check = Check::Partitions {
     is_violated: |partition| is_lossy_recovery(partition.context, partition.topic, partition.state),
     describe: |partition| {
         let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
-        (partition.state.leader_record(), format!("led by {leader} since the election"))
+        (partition.state.leader_record(), format!("led by broker {leader} since the election"))
     },
     consequences: &[(ConsequenceKind::ReplicaDown, |partition| {
         partition.out_of_sync_replicas().any(|id| partition.context.brokers.is_down(id))
@@ -38,10 +39,14 @@ pub(super) fn is_lossy_recovery(
 }
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let back_up = "back up these partitions on the stopped brokers before you start them: they \
-         truncate to the new leader";
-    violations.add_fix_for_consequence(ConsequenceKind::ReplicaDown, back_up);
+    let back_up = "back up these partitions on the stopped brokers before you start them, because \
+         they would truncate their logs to match the new leader";
+    violations.add_fix_for_consequence(
+        ConsequenceKind::ReplicaDown,
+        "if a replica is down",
+        back_up,
+    );
     let history = violations.first_ids().first().map(|first| context.history_command(first));
     violations
-        .add_fix(Fix::new("see when it happened, and inform the topic owners").command(history));
+        .add_fix(Fix::new("check when it happened, and notify the topic owners").command(history));
 }

@@ -4,12 +4,12 @@ pub(crate) const RULE: Rule = rule!("single-rack", Severity::Warning, CHECK, {
     title: "Partitions with all replicas in one rack",
     summary: SummaryTemplate::WithNames("partition", "{has|have} all replicas in one rack"),
     meaning:
-        "If that rack fails, they are offline, although brokers in other racks are up. Kafka \
-         considers racks only when it creates a partition, and never moves a replica by itself. \
-         Partitions with one replica, and those that are being reassigned, are left out.",
+        "If that rack fails, these partitions go offline even though brokers in other racks are \
+         up. Kafka only considers racks when it creates a partition, and never moves replicas \
+         automatically. Single-replica partitions and those being reassigned are not included.",
     advice:
-        "Reassign them across the racks with kafka-reassign-partitions.sh. Its --generate \
-         proposes such an assignment.",
+        "Spread the replicas across racks with kafka-reassign-partitions.sh. Its --generate option \
+         proposes a rack-aware assignment.",
     kafka_references: "StripedReplicaPlacer, broker.rack, KIP-36",
 });
 
@@ -25,12 +25,13 @@ fn is_violated(partition: &PartitionContext<'_>) -> bool {
 fn describe(partition: &PartitionContext<'_>) -> (RecordRef, String) {
     let rack = partition.context.racks.only_rack(&partition.view).unwrap_or_default();
     let brokers = join_and(partition.view.replicas.iter());
-    let detail = format!("on brokers {brokers}, so it is offline if rack {rack} fails");
+    let detail = format!("on brokers {brokers}, so it would go offline if rack {rack} failed");
     (partition.state.replicas_record(), detail)
 }
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
-    violations.add_fact("racks", join_and(context.racks.names()));
+    let racks = join_and(context.racks.names());
+    violations.add_fact("racks", format!("The cluster has racks {racks}."));
     add_empty_brokers_fact(context, violations);
-    violations.add_fix("reassign the replicas across the racks with kafka-reassign-partitions.sh");
+    violations.add_fix("spread the replicas across racks with kafka-reassign-partitions.sh");
 }

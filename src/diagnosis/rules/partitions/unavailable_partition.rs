@@ -3,15 +3,14 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("unavailable-partition", Severity::Error, CHECK, {
     title: "Partitions whose leader is down",
     summary: SummaryTemplate::WithNames(
-        "partition",
-        "{is|are} led by {a broker|brokers} that {is|are} fenced or not registered",
+        "partition", "{has a leader that is|have leaders that are} fenced or unregistered",
     ),
     meaning:
-        "Clients are sent to a broker that does not answer. A running controller elects another \
-         leader as soon as it fences a broker, so this is either transient, or no controller has \
-         been active since. kafka-topics --unavailable-partitions counts these together with \
-         partitions without a leader; OfflinePartitionsCount leaves them out.",
-    advice: "Check that a controller is active. It elects new leaders automatically.",
+        "Clients are being directed to a broker that does not respond. An active controller elects \
+         a new leader as soon as it fences a broker, so either this is transient or there has been \
+         no active controller since. The --unavailable-partitions option of kafka-topics.sh counts \
+         these along with offline partitions, but OfflinePartitionsCount does not.",
+    advice: "Check that there is an active controller. It will elect new leaders automatically.",
     kafka_references:
         "TopicCommand.PartitionDescription.hasUnavailablePartitions, KRaftMetadataCache",
 });

@@ -5,10 +5,12 @@ pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK
     title: "Past unclean elections",
     summary: SummaryTemplate::WithNames("partition", "had {an unclean election|unclean elections}"),
     meaning:
-        "An out-of-sync replica was elected, and the records it lacked are lost. Reported for \
-         elections that are still in the log, if the partition has recovered since.",
-    advice: "Inform the topic owners, with the time. Topics that must not lose data need \
-             unclean.leader.election.enable=false.",
+        "A replica that was not in the ISR became leader, and any messages it did not have were \
+         lost. This is reported for elections that are still in the log, if the partition has \
+         since recovered.",
+    advice:
+        "Let the topic owners know when it happened. Set unclean.leader.election.enable=false on \
+         topics that must not lose data.",
     kafka_references: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
 });
 
@@ -26,7 +28,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     report_partition_events(context, kept, violations, |event| {
         (!is_harmless_or_reported(context, event)).then(|| {
             fix = fix.take().or_else(|| backup_advice(context, event));
-            format!("{} was elected", event.after.leader())
+            format!("broker {} was elected", event.after.leader())
         })
     });
     if let Some(fix) = fix {
@@ -48,8 +50,8 @@ fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<St
         .find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
     let name = format!("{}-{}", topic.name(), event.after.id());
     Some(format!(
-        "back up the directory {name} on broker {down} before you start it: it truncates to the \
-         new leader"
+        "back up the directory {name} on broker {down} before you start it, because it would \
+         truncate its log to match the new leader"
     ))
 }
 

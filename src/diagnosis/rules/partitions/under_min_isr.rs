@@ -1,17 +1,17 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
-    title: "Partitions with fewer in-sync replicas than min.insync.replicas",
+    title: "Partitions under min ISR",
     summary: SummaryTemplate::WithNames(
-        "partition",
-        "{is|are} below min.insync.replicas and {refuses|refuse} writes with acks=all",
+        "partition", "{is|are} under min ISR and {rejects|reject} writes with acks=all",
     ),
     meaning:
-        "Producers with acks=all get NOT_ENOUGH_REPLICAS. Brokers on 3.7 and later cap the \
-         minimum at the replication factor. If brokers are down, see broker-down.",
+        "The ISR is smaller than min.insync.replicas, so producers with acks=all get \
+         NOT_ENOUGH_REPLICAS. Brokers on Kafka 3.7 and later cap the minimum at the replication \
+         factor. If brokers are down, see broker-down.",
     advice:
-        "Find out why the other replicas are out of sync. Lowering min.insync.replicas to the \
-         number that is in sync lets producers continue, with fewer copies of what they write.",
+        "Find out why the other replicas are not in the ISR. Lowering min.insync.replicas to the \
+         current ISR size lets producers continue, at the cost of durability.",
     kafka_references: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
 });
 
@@ -34,7 +34,7 @@ const CHECK: Check = Check::Partitions {
             format!("{}, {capped}{}", partition.describe_isr(), partition.describe_min_isr());
         let lagging: Vec<i32> = partition.out_of_sync_replicas().collect();
         if !lagging.is_empty() {
-            detail += &format!("; out of sync: {}", join_and(&lagging));
+            detail += &format!("; not in the ISR: {}", join_and(&lagging));
         }
         (partition.state.isr_record(), detail)
     },
@@ -50,7 +50,8 @@ const CHECK: Check = Check::Partitions {
 };
 
 fn add_fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
-    let action = "set min.insync.replicas no higher than the number of replicas, or add replicas \
+    let action = "lower min.insync.replicas to the replication factor or less, or add replicas \
          with kafka-reassign-partitions.sh";
-    violations.add_fix_for_consequence(ConsequenceKind::ReplicasBelowMinIsr, action);
+    let when = "if the replication factor is below min.insync.replicas";
+    violations.add_fix_for_consequence(ConsequenceKind::ReplicasBelowMinIsr, when, action);
 }

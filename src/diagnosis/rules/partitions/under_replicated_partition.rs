@@ -2,15 +2,15 @@ use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 
 pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warning, CHECK, {
-    title: "Partitions with replicas that are out of sync though their brokers are up",
-    summary: SummaryTemplate::WithNames("partition", "{has|have} replicas that are out of sync"),
+    title: "Partitions that are under-replicated even though their brokers are up",
+    summary: SummaryTemplate::WithNames("partition", "{is|are} under-replicated"),
     meaning:
-        "They have fewer complete copies than they should, so the next failure is more \
-         dangerous. Replicas that a reassignment adds do not count, nor do those on brokers that \
-         are down: see broker-down.",
+        "These partitions have fewer in-sync replicas than they should, which makes the next \
+         failure more dangerous. Replicas being added by a reassignment are not counted, nor are \
+         replicas on brokers that are down (see broker-down).",
     advice:
-        "Check the server logs of the lagging broker and of the leader: the disk or the network \
-         does not keep up, or the replica failed.",
+        "Check the server logs of the lagging broker and the leader. Either the disk or network \
+         cannot keep up, or the replica has failed.",
     kafka_references:
         "TopicCommand.PartitionDescription.isUnderReplicated, Partition.isUnderReplicated",
 });
@@ -22,7 +22,10 @@ const CHECK: Check = Check::Partitions {
     },
     describe: |partition| {
         let missing = partition.context.brokers.describe_ids(partition.out_of_sync_replicas());
-        (partition.state.isr_record(), format!("{}, without {missing}", partition.describe_isr()))
+        (
+            partition.state.isr_record(),
+            format!("{}; not in the ISR: {missing}", partition.describe_isr()),
+        )
     },
     consequences: &[],
     add_fixes: Some(add_fixes),
@@ -42,11 +45,11 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
     violations.add_fix(
         if registrations.any(|r| r.end_points.iter().all(|e| is_local(&e.host.to_str()))) {
-            "nothing replicates: check advertised.listeners. In separate containers or machines, \
-         localhost does not lead to the leader"
+            "check advertised.listeners, because nothing is replicating. Brokers in separate \
+             containers or on separate machines cannot reach each other through localhost"
         } else {
-            "nothing replicates: check that the brokers reach each other at their \
-         advertised.listeners, and can log in"
+            "check that the brokers can connect and authenticate to each other at their \
+             advertised.listeners, because nothing is replicating"
         },
     );
 }

@@ -5,16 +5,17 @@ pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check
     title: "Controllers that repeatedly failed to elect a leader",
     summary: SummaryTemplate::WithCount("controller(s) repeatedly failed to elect a leader"),
     meaning:
-        "Every election raises the epoch in quorum-state, and every leader writes a record to \
-         the log. Many epochs without such a record mean that this controller could not reach a \
-         majority, or their leader, for a long time.",
+        "Every election increments the epoch in quorum-state, and every new leader writes a record \
+         to the log. A long run of epochs without such a record means that this controller could \
+         not reach a majority of the voters, or their leader, for a long time.",
     advice:
-        "A majority of the voters has to run. `kraftlens audit` on the directories of all nodes \
-         says whether that is safe, and in which order. If they are up, check their logs for \
-         connection errors: host names and ports of controller.quorum.voters, certificates, or \
-         authentication. Controllers cannot log in to each other with SCRAM when none of them \
-         leads, because the users are in the metadata log: use SASL/PLAIN or TLS client \
-         certificates on the controller listener. Do not format, and do not delete quorum-state.",
+        "Make sure a majority of the voters is running. Before you start any, run `kraftlens \
+         audit` on the directories of all nodes to see whether that is safe, and in what order. If \
+         they are already up, check their server logs for connection errors involving the hosts \
+         and ports in controller.quorum.voters, certificates or authentication. Controllers cannot \
+         authenticate to each other with SCRAM while there is no leader, because the credentials \
+         are in the metadata log. Use SASL/PLAIN or TLS client certificates on the controller \
+         listener instead. Do not reformat, and do not delete quorum-state.",
     kafka_references: "QuorumState, CandidateState, KIP-900",
 });
 
@@ -44,14 +45,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     violations.set_summary_if_one(match last {
-        0 => format!("this node was started, but has seen no leader in {failed} epochs"),
-        _ => format!(
-            "this node has received nothing since epoch {last}, though {failed} more epochs have \
-             passed"
-        ),
+        0 => format!("this node has not seen a leader in {failed} epochs since it first started"),
+        _ => format!("this node has received nothing since epoch {last}, {failed} epochs ago"),
     });
     let detail =
-        format!("epoch {} without a leader, and the log ends in epoch {last}", file.leader_epoch);
+        format!("epoch {} has no leader, and the log ends in epoch {last}", file.leader_epoch);
     violations.add(Id::SideFile(SideFile::QuorumState), None, detail);
     let this_node = context.node_and_directory_id.map(|(node, _)| node);
     let voters = context.image().quorum().voter_ids();
@@ -61,12 +59,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     } else {
         format!("start {}", join_with_noun("controller", &others))
     };
-    let fix = Fix::new(action + "; do not format, and do not delete quorum-state");
+    let fix = Fix::new(action + ". Do not reformat, and do not delete quorum-state");
     violations.add_fix(fix.with_nodes_to_start(others));
-    let action =
-        "check their logs for connection errors: addresses, certificates or authentication";
-    violations.add_fix_when("if they run", action);
-    let action = "use SASL/PLAIN or TLS client certificates between controllers: SCRAM users are \
-                  in the metadata log, which nobody has read while there is no leader";
-    violations.add_fix_when("if they log in with SCRAM", action);
+    let action = "check their server logs for connection errors involving addresses, certificates \
+         or authentication";
+    violations.add_fix_when("if they are already running", action);
+    let action = "use SASL/PLAIN or TLS client certificates between controllers instead. SCRAM \
+         credentials are stored in the metadata log, which is not loaded until there is a leader";
+    violations.add_fix_when("if they authenticate with SCRAM", action);
 }

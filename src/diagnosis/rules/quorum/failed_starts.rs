@@ -2,14 +2,14 @@ use crate::diagnosis::rules::framework::*;
 use crate::history::shutdown::has_broker_files;
 
 pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::State(check), {
-    title: "A single node that is started again and again, and never comes up",
-    summary: SummaryTemplate::WithCount("node(s) {was|were} started repeatedly and never came up"),
+    title: "A single-voter node that repeatedly fails to start",
+    summary: SummaryTemplate::WithCount("node(s) repeatedly failed to start"),
     meaning:
-        "The only voter is elected once at each start, so its epochs count its starts. In three \
-         or more consecutive starts the controller never became active, or the broker of the same \
-         node never registered. A broker gives up after initial.broker.registration.timeout.ms (a \
-         minute), and stops the process.",
-    advice: "Read the first error in the node's server log. Another restart will not help.",
+        "A lone voter is elected once each time it starts, so each epoch is one startup attempt. \
+         In three or more consecutive attempts, either the controller never became active or the \
+         broker on the same node never registered. A broker gives up after \
+         initial.broker.registration.timeout.ms (1 minute) and shuts down the process.",
+    advice: "Look for the first error in the node's server log. Restarting again will not help.",
     kafka_references: "BrokerLifecycleManager, KafkaRaftClient.initialize",
 });
 
@@ -61,19 +61,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let node = last.leader;
     let count = failed_start_elections.len();
     let record = context.image().quorum().leader_of(last.epoch).map(|leadership| leadership.record);
-    let detail =
-        format!("{count} starts from {} to {}", HumanTime(first.time), HumanTime(last.time));
+    let detail = format!(
+        "{count} startup attempts between {} and {}",
+        HumanTime(first.time),
+        HumanTime(last.time)
+    );
     violations.add(Id::EpochLeader(last.epoch), record, detail);
     if last.active_until.is_none() {
         violations.set_summary_if_one(format!(
-            "node {node} stopped at once in its last {count} starts: its server log says why"
+            "node {node} exited immediately the last {count} times it was started"
         ));
     } else {
         violations.set_summary_if_one(format!(
-            "node {node} is a broker, too, and did not register in {count} starts"
+            "the broker on combined node {node} failed to register in {count} startup attempts"
         ));
         violations.add_fix(
-            "check that the address in controller.quorum.voters leads to the controller listener",
+            "check that the address in controller.quorum.voters points to the controller listener",
         );
     }
 }

@@ -3,16 +3,17 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("frequent-elections", Severity::Warning, Check::State(check), {
     title: "Frequent controller elections",
-    summary: SummaryTemplate::WithCount("period(s) in which the active controller kept changing"),
+    summary: SummaryTemplate::WithCount("period(s) of frequent controller elections"),
     meaning:
-        "A healthy quorum keeps its leader for weeks. Without a leader nothing can change: no \
-         partition gets a leader, no topic is created. Reported after six elections at most 15 \
-         minutes apart. Elections around a controller restart do not count.",
+        "A healthy quorum keeps the same leader for weeks. While there is no leader, the metadata \
+         cannot change, so no partition leaders are elected and no topics are created. This is \
+         reported after six elections at most 15 minutes apart. Elections around a controller \
+         restart are not counted.",
     advice:
-        "Check the controller logs for what preceded each election: a fetch timeout, or a leader \
-         that resigned. The usual causes are a slow disk under the metadata log, too little CPU, \
-         long GC pauses, or a network that drops connections. Until that is fixed, a higher \
-         controller.quorum.fetch.timeout.ms (default: 2000) helps.",
+        "Check the controllers' server logs for what preceded each election, such as a fetch \
+         timeout or a leader resigning. The usual causes are a slow metadata disk, CPU starvation, \
+         long GC pauses and an unreliable network. Until that is fixed, raising \
+         controller.quorum.fetch.timeout.ms (default: 2000) can help.",
     kafka_references: "LeaderChangeMessage, KafkaRaftClient",
 });
 
@@ -68,8 +69,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let from = HumanTime(first.time);
         let epoch = last.epoch;
         let detail = format!(
-            "{count} elections within {duration} from {from}, up to epoch {epoch}; leaders were \
-             {leaders}"
+            "{count} elections within {duration} starting at {from}, up to epoch {epoch}; the \
+             leaders were {leaders}"
         );
         violations.set_summary_if_one(format!(
             "the active controller changed {count} times within {duration}"

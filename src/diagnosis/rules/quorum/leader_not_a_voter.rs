@@ -6,12 +6,12 @@ pub(crate) const RULE: Rule = rule!("leader-not-a-voter", Severity::Warning, Che
         "{epoch has a leader that is not a voter|epochs have leaders that are not voters}",
     ),
     meaning:
-        "Only a voter can be elected, and a leader begins its epoch with a record of all voters, \
-         including itself. Kafka does not write this: the log was edited, or spliced from several \
-         logs.",
+        "Only a voter can be elected, and each leader starts its epoch with a record that lists \
+         all voters, including itself. Kafka never writes a record like this one, so the log was \
+         edited or spliced together from several logs.",
     advice:
-        "Compare the copies of all controllers (kraftlens verify) before any of them is \
-         started, and keep one whose epochs are led by voters.",
+        "Before you start any controller, compare their metadata with `kraftlens verify`, and keep \
+         a copy in which every leader is a voter.",
     kafka_references: "LeaderChangeMessage, LeaderState.appendLeaderChangeMessage",
 });
 
@@ -21,8 +21,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         violations.add_lazy(|| {
-            let detail =
-                format!("led by {}; voters are {}", led.leader, led.voters.iter().join(", "));
+            let detail = format!(
+                "led by node {}, but the voters are {}",
+                led.leader,
+                led.voters.iter().join(", ")
+            );
             (Id::EpochLeader(led.epoch), Some(led.record), detail)
         });
     }

@@ -2,18 +2,16 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("leader-without-followers",
     Severity::Error, Check::State(check), {
-    title: "A leader that wins every election, but that no voter follows",
-    summary: SummaryTemplate::WithCount(
-        "leader(s) {is|are} elected, but no voter fetches from {it|them}",
-    ),
+    title: "A leader that keeps winning elections but has no followers",
+    summary: SummaryTemplate::WithCount("leader(s) {was|were} elected but {has|have} no followers"),
     meaning:
-        "A candidate connects to the voters for their votes, but they must connect to the leader \
-         to fetch. If connections only work from the candidate to the voters, the leader resigns \
-         after a few seconds and is elected again. It never becomes the active controller, and \
-         nothing is committed.",
+        "A candidate connects to the other voters to request their votes, but they have to connect \
+         to the leader to fetch. If connections only work in the first direction, the leader \
+         resigns after a few seconds and is then re-elected. It never becomes the active \
+         controller, and nothing is committed.",
     advice:
-        "Check that the other voters can connect to the leader: its address, the firewall, \
-         certificates and authentication. Do not format, and do not delete quorum-state.",
+        "Check that the other voters can connect to the leader (address, firewall, certificates \
+         and authentication). Do not reformat, and do not delete quorum-state.",
     kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
 });
 
@@ -43,8 +41,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .iter()
         .filter(|won| won.epoch >= first.epoch && won.leader == leader);
     violations.set_summary_if_one(format!(
-        "nothing has been committed since {since}: node {leader} is elected, but no voter \
-         follows it"
+        "nothing has been committed since {since} because no voter follows the elected leader, \
+         node {leader}"
     ));
     let detail = format!(
         "{} elections up to epoch {}, but none of the leaders wrote a record",
@@ -61,16 +59,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let others = quorum.voter_ids().into_iter().filter(|id| *id != leader);
     let (voted, not_voted): (Vec<_>, Vec<_>) = others.partition(|id| granting.contains(id));
     if !voted.is_empty() {
-        let voted = join_and(&voted);
+        let voted = join_with_noun("node", &voted);
         violations.add_fix(format!(
-            "check the connection from node {voted} to node {leader}: address, firewall and \
-             authentication"
+            "check the connection from {voted} to node {leader} (address, firewall and \
+             authentication)"
         ));
     }
     if !not_voted.is_empty() {
         violations.add_fix(format!(
-            "check that the other voters run: no vote of node {} is recorded",
-            join_and(&not_voted)
+            "check that the other voters are running. The log has no votes from {}",
+            join_with_noun("node", &not_voted)
         ));
     }
 }

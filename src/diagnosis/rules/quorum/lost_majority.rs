@@ -3,14 +3,16 @@ use crate::history::shutdown::NodeExit;
 use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::State(check), {
-    title: "A node that kept running after too many voters were stopped",
+    title: "A quorum that lost its majority while a node kept running",
     summary: SummaryTemplate::WithCount("quorum(s) lost {its|their} majority"),
     meaning:
-        "Stopping a combined node also stops a voter. Without a majority of the voters there is \
-         no active controller: no partition gets a new leader, and no broker can start. The log \
-         just ends, as after a shutdown, but the files of this node show that it was not stopped.",
-    advice: "The nodes that are down have to return with their disks. `kraftlens audit` on the \
-         directories of all nodes says whether that is safe, and in which order.",
+        "Stopping a combined node also stops a voter. Without a majority of the voters there is no \
+         active controller, so no partition can get a new leader and no broker can start. The log \
+         simply ends, as it would after a shutdown, but this node's files show that it was not \
+         shut down.",
+    advice:
+        "Bring back the stopped nodes with their existing data. First run `kraftlens audit` on the \
+         directories of all nodes to see whether that is safe, and in what order to start them.",
     kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
 });
 
@@ -37,11 +39,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let nodes = join_with_noun("node", &down);
         let time = context.format_at(last);
         violations.set_summary_if_one(format!(
-            "the quorum lost its majority {time}: node {node} kept running without {nodes}"
+            "the quorum lost its majority {time}, leaving node {node} running without {nodes}"
         ));
         let detail = format!("no active controller in epoch {}", file.leader_epoch);
         violations.add(Id::SideFile(SideFile::QuorumState), last, detail);
-        let start = Fix::new(format!("start {nodes}; nothing needs to be repaired"));
+        let start = Fix::new(format!("start {nodes}. No repair is needed"));
         violations.add_fix(start.with_nodes_to_start(down.iter().map(|id| NodeId(*id))));
     }
 }

@@ -4,10 +4,11 @@ pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Ch
     title: "Periods without an active controller",
     summary: SummaryTemplate::WithCount("period(s) without an active controller"),
     meaning:
-        "An active controller writes a record twice a second even when idle \
-         (metadata.max.idle.interval.ms). A minute or more without a record means that the \
-         controllers were stopped, or could not elect a leader.",
-    advice: "If the controllers were not stopped on purpose, check their logs for that period.",
+        "An active controller writes a record twice a second, even when idle \
+         (metadata.max.idle.interval.ms). A gap of a minute or more means that the controllers \
+         were stopped or could not elect a leader.",
+    advice:
+        "If the controllers were not stopped on purpose, check their server logs for that period.",
     kafka_references: "NoOpRecord, KIP-835",
 });
 
@@ -22,7 +23,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let to = HumanTime(gap.to);
         let duration = HumanDuration(gap.to.millis_since(gap.from));
         let detail =
-            format!("nothing after offset {} from {from} to {to}, for {duration}", gap.after);
+            format!("no records after offset {} between {from} and {to} ({duration})", gap.after);
         violations.add_file(&batch.file.path, record.map(|record| record.reference), detail);
     }
 }

@@ -2,16 +2,17 @@ use super::failed_starts;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check::State(check), {
-    title: "A leader with which no node has registered",
-    summary: SummaryTemplate::WithCount("leader(s) {has|have} received no registration at all"),
+    title: "A quorum leader that no node has registered with",
+    summary: SummaryTemplate::WithCount("leader(s) {has|have} not received any registrations"),
     meaning:
-        "A majority of the controllers fetches from the leader, but neither a controller nor a \
-         broker has ever registered. So all of them fail to reach the address that the leader \
-         advertises, often because a host name did not resolve when they started. The disks are \
-         intact.",
-    advice: "Restart the controllers one by one, then the brokers. If that does not help, look for \
-         ControllerRegistrationManager in the logs of the controllers, and check that their host \
-         names resolve. Do not format or delete anything.",
+        "A majority of the controllers are fetching from the leader, but no controller or broker \
+         has ever registered. This means that none of them can reach the address that the leader \
+         advertises, often because a hostname did not resolve when they started. The data on disk \
+         is intact.",
+    advice:
+        "Restart the controllers one at a time, then the brokers. If that does not help, search \
+         the controllers' server logs for ControllerRegistrationManager, and check that their \
+         hostnames resolve. Do not reformat or delete anything.",
     kafka_references: "ControllerRegistrationManager, BrokerLifecycleManager",
 });
 
@@ -40,10 +41,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         && failed_starts::failed_start_elections(context).is_empty()
     {
         let duration = HumanDuration(activity.total_uptime_ms());
-        violations.set_summary_if_one(format!(
-            "no controller and no broker has registered in {duration}"
-        ));
-        let detail = format!("leads as node {}, for {duration}", leader.leader);
+        violations
+            .set_summary_if_one(format!("no controller or broker has registered in {duration}"));
+        let detail = format!("node {} has been the leader for {duration}", leader.leader);
         violations.add(Id::EpochLeader(leader.epoch), leader.record, detail);
     }
 }

@@ -6,8 +6,8 @@ pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State
         "ACL(s) {refers|refer} to {a topic or token that does|topics or tokens that do} not exist",
     ),
     meaning:
-        "ACLs survive the deletion of a topic, and apply to any later topic with the same name. \
-         They may also have been created ahead of the topic.",
+        "ACLs are not deleted along with a topic, and they apply to any new topic with the same \
+         name. They may also have been created before the topic on purpose.",
     advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",
     kafka_references: "AclControlManager, ReplicationControlManager.deleteTopic",
 });

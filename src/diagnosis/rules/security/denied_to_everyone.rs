@@ -1,16 +1,16 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Check::State(check), {
-    title: "ACLs that shut everyone out",
+    title: "ACLs that lock everyone out",
     summary: SummaryTemplate::WithCount(
-        "ACL(s) {denies|deny} everyone every operation on a whole resource type",
+        "ACL(s) {denies|deny} all users every operation on an entire resource type",
     ),
     meaning:
-        "DENY overrides ALLOW. With this ACL only super users can access resources of this type, \
-         and ALLOW ACLs on them have no effect.",
+        "DENY takes precedence over ALLOW. With this ACL in place, only super users can access \
+         resources of this type, and ALLOW ACLs on them have no effect.",
     advice:
-        "Unless this is intended, remove it with kafka-acls.sh. Access is denied by default as \
-         long as allow.everyone.if.no.acl.found is false.",
+        "Unless this is intended, remove the ACL with kafka-acls.sh. Access is already denied by \
+         default as long as allow.everyone.if.no.acl.found is false.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
 });
 

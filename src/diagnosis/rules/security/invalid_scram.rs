@@ -2,18 +2,18 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::codes::ScramMechanism;
 
 pub(crate) const RULE: Rule = rule!("invalid-scram", Severity::Warning, Check::State(check), {
-    title: "SCRAM credentials that are weak or unusable",
+    title: "Weak or unusable SCRAM credentials",
     summary: SummaryTemplate::WithCount("SCRAM credential(s) {is|are} weak or unusable"),
     meaning:
-        "Kafka accepts no fewer than 4096 iterations: with fewer, passwords are guessed faster \
-         from a copy of this log. A key must have 32 bytes for SHA-256 and 64 bytes for SHA-512, \
-         or no password matches it. Nobody can log in with an unknown mechanism, and no tool \
-         lists it. A broker that starts stops reading credentials at the first unknown mechanism, \
-         so other users cannot log in there either. The next snapshot writes the mechanism as 0, \
-         which merges a user's unknown credentials.",
+        "Kafka requires at least 4096 iterations. With fewer, passwords are easier to crack from a \
+         copy of this log. Keys must be 32 bytes for SHA-256 and 64 bytes for SHA-512, or no \
+         password can match. A credential with an unknown mechanism cannot be used, and no tool \
+         lists it. On startup, a broker stops loading credentials at the first unknown mechanism, \
+         so other users cannot authenticate to it either. The next snapshot writes the mechanism \
+         as 0, which merges all of a user's unknown credentials.",
     advice:
-        "Set the password again with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512 and \
-         4096 iterations or more. Nothing removes a credential with an unknown mechanism.",
+        "Reset the password with kafka-configs.sh, using SCRAM-SHA-256 or SCRAM-SHA-512 and at \
+         least 4096 iterations. There is no way to remove a credential with an unknown mechanism.",
     kafka_references:
         "ScramMechanism, ScramControlManager, ScramSaslServer.verifyClientProof, ScramImage, \
          ScramPublisher",

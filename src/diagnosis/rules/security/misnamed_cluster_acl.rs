@@ -4,15 +4,15 @@ pub(crate) const RULE: Rule = rule!("misnamed-cluster-acl",
     Severity::Warning, Check::State(check), {
     title: "Cluster ACLs with the wrong resource name",
     summary: SummaryTemplate::WithCount(
-        "cluster ACL(s) never {matches|match}, because {its|their} resource name(s) {is|are} wrong",
+        "cluster ACL(s) {has|have} the wrong resource name and never {matches|match}",
     ),
     meaning:
-        "For cluster operations the authorizer always uses the name kafka-cluster, whatever the \
-         cluster is called or what its id is. An ACL with another name neither allows nor denies \
-         anything.",
+        "The authorizer always uses the resource name kafka-cluster for cluster operations, \
+         regardless of the cluster's name or ID. An ACL with any other name neither allows nor \
+         denies anything.",
     advice:
-        "Add it again for the name kafka-cluster, which the option --cluster of kafka-acls.sh \
-         does, and remove this one.",
+        "Recreate the ACL with the --cluster option of kafka-acls.sh, which uses the name \
+         kafka-cluster, and remove this one.",
     kafka_references: "Resource.CLUSTER_NAME, StandardAuthorizerData",
 });
 

@@ -2,16 +2,14 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::State;
 
 pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning, CHECK, {
-    title: "SCRAM users that were given to --add-scram, but do not exist",
-    summary: SummaryTemplate::WithCount(
-        "SCRAM user(s) given to --add-scram {does|do} not exist",
-    ),
+    title: "SCRAM users that were passed to --add-scram but do not exist",
+    summary: SummaryTemplate::WithCount("SCRAM user(s) passed to --add-scram {does|do} not exist"),
     meaning:
-        "Only the first leader of a cluster writes its bootstrap.checkpoint to the log. A user \
-         given to --add-scram on another node, or at a later time, is silently ignored. If the \
-         beginning of the log is gone, the user may also have been deleted, and this is only a \
+        "Only a cluster's first leader writes its bootstrap.checkpoint to the log. A user passed \
+         to --add-scram on another node, or at a later time, is silently ignored. If the start of \
+         the log is no longer available, the user may simply have been deleted, so this is only a \
          note.",
-    advice: "Create the user with kafka-configs.sh. Formatting again does not help.",
+    advice: "Create the user with kafka-configs.sh. Reformatting will not help.",
     kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
 });
 
@@ -47,12 +45,12 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         let mut deleted = kept.changes.iter().filter_map(|(_, change)| deleted_auth_record(change));
         if !image.scram().contains_key(key) && !deleted.any(is_user) {
             violations.set_summary_if_one(format!(
-                "the SCRAM user {user} was given to --add-scram, but does not exist"
+                "SCRAM user {user} was passed to --add-scram but does not exist"
             ));
             violations.add(
                 Id::Scram(*mechanism, user.clone()),
                 None,
-                "only in this node's bootstrap.checkpoint",
+                "exists only in this node's bootstrap.checkpoint",
             );
         }
     }

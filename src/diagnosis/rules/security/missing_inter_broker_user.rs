@@ -7,17 +7,17 @@ use std::sync::LazyLock;
 
 pub(crate) const RULE: Rule = rule!("missing-inter-broker-user",
     Severity::Error, Check::State(check), {
-    title: "SCRAM users that brokers log in with, but that do not exist",
+    title: "Missing SCRAM users that brokers authenticate as",
     summary: SummaryTemplate::WithCount(
-        "SCRAM user(s) that brokers log in with {does|do} not exist",
+        "SCRAM user(s) that brokers authenticate as {does|do} not exist",
     ),
     meaning:
-        "A broker's server.properties names this user for its connections to other brokers or to \
-         the controllers. The metadata has no credential for that user and mechanism. Open \
-         connections keep working, so replication may stop only at the next restart.",
+        "A broker's server.properties specifies this user for connections to other brokers or to \
+         the controllers, but the metadata has no credential for that user and mechanism. Existing \
+         connections keep working, so replication may not stop until the next restart.",
     advice:
-        "Create the credential with kafka-configs.sh, with the password in server.properties. \
-         Restart no broker before that.",
+        "Create the credential with kafka-configs.sh, using the password from server.properties. \
+         Do not restart any broker until then.",
     kafka_references: "ScramPublisher, sasl.mechanism.inter.broker.protocol, KIP-900",
 });
 
@@ -42,13 +42,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     for ((mechanism, user), brokers) in missing {
         violations.set_summary_if_one(format!(
-            "brokers log in as {user}, but that user has no {} credential",
+            "inter-broker user {user} has no {} credential",
             ScramMechanism(mechanism).display_name()
         ));
         let detail = format!("needed by {}", join_with_noun("broker", &brokers));
         violations.add(Id::Scram(mechanism, user), None, detail);
     }
-    violations.set_kafka_behavior("keeps the open connections between nodes, and refuses new ones");
+    violations.set_kafka_behavior(
+        "Existing connections between nodes keep working, but new ones are rejected.",
+    );
     // A single broker replicates nothing.
     if context.registered_brokers().count() == 1 {
         violations.set_severity(Severity::Warning);

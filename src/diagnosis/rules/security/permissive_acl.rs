@@ -2,16 +2,17 @@ use crate::diagnosis::rules::framework::*;
 use crate::model::access::is_harmless_operation;
 
 pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::State(check), {
-    title: "ACLs that let everyone in everywhere",
+    title: "ACLs that grant everyone broad access",
     summary: SummaryTemplate::WithCount(
-        "ACL(s) {grants|grant} everyone more than DESCRIBE on a whole resource type",
+        "ACL(s) {grants|grant} all users more than DESCRIBE on an entire resource type",
     ),
     meaning:
-        "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). Reported \
-         when it grants more than DESCRIBE on the cluster or on all resources of a type. Anyone \
-         with ALTER on the cluster can grant themselves any permission.",
+        "User:* matches every user, including unauthenticated ones (User:ANONYMOUS). This is \
+         reported when an ACL grants it more than DESCRIBE on the cluster or on all resources of a \
+         type. Anyone with ALTER on the cluster can grant themselves any permission.",
     advice:
-        "Find out who needs it, grant it to them by name, and remove this one with kafka-acls.sh.",
+        "Find out who needs this access, grant it to them by name, and remove this ACL with \
+         kafka-acls.sh.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
 });
 

@@ -1,15 +1,15 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State(check), {
-    title: "ACLs that are shadowed by a broader one",
-    summary: SummaryTemplate::WithCount("ACL(s) {is|are} shadowed by {another one|other ones}"),
+    title: "ACLs that are shadowed by a broader ACL",
+    summary: SummaryTemplate::WithCount("ACL(s) {is|are} shadowed by {a broader ACL|broader ACLs}"),
     meaning:
-        "A broader ACL covers the same principal and resource. It either grants the same or \
+        "A broader ACL covers the same principal and resource. It either grants the same access or \
          denies what this one allows, and DENY always wins. A shadowed ALLOW may still imply \
          DESCRIBE.",
     advice:
-        "If the broader ACL is intended, remove the narrow one with kafka-acls.sh. If access is \
-         denied by mistake, remove or narrow the DENY.",
+        "If the broader ACL is intended, remove the narrower one with kafka-acls.sh. If access is \
+         being denied by mistake, remove or narrow the DENY.",
     kafka_references: "StandardAuthorizerData.authorize",
 });
 

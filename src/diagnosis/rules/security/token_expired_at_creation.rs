@@ -8,10 +8,11 @@ pub(crate) const RULE: Rule = rule!("token-expired-at-creation",
         "delegation token(s) expired before {it was|they were} issued",
     ),
     meaning:
-        "Nobody could ever log in with them: the requested lifetime was too short or negative, \
-         or the clocks of the controllers differ.",
-    advice: "Compare the clocks of the controllers, and delegation.token.expiry.time.ms with \
-         delegation.token.max.lifetime.ms on each. Then create the token again with \
+        "These tokens could never be used. Either the requested lifetime was too short or \
+         negative, or the controllers' clocks are skewed.",
+    advice:
+        "Check the controllers' clocks, and compare delegation.token.expiry.time.ms with \
+         delegation.token.max.lifetime.ms on each one. Then recreate the token with \
          kafka-delegation-tokens.sh.",
     kafka_references: "DelegationTokenControlManager.createDelegationToken, KAFKA-17315",
 });

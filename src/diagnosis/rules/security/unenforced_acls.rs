@@ -4,10 +4,11 @@ pub(crate) const RULE: Rule = rule!("unenforced-acls", Severity::Info, Check::St
     title: "Brokers without an authorizer in a cluster that has ACLs",
     summary: SummaryTemplate::WithNames("broker", "{has|have} no authorizer to enforce the ACLs"),
     meaning:
-        "The ACLs stay in the metadata when the authorizer is switched off, but every client may \
-         then do everything. Only checked with a broker's server.properties.",
+        "ACLs stay in the metadata when the authorizer is disabled, but they are not enforced, so \
+         any client can do anything. This is only checked if a broker's server.properties is \
+         available.",
     advice:
-        "If that is not intended, set authorizer.class.name and super.users on all brokers and \
+        "If this is not intended, set authorizer.class.name and super.users on all brokers and \
          controllers.",
     kafka_references: "authorizer.class.name, StandardAuthorizer",
 });

@@ -7,12 +7,13 @@ pub(crate) const RULE: Rule = rule!("unmatched-acl-host", Severity::Warning, Che
         "ACL(s) {has a host|have hosts} that never {matches|match} a client",
     ),
     meaning:
-        "Kafka compares the host of an ACL with the address of the client, as Java writes it: a \
-         host name never matches, nor does a short form of an IPv6 address. Such a DENY has no \
-         effect. Ranges (10.0.0.0/8) are matched by brokers of 4.4 and later, and may be added \
-         from metadata.version 4.4-IV1 (32) on: an older range takes effect with the upgrade.",
+        "Kafka compares an ACL's host with the client's IP address as Java formats it, so \
+         hostnames and abbreviated IPv6 addresses never match. A DENY with such a host has no \
+         effect. CIDR ranges (10.0.0.0/8) are matched by Kafka 4.4 and later, and can be added \
+         with metadata.version 4.4-IV1 (32) or later. A range that was added earlier takes effect \
+         when you upgrade.",
     advice:
-        "Add an ACL with the address that the authorizer's log shows, and remove this one with \
+        "Add an ACL with the address shown in the authorizer log, and remove this one with \
          kafka-acls.sh.",
     kafka_references: "StandardAuthorizerData.findResult, CidrUtils",
 });

@@ -3,16 +3,16 @@ use crate::diagnosis::rules::framework::*;
 pub(crate) const RULE: Rule = rule!("untyped-principal", Severity::Error, Check::State(check), {
     title: "ACLs whose principal has no type",
     summary: SummaryTemplate::WithCount(
-        "ACL(s) {has a principal|have principals} without a type, so requests for {its \
-         resource|their resources} fail",
+        "ACL(s) with no principal type {causes|cause} requests for {its resource|their resources} \
+         to fail",
     ),
     meaning:
-        "A principal is a type and a name, as in User:alice. Without the colon the authorizer \
-         throws an exception, so every request for the resource fails, except for super users. \
-         Kafka's own tools refuse such an ACL: something else wrote it.",
+        "A principal consists of a type and a name, as in User:alice. Without the colon, the \
+         authorizer throws an exception, so every request for the resource fails, except those \
+         from super users. Kafka's own tools reject such an ACL, so something else wrote it.",
     advice:
-        "Remove the ACL with kafka-acls.sh as a super user, and add it again with User: before \
-         the name.",
+        "As a super user, remove the ACL with kafka-acls.sh, and add it again with the User: \
+         prefix.",
     kafka_references: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
 });
 

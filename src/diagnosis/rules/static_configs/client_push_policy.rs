@@ -7,8 +7,8 @@ pub(crate) const RULE: Rule = rule!("client-push-policy", Severity::Warning, Che
     ),
     meaning:
         "Clients can push their configs to brokers that set client.configs.policy.class.name (a \
-         draft). If brokers differ in this setting, the result depends on which broker a client \
-         connects to.",
+         draft feature). If this setting differs between brokers, the result depends on which \
+         broker a client connects to.",
     advice: "Set client.configs.policy.class.name to the same value on every broker.",
     kafka_references: "client.configs.policy.class.name",
 });
@@ -38,7 +38,7 @@ pub(super) fn report_outliers(
     let Some((count, common)) = counts.max() else { return };
     for (broker, value) in values.iter().filter(|(_, value)| value.as_deref() != Some(common)) {
         let detail = format!(
-            "it is {}, but on {} it is {common}",
+            "{} here, but {common} on {}",
             value.as_deref().unwrap_or("not set"),
             other_brokers(count)
         );

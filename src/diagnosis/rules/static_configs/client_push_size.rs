@@ -9,9 +9,9 @@ pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check
         "broker", "{has|have} a different size limit for client configs",
     ),
     meaning:
-        "A client whose configs exceed client.configs.max.bytes (a draft) gets CONFIG_TOO_LARGE \
-         from some brokers but not from others. Only brokers with a client config policy are \
-         compared.",
+        "A client whose configs exceed client.configs.max.bytes (a draft feature) gets \
+         CONFIG_TOO_LARGE from some brokers but not from others. Only brokers with a client config \
+         policy are compared.",
     advice: "Set client.configs.max.bytes to the same value on every broker.",
     kafka_references: "client.configs.max.bytes",
 });

@@ -6,19 +6,19 @@ use crate::log::ServerProperties;
 use crate::model::effective_configs::EffectiveConfigs;
 
 pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check::State(check), {
-    title: "Settings in which the server.properties of the nodes must agree, but do not",
+    title: "Settings in server.properties that must match across nodes but do not",
     summary: SummaryTemplate::WithCount(
-        "setting(s) in server.properties {differs|differ} between nodes that must agree",
+        "setting(s) in server.properties must match across nodes but {does|do} not",
     ),
     meaning:
-        "What the cluster allows then depends on which controller is active, or on which broker \
-         a client reaches. A setting that only controllers read has no effect in a broker's file. \
-         Only such settings are compared, and only if no dynamic config overrides them. Also \
-         checked are the protocol of the controller listener, the addresses between brokers, the \
-         heartbeat interval, and log.dirs that only some nodes set.",
+        "When these settings differ, the cluster's behavior depends on which controller is active \
+         or which broker a client connects to. A setting that only controllers read has no effect \
+         in a broker's file. Only settings that must match are compared, and only if no dynamic \
+         config overrides them. This rule also checks the controller listener's protocol, \
+         inter-broker addresses, the heartbeat interval, and whether only some nodes set log.dirs.",
     advice:
-        "Give these nodes the same value, and restart those that change, one at a time. \
-         `kraftlens list PATH config-differences` shows all differences.",
+        "Set the same value on all of these nodes, and restart the changed nodes one at a time. To \
+         see all differences, run `kraftlens list PATH config-differences`.",
     kafka_references: "ControllerServer, BrokerServer, KafkaConfigSchema",
 });
 
@@ -80,7 +80,8 @@ fn check_inter_broker_listener(context: &Context<'_>, violations: &mut Violation
         }
         if !lacking.is_empty() {
             let others = join_with_noun("broker", &lacking);
-            let detail = format!("{listener} on broker {id}, but that is no listener of {others}");
+            let detail =
+                format!("{listener} on broker {id}, but there is no such listener on {others}");
             violations.set_summary_if_one(format!("broker {id} cannot replicate from {others}"));
             add_key(KEY, detail, violations);
             return true;
@@ -140,12 +141,12 @@ fn report(
     let effect = match reader {
         ConfigReader::Brokers => "each broker uses its own value",
         ConfigReader::Controllers | ConfigReader::ControllersForNewTopics => {
-            "the value of the active controller counts"
+            "the active controller's value applies"
         }
         ConfigReader::AllNodes => "brokers and controllers each use their own value",
     };
 
-    violations.set_summary_if_one(format!("the nodes have different values for {key}"));
+    violations.set_summary_if_one(format!("{key} differs between nodes"));
     add_key(key, format!("{values}; {effect}"), violations);
 }
 

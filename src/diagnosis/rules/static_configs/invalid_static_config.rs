@@ -4,14 +4,14 @@ use crate::kafka::releases::Release;
 
 pub(crate) const RULE: Rule = rule!("invalid-static-config",
     Severity::Warning, Check::State(check), {
-    title: "Reported static configs with a value that Kafka refuses",
+    title: "Reported static configs with invalid values",
     summary: SummaryTemplate::WithCount(
-        "static config(s) {has a value|have values} with which Kafka does not start",
+        "static config(s) {has a value|have values} that would prevent Kafka from starting",
     ),
     meaning:
-        "The broker reported a value that its release refuses in server.properties, and so do \
-         later ones. Either it runs a modified build, or its next start fails. `kraftlens \
-         preflight` finds the values that only a newer release refuses.",
+        "The broker reported a value that its own release, and every later one, rejects in \
+         server.properties. Either it runs a modified build, or it would fail to restart. Use \
+         `kraftlens preflight` to find values that only a newer release rejects.",
     advice: "Correct the value in the broker's server.properties before you restart it.",
     kafka_references: "ConfigDef.parse, RegisterBrokerRecord, KIP-1326",
 });

@@ -1,17 +1,18 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("no-static-configs", Severity::Info, Check::State(check), {
-    title: "Brokers that do not report their configuration files while others do",
+    title: "Brokers that do not report their static configs while others do",
     summary: SummaryTemplate::WithNames(
-        "broker", "{does|do} not report {its|their} configuration file(s) while others do",
+        "broker", "{does|do} not report static configs while other brokers do",
     ),
     meaning:
-        "They registered below version 5 of RegisterBrokerRecord (a draft), because their \
-         software does not know it or because they have not registered since metadata.version \
-         allowed it. Only their files say what they run with.",
+        "These brokers registered with a RegisterBrokerRecord older than version 5 (a draft), \
+         either because their release does not support it or because they have not re-registered \
+         since metadata.version allowed it. Their static configs can only be found in their \
+         server.properties.",
     advice:
-        "Upgrade or restart them. Until then pass their file with --server-properties to see \
-         their effective configs.",
+        "Upgrade or restart these brokers. Until then, pass their config file with \
+         --server-properties to see their effective configs.",
     kafka_references: "RegisterBrokerRecord",
 });
 

@@ -3,17 +3,17 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::is_evident_secret;
 
 pub(crate) const RULE: Rule = rule!("reported-secret", Severity::Warning, Check::State(check), {
-    title: "Secrets among the static configs that brokers report",
+    title: "Secrets in the static configs that brokers report",
     summary: SummaryTemplate::WithCount(
-        "secret(s) {is|are} among the static configs that brokers report",
+        "secret(s) {is|are} exposed in the static configs that brokers report",
     ),
     meaning:
-        "A broker must report a sensitive config without its value. This one did not, so the \
-         secret is in the metadata log and the snapshots of every node, and in their backups. \
-         Secrets in a file given with --server-properties are no problem.",
+        "Brokers must omit the value when they report a sensitive config. This one did not, so the \
+         secret is now in every node's metadata log and snapshots, and in any backups of them. \
+         Secrets in a file passed with --server-properties are not affected.",
     advice:
-        "Find out which build or plugin reports the value, and stop that first. Then change the \
-         secret, because the old records keep it.",
+        "First find the build or plugin that reports the value, and stop it from doing so. Then \
+         rotate the secret, because the old records still contain it.",
     kafka_references: "RegisterBrokerRecord, KIP-1326",
 });
 

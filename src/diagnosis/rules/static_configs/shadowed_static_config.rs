@@ -3,17 +3,17 @@ use crate::kafka::configs::definition;
 use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
-    title: "Static configs that a dynamic config overrides",
+    title: "Static configs overridden by a dynamic config",
     summary: SummaryTemplate::WithCount(
         "static config(s) {is|are} overridden by {a dynamic config|dynamic configs}",
     ),
     meaning:
         "A dynamic config overrides server.properties, even after a restart, so editing the file \
-         has no effect. Reported when the file's value is neither Kafka's default nor what most \
-         other brokers use.",
+         has no effect. This is reported when the value in the file is neither Kafka's default nor \
+         the value that most other brokers use.",
     advice:
-        "Keep one of the two. To make the file apply again, delete the dynamic config with \
-         kafka-configs.sh.",
+        "Keep only one of the two. To use the value in server.properties, delete the dynamic \
+         config with kafka-configs.sh.",
     kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord",
 });
 
@@ -61,16 +61,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 per_broker.insert((broker, key.clone()));
                 "its dynamic config"
             } else {
-                "the dynamic cluster default"
+                "the cluster-wide default"
             };
-            let detail = format!("{value}; the effective value is {effective_value}, {by}");
+            let detail =
+                format!("set to {value}, but the effective value is {effective_value}, from {by}");
             violations.add(Id::StaticConfig(broker, key.clone()), reported.record, detail);
         }
     }
-    violations.add_fix_per_object("to make the file apply", |id| {
+    violations.add_fix_per_object("if you want server.properties to apply", |id| {
         let Id::StaticConfig(broker, key) = id else { return None };
         let name = per_broker.contains(&(*broker, key.clone())).then(|| broker.to_string());
         let change = ConfigChange::delete("brokers", name.as_deref(), key);
-        Some((format!("delete the dynamic {key}"), AdminCommand::AlterConfigs(change)))
+        Some((format!("delete the dynamic config {key}"), AdminCommand::AlterConfigs(change)))
     });
 }

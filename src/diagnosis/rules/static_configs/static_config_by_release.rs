@@ -9,11 +9,11 @@ pub(crate) const RULE: Rule = rule!("static-config-by-release",
         "config(s) {differs|differ} only between brokers on different releases",
     ),
     meaning:
-        "Brokers on the same release agree, so the difference comes from the software, usually a \
-         new default. A broker's release is inferred from the highest metadata.version it \
-         supports.",
+        "Brokers on the same release have the same value, so the difference comes from the release \
+         itself, usually a new default. A broker's release is inferred from the highest \
+         metadata.version it supports.",
     advice:
-        "Nothing, if you are in the middle of an upgrade. If a value must not change, set it in \
+        "No action is needed during an upgrade. If a value must not change, set it explicitly in \
          server.properties.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
 });
@@ -31,7 +31,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let Some((_, newest)) = known.last() else { continue };
         if known.iter().any(|(_, group)| group.value != newest.value) {
             let values = known.iter().map(|(level, group)| {
-                format!("{} on brokers up to {}", group.value, MetadataVersionText(*level))
+                format!(
+                    "{} on brokers that support up to {}",
+                    group.value,
+                    MetadataVersionText(*level)
+                )
             });
             let broker = newest.brokers[0];
             let detail = values.collect::<Vec<_>>().join(", ");

@@ -5,17 +5,17 @@ use crate::model::effective_configs::topic_config_override;
 
 pub(crate) const RULE: Rule = rule!("tiered-storage-mismatch",
     Severity::Warning, Check::State(check), {
-    title: "Nodes on which tiered storage is off, although the cluster uses it",
+    title: "Nodes with tiered storage disabled in a cluster that uses it",
     summary: SummaryTemplate::WithNames(
-        "node", "{has|have} tiered storage switched off, although the cluster uses it",
+        "node", "{has|have} tiered storage disabled even though the cluster uses it",
     ),
     meaning:
-        "The active controller checks topic configs against its own server.properties. If tiered \
-         storage is off there, it refuses remote.storage.enable=true, with a message that blames \
-         the broker. A broker on which it is off cannot serve tiered topics.",
+        "The active controller validates topic configs against its own server.properties. If \
+         tiered storage is disabled there, it rejects remote.storage.enable=true with an error \
+         that blames the broker. A broker with tiered storage disabled cannot serve tiered topics.",
     advice:
-        "Set remote.log.storage.system.enable=true on all controllers and brokers. A changed file \
-         counts only after a restart.",
+        "Set remote.log.storage.system.enable=true on all controllers and brokers. The change only \
+         takes effect after a restart.",
     kafka_references: "ControllerConfigurationValidator, LogConfig.validate, KIP-405",
 });
 
@@ -35,13 +35,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     for (id, file) in &off {
         let node = if file.is_broker() { Id::Broker(*id) } else { Id::Controller(*id) };
-        violations.add(node, None, format!("its file lacks {KEY}=true, but {sign}"));
+        violations.add(
+            node,
+            None,
+            format!("its server.properties does not set {KEY}=true, but {sign}"),
+        );
     }
 
     if off.iter().any(|(_, file)| file.is_controller()) {
         violations.set_kafka_behavior(
-            "refuses remote.storage.enable=true, because the active controller checks topics \
-             against its own file",
+            "Kafka would reject remote.storage.enable=true, because the active controller \
+             validates topics against its own server.properties.",
         );
     }
     let nodes = if is_off_on_broker { "brokers and controllers" } else { "controllers" };
@@ -60,7 +64,7 @@ fn is_off(file: &ServerProperties) -> bool {
 fn find_sign_of_use(context: &Context<'_>, is_off_on_broker: bool) -> Option<String> {
     for (id, file) in context.configs_by_node() {
         if file.is_broker() && file.get(KEY).is_some_and(is_true) {
-            return Some(format!("broker {id} has it"));
+            return Some(format!("broker {id} sets it"));
         }
     }
     for broker in context.registered_brokers() {

@@ -9,11 +9,12 @@ pub(crate) const RULE: Rule = rule!("topic-name-collision",
         "{has a name that collides with another topic's|have names that collide with other topics}",
     ),
     meaning:
-        "Metric names do not distinguish a period from an underscore, so both topics report \
-         under one name. Kafka refuses to create the second topic, so these were created some \
+        "Metric names do not distinguish between periods and underscores, so both topics report \
+         under the same name. Kafka refuses to create the second topic, so these were created some \
          other way.",
-    advice: "The metrics of these topics are mixed. Move the data of one to a topic with \
-         another name.",
+    advice:
+        "To separate their metrics, move the data from one of the topics to a topic with a \
+         different name.",
     kafka_references: "Topic.unifyCollisionChars, ReplicationControlManager.createTopics",
 });
 

@@ -5,10 +5,10 @@ pub(crate) const RULE: Rule = rule!("unreplicated-offsets",
     title: "Internal topics with a single replica",
     summary: SummaryTemplate::WithNames("topic", "{has|have} only one replica"),
     meaning:
-        "Consumer groups and transactions stop while the broker with their partition is down, \
-         however well the other topics are replicated. This is a warning if other topics are \
-         replicated and one broker holds all partitions. Clusters with a single broker are not \
-         checked.",
+        "Consumer groups and transactions are unavailable while the broker that hosts their \
+         partition is down, no matter how well other topics are replicated. This is a warning if \
+         other topics are replicated and one broker hosts all the partitions. Single-broker \
+         clusters are not checked.",
     advice:
         "Add replicas with kafka-reassign-partitions.sh. Changing \
          offsets.topic.replication.factor does not affect an existing topic.",
@@ -37,10 +37,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 if image.topics().iter().any(|other| is_replicated(other)) {
                     violations.set_severity(Severity::Warning);
                 }
-                format!("its clients stop whenever broker {broker} is down")
+                format!("its clients stall whenever broker {broker} is down")
             }
             brokers => format!(
-                "some of its clients stop whenever one of brokers {} is down",
+                "some of its clients stall whenever one of brokers {} is down",
                 join_and(brokers)
             ),
         };

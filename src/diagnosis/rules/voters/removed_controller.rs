@@ -1,17 +1,16 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Check::State(check), {
-    title: "The disk of a controller that is no longer a voter",
+    title: "A controller that is no longer a voter",
     summary: SummaryTemplate::WithCount("controller(s) {is|are} no longer {a voter|voters}"),
     meaning:
-        "The node was removed from the voters, and its own log records this. In a dynamic quorum \
-         it only follows the leader when it starts, and registers again: upgrades are then \
-         refused until it supports them. In a static quorum it asks for votes, as long as its own \
-         file has it in controller.quorum.voters.",
+        "The node's own log shows that it was removed from the voters. In a dynamic quorum, it \
+         would start as an observer and re-register, and Kafka would then reject any upgrade that \
+         it does not support. In a static quorum, it would keep requesting votes as long as it is \
+         listed in its own controller.quorum.voters.",
     advice:
-        "Leave the node off. To make it a voter again, add it with \
-         kafka-metadata-quorum.sh; in a static quorum change controller.quorum.voters on every \
-         node.",
+        "Keep the node shut down. To make it a voter again, add it with kafka-metadata-quorum.sh \
+         or, in a static quorum, change controller.quorum.voters on every node.",
     kafka_references: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
 });
 
@@ -36,21 +35,20 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last + 1));
     let Some((record, _)) = removed else { return };
-    let removed = format!("removed {}", context.format_at(*record));
-    violations.set_full_summary_if_one(format!(
-        "controller {node} is no longer a voter: it was {removed}"
-    ));
-    violations.add(Id::Voter(node.0), *record, removed);
+    let time = context.format_at(*record);
+    violations
+        .set_full_summary_if_one(format!("controller {node} was removed from the voters {time}"));
+    violations.add(Id::Voter(node.0), *record, format!("removed {time}"));
     let (if_started, rejoin) = if is_dynamic {
-        let add = Fix::new("start it, then run this on it")
+        let add = Fix::new("start it, then run this command on it")
             .with_nodes_to_start([node])
             .command(context.admin_command(AdminCommand::AddController));
-        ("if it starts, it only follows the leader, and registers again", add)
+        ("If started, it would only be an observer, and would re-register", add)
     } else {
         let edit =
             Fix::new("stop all controllers, and give every node the same controller.quorum.voters");
-        ("if it starts with its old controller.quorum.voters, it asks for votes", edit)
+        ("If started with its old controller.quorum.voters, it would request votes", edit)
     };
-    violations.add_fix(format!("leave node {node} off: {if_started}"));
-    violations.add_fix_when("to make it a voter again", rejoin);
+    violations.add_fix(format!("keep node {node} shut down. {if_started}"));
+    violations.add_fix_when("if you want it to be a voter again", rejoin);
 }

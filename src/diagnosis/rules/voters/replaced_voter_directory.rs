@@ -2,21 +2,21 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("replaced-voter-directory",
     Severity::Error, Check::State(check), {
-    title: "A metadata directory that is not the voter's",
+    title: "A metadata directory that does not match its voter",
     summary: SummaryTemplate::WithCount(
-        "metadata {directory does|directories do} not have the directory.id(s) of {its \
+        "metadata {directory does|directories do} not match the directory.id(s) of {its \
          voter|their voters}",
     ),
     meaning:
-        "In a dynamic quorum a voter is identified by its node id and directory id. On another \
-         disk the node is only an observer, and the quorum has one vote less than it seems. The \
-         disk was replaced, formatted again, or put into the wrong machine.",
+        "In a dynamic quorum, a voter is identified by its node ID and directory ID. With a \
+         different directory, the node is only an observer, so the quorum has one vote fewer than \
+         it appears to. The disk was replaced, reformatted or attached to the wrong machine.",
     advice:
-        "If the directory.id belongs to another voter, put the disks back into their machines. \
-         Otherwise, while the other voters have a leader, remove the old voter and add this node \
-         with kafka-metadata-quorum.sh. Without a leader both commands time out. If the missing \
-         voters never come back, run `kraftlens audit` on the directories of all nodes together, \
-         and follow its plan.",
+        "If the directory.id belongs to another voter, move the disks back to their original \
+         machines. Otherwise, while the other voters have a leader, remove the old voter and add \
+         this node with kafka-metadata-quorum.sh. Both commands time out if there is no leader. If \
+         the missing voters are not coming back, run `kraftlens audit` on the directories of all \
+         nodes together, and follow its steps.",
     kafka_references: "VoterSet.isVoter, ReplicaKey, KIP-853",
 });
 
@@ -33,34 +33,35 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             None => "no directory.id".to_owned(),
         };
         let owner = set.voters.iter().find(|other| Some(other.directory_id) == directory);
-        let detail = format!("{on_disk} here, {} among the voters", voter.directory_id);
+        let detail = format!("has {on_disk} on disk, but {} in the voter set", voter.directory_id);
         violations.add(Id::Voter(node.0), set.record, detail);
         if let Some(owner) = owner {
             violations.set_summary_if_one(format!(
-                "node {node} has the disk of voter {}, so it has no vote",
+                "node {node} cannot vote because it has voter {}'s metadata directory",
                 owner.id
             ));
             let action = format!(
-                "put the disk back into the machine of node {}, and find that of node {node}",
+                "move the disk back to node {}, and find the one that belongs to node {node}",
                 owner.id
             );
             return violations.add_fix(action);
         }
         if directory.is_none() {
-            violations
-                .set_summary_if_one(format!("node {node} has no directory.id, so it has no vote"));
+            violations.set_summary_if_one(format!(
+                "node {node} cannot vote because it has no directory.id"
+            ));
             let action = format!(
-                "write directory.id={} into its meta.properties before it starts",
+                "add directory.id={} to its meta.properties before you start it",
                 voter.directory_id
             );
             return violations.add_fix(action);
         }
         violations.set_summary_if_one(format!(
-            "node {node} does not have the disk that voter {node} registered, so it has no vote"
+            "node {node} cannot vote because its directory.id does not match the voter set"
         ));
         violations.add_fix_when(
             Fix::WHEN_NO_LEADER,
-            "run `kraftlens audit` on all voters together, and follow its plan",
+            "run `kraftlens audit` on all voters together, and follow its steps",
         );
         let remove = context.admin_command(AdminCommand::RemoveController {
             id: node,
@@ -71,15 +72,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         );
         let add = context.admin_command(AdminCommand::AddController);
         violations.add_fix(
-            Fix::new("then run this on the node, to add it again")
+            Fix::new("add the node back by running this command on it")
                 .when(Fix::WHEN_QUORUM_HAS_LEADER)
                 .command(add),
         );
         let last_resort = format!(
-            "save a copy of the metadata directory, write directory.id={} into meta.properties, \
-             and run `kraftlens audit` again",
+            "back up the metadata directory, set directory.id={} in meta.properties, and run \
+             `kraftlens audit` again",
             voter.directory_id
         );
-        violations.add_fix_when("if the others are lost", last_resort);
+        violations.add_fix_when("if the other voters are lost", last_resort);
     }
 }

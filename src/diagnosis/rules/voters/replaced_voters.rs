@@ -2,15 +2,17 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::{Voter, VoterSet};
 
 pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check::State(check), {
-    title: "Several voters that changed at once",
-    summary: SummaryTemplate::WithCount("voter(s) changed together with others"),
+    title: "Several voters changed at once",
+    summary: SummaryTemplate::WithCount(
+        "voter(s) {was|were} added or removed in a multi-voter change",
+    ),
     meaning:
-        "Kafka adds or removes one voter at a time, so that the old and new majorities always \
-         overlap. If several change in one record, both groups may elect a leader. The record was \
-         written by hand or by a tool that restores clusters.",
+        "Kafka adds or removes one voter at a time so that the old and new majorities always \
+         overlap. If several voters change in one record, both groups could elect a leader. The \
+         record was written manually or by a cluster recovery tool.",
     advice:
-        "Make sure that no removed voter still runs with its old log. Compare the copies of all \
-         controllers (kraftlens verify) if one did.",
+        "Make sure no removed voter is still running with its old log. If one was, compare the \
+         metadata of all controllers with `kraftlens verify`.",
     kafka_references: "VoterSet.hasOverlappingMajority, KIP-853",
 });
 
@@ -34,7 +36,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let time = context.format_at(after.record);
         for (voters, detail) in [(gone, "removed"), (new, "added")] {
             for voter in voters {
-                let detail = format!("{detail} {time}, with directory {}", voter.directory_id);
+                let detail = format!("{detail} {time}, with directory ID {}", voter.directory_id);
                 violations.add(Id::Voter(voter.id.0), after.record, detail);
             }
         }

@@ -2,19 +2,20 @@ use crate::diagnosis::rules::framework::*;
 use crate::predict::upgrade::VoterSource;
 
 pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::State(check), {
-    title: "Static voters that are not the voters of the quorum",
+    title: "Static voters that do not match the quorum",
     summary: SummaryTemplate::WithCount(
         "{mismatch|mismatches} between controller.quorum.voters and the log",
     ),
     meaning:
-        "With kraft.version 1 the voters are in the log, and Raft ignores \
-         controller.quorum.voters. The controller still requires a registration for each id in it \
-         when it decides on an upgrade: one that is gone blocks every upgrade. In a static quorum \
-         nodes with different voter lists can elect two leaders. Only checked with \
-         --server-properties or --voters.",
-    advice: "In a dynamic quorum take controller.quorum.voters out of the files, and set \
-             controller.quorum.bootstrap.servers. In a static one give every node the same \
-             controller.quorum.voters: bootstrap servers alone give it no voters.",
+        "With kraft.version 1, the voters are stored in the log and Raft ignores \
+         controller.quorum.voters. However, the controller still requires a registration for every \
+         ID in that list when it validates an upgrade, so a node that is gone blocks all upgrades. \
+         In a static quorum, nodes with different voter lists can elect two leaders. This is only \
+         checked with --server-properties or --voters.",
+    advice:
+        "In a dynamic quorum, remove controller.quorum.voters from server.properties and set \
+         controller.quorum.bootstrap.servers. In a static quorum, give every node the same \
+         controller.quorum.voters, because bootstrap servers alone do not define any voters.",
     kafka_references: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
 });
 
@@ -34,7 +35,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let Some((1.., record)) = quorum.kraft_version() {
         let detail = "the quorum is dynamic, but controller.quorum.voters is still set";
         violations.add(Id::Feature(KRAFT_VERSION.into()), record, detail);
-        let fix = "take controller.quorum.voters out of the files, and set \
+        let fix = "remove controller.quorum.voters from server.properties, and set \
              controller.quorum.bootstrap.servers";
         violations.add_fix(fix);
     }
@@ -42,23 +43,24 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if quorum.voters().is_none() && in_list != voters {
         violations.set_severity(Severity::Error);
         violations.set_summary_template(SummaryTemplate::WithCount(
-            "voter(s) {differs|differ} between controller.quorum.voters and the log: older \
-             releases refuse to {start|start, and newer ones can elect two leaders}",
+            "voter(s) {differs|differ} between controller.quorum.voters and the log",
         ));
-        let restore = format!(
-            "list {} in controller.quorum.voters of every node, and nobody else",
-            join_and(&voters)
+        violations.set_kafka_behavior(
+            "Older releases would refuse to start, and newer ones could elect two leaders.",
         );
-        violations.add_fix_when("to go back", restore);
+        let restore =
+            format!("list only {} in controller.quorum.voters on every node", join_and(&voters));
+        violations.add_fix_when("if you want to undo the change", restore);
         let change = "stop all controllers, and give every node the same controller.quorum.voters. \
-             Delete the file quorum-state where it has the old voters, and nothing else. \
-             Then run `kraftlens audit` on all of them";
-        violations.add_fix_when("to change the voters", Fix::new(change).needing_outage());
+             Delete the quorum-state file wherever it lists the old voters, but do not delete \
+             anything else. Then run `kraftlens audit` on all of them";
+        violations
+            .add_fix_when("if you want to change the voters", Fix::new(change).needing_outage());
     }
     let is_registered = |id: &i32| nodes.controllers.contains_key(id);
     for id in in_list.difference(&voters) {
         let detail = if nodes.checks_controller_ranges() && !is_registered(id) {
-            "listed, but neither a voter nor registered: it blocks upgrades"
+            "listed, but neither a voter nor registered, so it blocks upgrades"
         } else {
             "listed, but not a voter"
         };

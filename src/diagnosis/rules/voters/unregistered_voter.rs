@@ -1,18 +1,20 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Check::State(check), {
-    title: "Voters that did not register",
+    title: "Voters that have not registered",
     summary: SummaryTemplate::WithCount(
         "voter(s) {is|are} not registered as {a controller|controllers}",
     ),
     meaning:
-        "From metadata.version 3.7-IV0 on every controller registers when it starts. One that \
-         has not has been down since, or cannot reach the active controller. The quorum may have \
-         lost a member without anybody noticing, and in a static quorum upgrades are refused.",
+        "With metadata.version 3.7-IV0 or later, every controller registers on startup. One that \
+         has not registered has either been down ever since or cannot reach the active controller. \
+         The quorum may have lost a member without anyone noticing, and in a static quorum Kafka \
+         rejects upgrades.",
     advice:
-        "Check whether the controller runs, and read its log to see why it does not register. If \
-         it will not come back, take it out of the voters: with kafka-metadata-quorum.sh, or in a \
-         static quorum from controller.quorum.voters in the file of every node.",
+        "Check that the controller is running, and look in its server log for why it has not \
+         registered. If it is not coming back, remove it from the voters with \
+         kafka-metadata-quorum.sh or, in a static quorum, from controller.quorum.voters on every \
+         node.",
     kafka_references: "ControllerRegistrationManager, QuorumFeatures",
 });
 
@@ -33,7 +35,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add(Id::Voter(voter.0), record, "no registration");
         }
     }
-    violations
-        .add_fix("check whether the controller runs, and in its log why it does not register");
+    violations.add_fix(
+        "check that the controller is running, and look in its server log for why it has not \
+         registered",
+    );
     add_remove_voter_fixes(context, violations, IF_NODE_GONE);
 }

@@ -6,12 +6,12 @@ pub(crate) const RULE: Rule = rule!("voter-kraft-version", Severity::Error, Chec
         "voter(s) {does|do} not support the finalized kraft.version",
     ),
     meaning:
-        "The voter set lists which levels of kraft.version each voter supports. One that does \
-         not support the current level cannot read the voter set that it is part of: it stops, \
-         and the quorum loses a member.",
+        "The voter set records which kraft.version levels each voter supports. A voter that does \
+         not support the current level cannot read the voter set, so it shuts down and the quorum \
+         loses a member.",
     advice:
-        "Upgrade the controller; when it starts it brings its entry up to date. If it will not \
-         come back, remove it from the voters.",
+        "Upgrade the controller, which updates its entry on startup. If it is not coming back, \
+         remove it from the voters.",
     kafka_references: "VoterSet.supportsVersion, UpdateVoterHandler, KIP-853",
 });
 
@@ -23,10 +23,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for voter in &set.voters {
         let (min, max) = voter.kraft_version_range;
         if !(min..=max).contains(&level) {
-            let detail = format!("kraft.version is {level}, but it supports {min} to {max}");
+            let detail = format!("kraft.version is {level}, but the voter supports {min} to {max}");
             violations.add(Id::Voter(voter.id.0), set.record, detail);
         }
     }
-    violations.add_fix("upgrade the controller; when it starts it brings its entry up to date");
+    violations.add_fix("upgrade the controller, which updates its entry on startup");
     add_remove_voter_fixes(context, violations, IF_NODE_GONE);
 }

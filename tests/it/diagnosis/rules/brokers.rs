@@ -120,7 +120,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "no-voters",
             violating: vec![kraft_version(), voters(&[])],
-            expected: &["feature kraft.version: 1 voter"],
+            expected: &["feature kraft.version: 1 no voters"],
             near_miss: vec![voters(&[])],
         },
         Example {

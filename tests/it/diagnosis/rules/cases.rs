@@ -13,7 +13,7 @@ type Expectation = (&'static str, &'static [(&'static str, &'static [&'static st
 const EXPECTED: &[Expectation] = &[
     (
         "tests/cases/partitions/elr-cleared/after-both",
-        &[("elr-min-isr", &["config min.insync.replicas of broker 0: 1 cluster default 2"])],
+        &[("elr-min-isr", &["config min.insync.replicas of broker 0: 1 cluster-wide default 2"])],
     ),
     (
         "tests/cases/configs/static-default-and-override",
@@ -22,7 +22,7 @@ const EXPECTED: &[Expectation] = &[
             ("static-config-by-release", &[]),
             (
                 "shadowed-static-config",
-                &["static config num.io.threads of broker 1: 2 4 dynamic default"],
+                &["static config num.io.threads of broker 1: 2 4 cluster-wide default"],
             ),
         ],
     ),
@@ -89,7 +89,7 @@ const EXPECTED: &[Expectation] = &[
             ),
             (
                 "returned-controller",
-                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 registered again \
+                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 re-registered \
                      2026-01-01 00:00:01"],
             ),
             ("decommissioned-twice", &[]),
@@ -111,12 +111,12 @@ const EXPECTED: &[Expectation] = &[
             (
                 "shadowed-static-config",
                 &[
-                    "static config min.insync.replicas of broker 4: 1 2 dynamic default",
+                    "static config min.insync.replicas of broker 4: 1 2 cluster-wide default",
                     "static config num.io.threads of broker 3: 4 16 dynamic",
                 ],
             ),
-            ("client-push-policy", &["broker 4: 3 org.example.PolicyÜ"]),
-            ("client-push-size", &["broker 1: 65536 2 131072"]),
+            ("client-push-policy", &["broker 4: org.example.PolicyÜ 3"]),
+            ("client-push-size", &["broker 1: 65536 131072 2"]),
             ("no-static-configs", &["broker 5: metadata.version 4.5-IV0 34"]),
             ("orphan-broker-config", &["config num.io.threads of broker 9: 9"]),
         ],

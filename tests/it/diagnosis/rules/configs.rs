@@ -98,7 +98,7 @@ pub(super) fn examples() -> Vec<Example> {
                 vec![config(4, "", "my.password", Some("hunter3"))],
             ),
             expected: &[
-                "static config my.password of broker 1: [redacted] [redacted] dynamic default",
+                "static config my.password of broker 1: [redacted] [redacted] cluster-wide default",
             ],
             near_miss: brokers(33, [secret, &[], &[]]),
         },
@@ -126,7 +126,7 @@ pub(super) fn examples() -> Vec<Example> {
                     &push(Some("org.example.Policy"), "9"),
                 ],
             ),
-            expected: &["broker 2: 2 org.example.Policy"],
+            expected: &["broker 2: org.example.Policy 2"],
             near_miss: brokers(33, [&push(None, "9"), &push(Some(""), "9"), &push(None, "9")]),
         },
         Example {
@@ -135,7 +135,7 @@ pub(super) fn examples() -> Vec<Example> {
                 33,
                 [&push(Some("P"), "9"), &push(Some("P"), "9"), &push(Some("P"), "8")],
             ),
-            expected: &["broker 3: 8 2 9"],
+            expected: &["broker 3: 8 9 2"],
             // A broker without a policy accepts no configs, so its size limit does not matter.
             near_miss: brokers(
                 33,
@@ -210,7 +210,7 @@ pub(super) fn examples() -> Vec<Example> {
                 config(8, "1", "kafka.server", Some("DEBUG")),
             ],
             expected: &[
-                "config message.format.version of topic t: gone 3.9.2",
+                "config message.format.version of topic t: removed 3.9.2",
                 "config retention.msec of topic t:",
                 "config kafka.server of broker logger 1:",
             ],
@@ -224,7 +224,7 @@ pub(super) fn examples() -> Vec<Example> {
                 config(4, "", "min.insync.replicas", Some("2")),
                 config(4, "1", "min.insync.replicas", Some("1")),
             ],
-            expected: &["config min.insync.replicas of broker 1: 1 cluster default 2"],
+            expected: &["config min.insync.replicas of broker 1: 1 cluster-wide default 2"],
             near_miss: vec![config(4, "1", "min.insync.replicas", Some("1"))],
         },
         Example {

@@ -51,7 +51,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "returned-controller",
             violating: vec![controller(3001, 3, false)],
-            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 registered again \
+            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 re-registered \
                  2023-11-14 22:13:45"],
             // An unregistered controller has not returned.
             near_miss: vec![

@@ -147,7 +147,7 @@ fn fast_growth_is_reported() {
     let big = config(2, "t", "note", Some(&"x".repeat(32_000)));
     assert_eq!(
         audit_paced(rule, 1802, 2, &big),
-        ["file 00000000000000000000.log: 1.3 GiB 1h 100 % ConfigRecord",]
+        ["file 00000000000000000000.log: 1.3 GiB 1h 100% ConfigRecord",]
     );
     assert_eq!(audit_paced(rule, 1202, 3, &big), [""; 0]);
 }
