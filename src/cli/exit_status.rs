@@ -134,7 +134,7 @@ fn broken_pipe_status(command: &str) -> u8 {
 
 fn print_help_hint(command: &str, err: &mut dyn Write) {
     let command = if command.is_empty() { command.to_owned() } else { format!(" {command}") };
-    let _ = writeln!(err, "help: `kraftlens{command} --help` has examples and options");
+    let _ = writeln!(err, "help: for examples and options, run `kraftlens{command} --help`");
 }
 
 /// Prints a clap error in the style of our own errors.
@@ -177,7 +177,7 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
         }
         ErrorKind::NoMetadata => {
             "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of \
-             its log.dirs. An empty volume is not formatted, or not mounted"
+             its log.dirs. If the volume is empty, it is unformatted or not mounted"
         }
         ErrorKind::InvalidSchema(_) => {
             "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, \

@@ -165,7 +165,7 @@ fn run(
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(exit_status::usage_error("--at goes after the command")),
         Ok(()) if are_properties_split => {
-            Err(exit_status::usage_error("give every --server-properties after the command"))
+            Err(exit_status::usage_error("put all --server-properties options after the command"))
         }
         Ok(()) => run_with_warnings(cli, is_text_format(&matches), &mut paged),
         Err(error) => Err(error),
@@ -200,9 +200,7 @@ impl Cli {
         if let Some(command) = &self.command {
             self.global.max_age_ms = command.max_age_ms();
             if command.max_age_ms().is_some() && command.at().is_some() {
-                return Err(exit_status::usage_error(
-                    "--max-age is about the present: leave out --at",
-                ));
+                return Err(exit_status::usage_error("--max-age cannot be used with --at"));
             }
         }
 
@@ -221,7 +219,7 @@ impl Cli {
             && let Some(Moment::Time(time)) = self.global.at
         {
             self.global.queue_note(format!(
-                "counted from the end of the log, the requested time is {}",
+                "relative to the last record, the requested time is {}",
                 HumanTime(time)
             ));
         }

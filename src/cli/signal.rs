@@ -70,7 +70,7 @@ const FILE_TRUNCATED_MESSAGE: &[u8] =
     b"error: a file was truncated while it was being read\nhelp: try again with --no-mmap, \
      or on a copy\n";
 
-const ABORTED_MESSAGE: &[u8] = b"error: killed, probably because memory ran out\n";
+const ABORTED_MESSAGE: &[u8] = b"error: aborted, probably out of memory\n";
 
 /// Installs both handlers. SIGBUS exits with status 2.
 #[expect(unsafe_code, reason = "a signal handler cannot be installed otherwise")]

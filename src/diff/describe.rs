@@ -85,7 +85,7 @@ impl Describer<'_> {
         match (self.is_cross_cluster, action) {
             (true, Action::Added) => "only in the second",
             (true, _) => "only in the first",
-            (false, Action::Recreated) => "deleted and created again",
+            (false, Action::Recreated) => "deleted and recreated",
             (false, action) => action.name(),
         }
     }
@@ -103,7 +103,7 @@ impl Describer<'_> {
             Action::Recreated => {
                 let size = size(self.after, id);
                 format!(
-                    "deleted and created again: {former_size} before, {size} now; its records \
+                    "deleted and recreated: {former_size} before, {size} now; its records \
                      are lost"
                 )
             }
@@ -183,7 +183,7 @@ impl Describer<'_> {
             {
                 let message = match code {
                     RiskCode::PartitionOffline => "offline",
-                    RiskCode::UnderMinIsr => "too few in-sync replicas",
+                    RiskCode::UnderMinIsr => "under min ISR",
                     code => code.reason(),
                 };
                 all.push((Some(code), message.to_owned()));
@@ -238,21 +238,18 @@ impl Describer<'_> {
         } else {
             let (old, new) = removed_and_added(difference, "isr");
             if !is_offline && !old.is_empty() {
-                events.push((&[R::IsrShrunk], format!("out of sync on {}", format_brokers(&old))));
+                events.push((&[R::IsrShrunk], format!("left the ISR on {}", format_brokers(&old))));
             }
             if !is_offline && !new.is_empty() {
-                events.push((&[], format!("in sync again on {}", format_brokers(&new))));
+                events.push((&[], format!("rejoined the ISR on {}", format_brokers(&new))));
             }
             if let Some(field) = difference.field("directories") {
                 let is_lost = match &field.after {
                     Some(Value::List(all)) => all.contains(&Value::Directory(Uuid::LOST)),
                     _ => false,
                 };
-                let message = if is_lost {
-                    "in a log directory that failed"
-                } else {
-                    "in another log directory"
-                };
+                let message =
+                    if is_lost { "in a failed log directory" } else { "in another log directory" };
                 events.push((&[R::ReplicaDirectoryLost], message.to_owned()));
             }
         }
@@ -325,7 +322,7 @@ impl Describer<'_> {
                 format!("{}: {}", quota_entity_name(entity), setting(key))
             }
             (Id::ProducerIds, _) => format!("allocated up to {}", text("nextProducerId")),
-            (Id::Acl(_), Action::IdChanged) => "unchanged except for its id".to_owned(),
+            (Id::Acl(_), Action::IdChanged) => "unchanged except for its ID".to_owned(),
             (Id::Acl(_), Action::Added | Action::Removed) => {
                 let permission =
                     if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
@@ -427,11 +424,11 @@ impl Describer<'_> {
     }
 }
 
-/// `broker 2`, `brokers 3 and 1` or `brokers 1 to 50`.
+/// `broker 2`, `brokers 3 and 1` or `brokers 1-50`.
 pub(crate) fn format_ids(noun: &str, ids: &[i64]) -> String {
     match ids {
         [first, _, _, .., last] if ids.iter().copied().eq(*first..=*last) => {
-            format!("{noun}s {first} to {last}")
+            format!("{noun}s {first}-{last}")
         }
         _ => join_with_noun(noun, ids),
     }
@@ -461,7 +458,7 @@ pub(super) fn kind_nouns(kind: Kind) -> (&'static str, &'static str) {
     match kind {
         Kind::Feature => ("", "features"),
         Kind::Scram => ("user", "users"),
-        Kind::ProducerIds => ("producer ids", "producer ids"),
+        Kind::ProducerIds => ("producer IDs", "producer IDs"),
         Kind::ZkMigration => ("ZooKeeper migration", "ZooKeeper migration"),
         Kind::Acl => ("ACL", "ACLs"),
         Kind::Token => ("delegation token", "delegation tokens"),

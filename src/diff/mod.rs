@@ -44,11 +44,11 @@ named! {
         Removed = "removed" => "removed",
         /// Both states have it, with different fields.
         Changed = "changed" => "changed",
-        /// The topic, or the topic of this partition, was deleted and created again under the same
+        /// The topic, or the topic of this partition, was deleted and recreated under the same
         /// name.
-        Recreated = "recreated" => "deleted and created again",
+        Recreated = "recreated" => "deleted and recreated",
         /// The same ACL under another id: no permission changed.
-        IdChanged = "renumbered" => "unchanged except for its id",
+        IdChanged = "renumbered" => "unchanged except for its ID",
     }
 }
 

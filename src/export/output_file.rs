@@ -93,7 +93,7 @@ impl OutputFile {
     fn create_in(dir: OwnedFd, path: &Path, options: OutputOptions) -> Result<Self> {
         let name = match path.file_name() {
             Some(name) if !path.as_os_str().as_bytes().ends_with(b"/") => name,
-            _ => return Err(refusal("is the name of a directory: name a new file", path)),
+            _ => return Err(refusal("is a directory: specify a new file", path)),
         };
         match file_type(&dir, name) {
             None => {}
@@ -217,8 +217,8 @@ fn file_type(dir: &OwnedFd, name: &OsStr) -> Option<FileType> {
 fn already_exists(existing: FileType, path: &Path) -> Error {
     let message = match existing {
         FileType::RegularFile => "already exists: choose another name, or add --force",
-        FileType::Symlink => "is a symbolic link, which is not followed: choose another place",
-        _ => "already exists: name a new file",
+        FileType::Symlink => "is a symbolic link, which is not followed: choose another location",
+        _ => "already exists: specify a new file",
     };
     refusal(message, path)
 }

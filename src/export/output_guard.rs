@@ -83,7 +83,7 @@ impl OutputGuard {
             let real_input = Storage::Disk.canonical(input);
             if places.iter().any(|place| place.starts_with(&real_input)) {
                 return Err(usage_error(format!(
-                    "the output would change {}, which is an input: choose another place",
+                    "the output would change {}, which is an input: choose another location",
                     input.display()
                 )));
             }
@@ -93,7 +93,7 @@ impl OutputGuard {
             places.iter().flat_map(|place| place.ancestors()).find(|dir| is_kafka_dir(dir))
         {
             return Err(usage_error(format!(
-                "the output would be in {}, which belongs to Kafka: choose another place",
+                "the output would be in {}, which belongs to Kafka: choose another location",
                 dir.display()
             )));
         }

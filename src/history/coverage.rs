@@ -238,22 +238,19 @@ impl Gap {
 /// A whole sentence, with its period.
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("What happened")?;
         match (self.from.map(HumanTime), self.to.map(HumanTime)) {
-            (Some(from), Some(to)) => write!(f, " between {from} and {to}")?,
-            (Some(from), None) => write!(f, " after {from}")?,
-            (None, Some(to)) => write!(f, " before {to}")?,
-            (None, None) => {}
+            (Some(from), Some(to)) => write!(f, "History is missing between {from} and {to}")?,
+            (Some(from), None) => write!(f, "History ends at {from}")?,
+            (None, Some(to)) => write!(f, "History starts at {to}")?,
+            (None, None) => f.write_str("Part of the history is missing")?,
         }
 
-        f.write_str(" is unknown: ")?;
         match (self.first_offset, self.last_offset) {
-            (Some(first), Some(last)) => write!(f, "offsets {first} to {last} are missing."),
-            (Some(first), None) if first.0 > 0 => {
-                write!(f, "the history ends at offset {}.", first.plus(-1))
-            }
-            (None, Some(last)) => write!(f, "the history begins after offset {last}."),
-            _ => f.write_str("these files have no records of it."),
+            (Some(first), Some(last)) if first == last => write!(f, " (offset {first})."),
+            (Some(first), Some(last)) => write!(f, " (offsets {first}-{last})."),
+            (Some(first), None) if first.0 > 0 => write!(f, " (after offset {}).", first.plus(-1)),
+            (None, Some(last)) => write!(f, " (no records up to offset {last})."),
+            _ => f.write_str("."),
         }
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn log_events<'a>(
     let missing = missing_offset_ranges(log).filter(|(first, ..)| *first > after).map(
         |(first, last, code)| {
             let text = format!(
-                "offsets {first} to {last} are missing: what changed there is unknown [{code}]"
+                "offsets {first}-{last} are missing: what changed there is unknown [{code}]"
             );
             ObjectEvent::about_log(ObjectEventKind::MissingOffsets, first, text)
         },

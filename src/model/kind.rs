@@ -28,16 +28,16 @@ macro_rules! kinds {
 }
 
 kinds! {
-    Provenance "provenance" "provenance" "where the state ends";
+    Provenance "provenance" "provenance" "the last record that was applied";
     Feature "feature" "features" "finalized features";
     Broker "broker" "brokers" "registered brokers";
     Controller "controller" "controllers" "registered controllers, including decommissioned ones";
     Topic "topic" "topics" "topics, including any whose name another topic has taken";
     Partition "partition" "partitions" "partitions of all topics";
-    Replica "replica" "replicas" "partition directories on the disks that are here";
+    Replica "replica" "replicas" "partition directories in the given log directories";
     Config "config" "configs" "dynamic configs, one key per row";
     Quota "quota" "quotas" "client quotas, one key per row";
-    ProducerIds "producer-ids" "producer-ids" "the next producer id";
+    ProducerIds "producer-ids" "producer-ids" "the next producer ID";
     Acl "acl" "acls" "access control entries";
     Scram "scram" "scram" "SCRAM credentials";
     Token "token" "tokens" "delegation tokens";

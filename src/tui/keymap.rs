@@ -257,7 +257,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Char('c')],
             C::ShowConfigs,
             "configs",
-            "the configs in force, and where they are set",
+            "the effective configs, and where they are set",
         ),
         bind(
             Selection,

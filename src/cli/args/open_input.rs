@@ -88,7 +88,7 @@ impl GlobalArgs {
             self.queue_note(gap.to_string());
         }
         if log.has_ordinal_offsets() {
-            let note = "these snapshots have lost their names, so the offsets only count them";
+            let note = "these snapshots were renamed, so their offsets are unknown and are numbered in order";
             self.queue_note(note.to_owned());
         }
         Ok(Some(log))
@@ -241,7 +241,7 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
             return Ok(path);
         }
         all => {
-            format!("copies of {} are here", counted(all.len(), "cluster", "different clusters"))
+            format!("found metadata from {}", counted(all.len(), "cluster", "different clusters"))
         }
     };
     let choices = clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| {

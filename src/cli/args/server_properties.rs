@@ -16,7 +16,7 @@ pub(crate) fn parse_voters(text: &str) -> std::result::Result<Voters, String> {
         return Ok(Voters(Vec::new()));
     }
     match parse_voter_ids(text)? {
-        ids if ids.is_empty() => Err("no id is given; `none` means no voters".to_owned()),
+        ids if ids.is_empty() => Err("expected a list of IDs, or `none` for no voters".to_owned()),
         ids => Ok(Voters(ids)),
     }
 }
@@ -44,7 +44,7 @@ pub(crate) fn read_all_server_properties(paths: &[PathBuf]) -> Result<Vec<Server
             .find(|other| other.node_id().is_some() && other.node_id() == file.node_id())
         {
             let message = format!(
-                "it has the same node.id as {}; give one file per node",
+                "it has the same node.id as {}; pass one file per node",
                 other.path.display()
             );
             return Err(Error::io(

@@ -155,10 +155,10 @@ pub(crate) fn run(
                 .map(|note| format!("{note}; --at last-healthy shows the state before"))
         }
         Kind::Replica if global.at.is_some() => {
-            Some("the disks do not show an earlier time; leave out --at".into())
+            Some("partition directories have no history; remove --at".into())
         }
         Kind::Replica if replicas.is_empty() => {
-            Some("there are no partition directories here; give a broker's log directory".into())
+            Some("there are no partition directories here; pass a broker's log directory".into())
         }
         Kind::EffectiveConfig | Kind::ConfigDifference => {
             let notes = [
@@ -170,13 +170,13 @@ pub(crate) fn run(
         Kind::Acl | Kind::User
             if rows > 0 && !table.derived().authorizer().settings.has_authorizer() =>
         {
-            Some("no authorizer is on, so ACLs are not enforced".into())
+            Some("no authorizer is enabled, so ACLs are not enforced".into())
         }
         Kind::Acl
             if matches!(selector, Selector::AclsForResource(..))
                 && args.format == RowFormat::Text =>
         {
-            Some("`kraftlens access` shows what these ACLs allow in effect".into())
+            Some("`kraftlens access` shows the effective permissions".into())
         }
         Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
             "prefixed and wildcard ACLs may apply too: `kraftlens list PATH acl:topic:NAME` shows \
@@ -335,7 +335,7 @@ fn filter_failure(error: FilterError) -> Failure {
 
 fn unknown_column_failure(flag: &str, missing: &UnknownField) -> Failure {
     let hint = match missing.nearest {
-        Some(name) => format!("did you mean {name}"),
+        Some(name) => format!("did you mean {name}?"),
         None => format!("`kraftlens list {} --help` shows the columns", missing.kind.plural()),
     };
     Failure::Other {

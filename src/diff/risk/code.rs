@@ -52,12 +52,12 @@ codes! {
     PartitionRemoved = "partition-removed" High,
         "Kafka never removes partitions from a topic, so metadata was lost or replaced";
     UncleanElection = "unclean-election" High,
-        "the new leader was out of sync, and the records that it lacked are lost";
+        "the new leader was not in the ISR, so any records it lacked are lost";
     PartitionOffline = "partition-offline" High, "without a leader, nothing can be read or written";
-    ReplicasReduced = "replicas-lost" High, "the records have fewer copies";
+    ReplicasReduced = "replicas-lost" High, "the records have fewer replicas";
     UnderMinIsr = "under-min-isr" High,
         "too few replicas are in sync, so writes with acks=all are refused";
-    MinIsrLowered = "min-isr-lowered" High, "fewer copies confirm a write with acks=all";
+    MinIsrLowered = "min-isr-lowered" High, "fewer replicas acknowledge a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
     DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";
@@ -69,13 +69,13 @@ codes! {
         "the user's password is easier to break: fewer iterations, or only a weaker mechanism";
     ListenerWeakened = "listener-weakened" High,
         "a listener no longer encrypts, or no longer authenticates";
-    VoterRemoved = "voter-removed" High, "the quorum has one voter less";
+    VoterRemoved = "voter-removed" High, "the quorum has one fewer voter";
     VoterReplaced = "voter-replaced" High,
-        "the voter's former metadata log is lost, or another node has its id";
-    VoterAdded = "voter-added" High, "the quorum has one voter more";
+        "the voter's former metadata log is lost, or another node has its ID";
+    VoterAdded = "voter-added" High, "the quorum has one more voter";
     FeatureLowered = "feature-lowered" High,
         "whatever needs the higher level stops working, and its metadata may be lost";
-    ProducerIdsWentBack = "producer-ids-went-back" High, "producer ids will be reused";
+    ProducerIdsWentBack = "producer-ids-went-back" High, "producer IDs would be reused";
     BrokerRemoved = "broker-removed" High, "the broker was unregistered, but still has replicas";
     RetentionShortened = "retention-shortened" Medium, "records are deleted sooner";
     CleanupPolicyAdded = "cleanup-changed" Medium,
@@ -83,21 +83,21 @@ codes! {
     RemoteStorageDisabled = "remote-storage-disabled" Medium,
         "records in remote storage are no longer accessible";
     ReplicaDirectoryLost = "replica-directory-lost" Medium,
-        "a replica is in a log directory that failed";
+        "a replica is in a failed log directory";
     LogDirectoryLost = "log-directory-lost" Medium, "the broker lacks a log directory that it had";
     BrokerFenced = "broker-fenced" Medium, "the broker is down, starting or shutting down";
     IsrShrunk = "isr-shrunk" Medium, "fewer replicas are in sync";
     AllReplicasReplaced = "replicas-replaced" Medium, "all replicas moved to different brokers";
     DefaultReplicationLowered = "default-replication-lowered" Medium,
         "new topics have fewer replicas";
-    AclWidened = "acl-opened" Medium, "something is allowed that was not";
+    AclWidened = "acl-opened" Medium, "new access was granted";
     AclClosedWidely = "acl-closed-widely" Medium,
         "everyone lost access, or somebody did to the cluster or to all resources of a type";
     SecretChanged = "secret-changed" Medium, "a password or key was set, changed or removed";
     SecurityConfigChanged = "security-config-changed" Medium,
         "a security setting of clients or brokers changed";
     ScramPasswordChanged = "scram-changed" Medium, "the user's former password no longer works";
-    ScramAdded = "scram-added" Medium, "a user can log in who could not";
+    ScramAdded = "scram-added" Medium, "a new user can log in";
     TokenAdded = "token-added" Medium, "anyone who has the token acts as its owner";
     Recommissioned = "controller-recommissioned" Medium,
         "a controller that was decommissioned is back";

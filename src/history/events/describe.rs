@@ -1,6 +1,6 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use crate::base::text::{BareTime, HumanDuration, HumanTime, Thousands, counted, join_and};
+use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_and};
 use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::events::fold::node_id;
@@ -17,13 +17,13 @@ fn rounded_duration(ms: i64) -> HumanDuration {
     HumanDuration(if ms < 1000 { ms } else { ms - ms % 1000 })
 }
 
-/// `for 6m`, or `until the log ends (48m)`; with `{:#}` the duration alone.
+/// `for 6m`, or `for 48m so far`; with `{:#}` the duration alone.
 impl fmt::Display for Elapsed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match rounded_duration(self.ms) {
             span if f.alternate() => write!(f, "{span}"),
-            HumanDuration(..1000) if self.is_ongoing => write!(f, "until the log ends"),
-            span if self.is_ongoing => write!(f, "until the log ends ({span})"),
+            HumanDuration(..1000) if self.is_ongoing => write!(f, "as of the last record"),
+            span if self.is_ongoing => write!(f, "for {span} so far"),
             span => write!(f, "for {span}"),
         }
     }
@@ -46,7 +46,7 @@ fn format_partition_names_or_count(names: &[String], count: u64) -> String {
     if count <= MAX_LISTED_NAMES as u64 { join_and(names) } else { format_partition_count(count) }
 }
 
-/// `broker 2`, `brokers 1 and 3` or `brokers 1 to 50`.
+/// `broker 2`, `brokers 1 and 3` or `brokers 1-50`.
 fn describe_nodes<'a>(role: &str, events: impl IntoIterator<Item = &'a ClusterEvent>) -> String {
     let ids: BTreeSet<i64> = events.into_iter().filter_map(node_id).map(i64::from).collect();
     format_ids(role, &Vec::from_iter(ids))
@@ -96,7 +96,7 @@ impl ClusterEvent {
             Kind::OtherPartitionChanges => self.effects.describe(None).join("; "),
             Kind::OtherObject(update) => update.description.clone(),
             Kind::MissingOffsets { first, last } => {
-                format!("offsets {first} to {last} are missing or damaged")
+                format!("offsets {first}-{last} are missing or damaged")
             }
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
@@ -125,7 +125,7 @@ impl ClusterEvent {
     /// The title of a `group` of events like this one.
     fn group_title(&self, group: &Self) -> String {
         let count = Thousands(group.children.len() as u64);
-        let until = BareTime(group.end.time);
+        let until = HumanTime(group.end.time);
         match &self.kind {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 let title = self.node_title(&group.children);
@@ -353,10 +353,7 @@ impl Interval {
                 affected.describe("refusing writes with acks=all")
             }
             IntervalKind::UnderReplicated { peak_partition_count } => {
-                format!(
-                    "replicas out of sync in up to {}",
-                    format_partition_count(*peak_partition_count)
-                )
+                format!("up to {} under-replicated", format_partition_count(*peak_partition_count))
             }
             IntervalKind::ClusterStateUnknown => "unknown state".to_owned(),
         }

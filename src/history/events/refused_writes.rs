@@ -1,4 +1,4 @@
-//! When partitions had a leader, but too few in-sync replicas for producers with acks=all.
+//! When partitions had a leader, but under min ISR for producers with acks=all.
 //!
 //! That depends on configs, so changed partitions wait here until the image is at hand.
 

@@ -220,7 +220,7 @@ pub(crate) fn parse_java_double(text: &str) -> Option<f64> {
 
 fn one_of_error(value: &str, validator: &Validator) -> Option<String> {
     let Validator::OneOf(allowed) = validator else { return None };
-    (!allowed.contains(&value)).then(|| format!("allowed are {}", allowed.join(", ")))
+    (!allowed.contains(&value)).then(|| format!("it must be one of {}", allowed.join(", ")))
 }
 
 // Kafka: ThrottledReplicaListValidator.

@@ -20,7 +20,7 @@ const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.Standard
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct AuthorizerSettings {
-    /// `authorizer.class.name`. Empty if no authorizer is on.
+    /// `authorizer.class.name`. Empty if no authorizer is enabled.
     pub authorizer: String,
     /// `super.users`.
     #[cfg_attr(test, schemars(with = "Vec<String>"))]
@@ -143,12 +143,12 @@ impl AuthorizerSettings {
         let mut sentences = Vec::new();
         if !self.assumed.is_empty() && self.has_authorizer() {
             let assumptions = self.assumed.iter().map(|key| match *key {
-                AUTHORIZER_KEY => "StandardAuthorizer is on",
+                AUTHORIZER_KEY => "StandardAuthorizer is enabled",
                 SUPER_USERS_KEY => "super.users is empty",
                 _ => "allow.everyone.if.no.acl.found is false",
             });
             sentences.push(format!(
-                "Assumed: {}. To be sure, give a broker's file with --server-properties.",
+                "Assumed: {}. To confirm, pass a broker's file with --server-properties.",
                 assumptions.format("; ")
             ));
         }
@@ -160,7 +160,7 @@ impl AuthorizerSettings {
         }
         if !self.differing.is_empty() {
             sentences.push(format!(
-                "The nodes differ in {}. This shows the most that any broker allows.",
+                "The nodes differ in {}. This shows the broadest access that any broker allows.",
                 join_and(&self.differing)
             ));
         }

@@ -23,7 +23,7 @@ const NAME: Field =
     });
 
 const BROKER: Field =
-    Field::number("broker", "broker id", "the broker").default_column().identity().read(|o, to| {
+    Field::number("broker", "broker ID", "the broker").default_column().identity().read(|o, to| {
         to.put(extract!(o.id(), Id::StaticConfig(id, _) | Id::EffectiveConfig(id, _) => *id))
     });
 
@@ -96,7 +96,7 @@ pub(super) static STATIC_CONFIG: &[Field] = &[
 pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::text("value", "the value in force")
+    Field::text("value", "the effective value")
         .default_column()
         .derive_from_state(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
     Field::text(
@@ -167,7 +167,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     Field::flag("differs", "the brokers run with different values").derive_from_state(
         |o, d, to| to.put(comparison(o, d).map(|key| key.agreement == ConfigAgreement::Differs)),
     ),
-    Field::new("brokers", T::Numbers, "broker ids", "the brokers with other values")
+    Field::new("brokers", T::Numbers, "broker IDs", "the brokers with other values")
         .derive_from_state(|o, d, to| {
             to.put_all(minority_groups(o, d).into_iter().flat_map(|group| group.brokers))
         }),
@@ -204,7 +204,7 @@ pub(super) static QUOTA: &[Field] = &[
 ];
 
 pub(super) static PRODUCER_IDS: &[Field] =
-    &[Field::number("nextProducerId", "producer id", "the first id of the next block")
+    &[Field::number("nextProducerId", "producer ID", "the first id of the next block")
         .default_column()
         .read(|o, to| to.put(extract!(o.data(), ObjectData::ProducerIds(next, _) => next)))];
 

@@ -183,7 +183,7 @@ impl Field {
     const fn broker_list(name: &'static str, list: BrokerList, description: &'static str) -> Self {
         Self {
             getter: Getter::Brokers(list),
-            ..Self::new(name, FieldType::Numbers, "broker ids", description)
+            ..Self::new(name, FieldType::Numbers, "broker IDs", description)
         }
     }
 

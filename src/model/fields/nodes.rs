@@ -49,7 +49,7 @@ const METADATA_VERSION_MAX: Field =
         .derive(|o, to| to.put(metadata_version_range(o).map(|(_, max)| max)));
 
 pub(super) static BROKER: &[Field] = &[
-    Field::number("id", "broker id", "its node.id")
+    Field::number("id", "broker ID", "its node.id")
         .default_column()
         .identity()
         .read(|o, to| to.put(broker(o).map(|b| b.id))),
@@ -140,7 +140,7 @@ pub(super) static BROKER: &[Field] = &[
 ];
 
 pub(super) static CONTROLLER: &[Field] = &[
-    Field::number("id", "controller id", "its node.id")
+    Field::number("id", "controller ID", "its node.id")
         .default_column()
         .identity()
         .read(|o, to| to.put(controller(o).map(|c| c.id))),
@@ -184,7 +184,7 @@ pub(super) static CONTROLLER: &[Field] = &[
     .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d))),
     Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
         .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
-    Field::number("decommissionedBy", "controller id", "the leader that wrote it")
+    Field::number("decommissionedBy", "controller ID", "the leader that wrote it")
         .derive_from_state(|o, d, to| {
             to.put(
                 decommissioned_at(o, d).and_then(|since| d.node_history().quorum_leader_at(since)),

@@ -48,7 +48,7 @@ pub(super) static ORIGIN: &[Field] = &[
     Field::time("originTime", "when that record, or its snapshot, was written; see changed")
         .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.time))),
-    Field::number("originLeader", "controller id", "the leader of that epoch; null for a snapshot")
+    Field::number("originLeader", "controller ID", "the leader of that epoch; null for a snapshot")
         .same_for_snapshot_objects()
         .derive_from_state(|o, d, to| {
             let epoch = o.origin().filter(|origin| !origin.in_snapshot).map(|origin| origin.epoch);

@@ -21,7 +21,7 @@ pub(super) static PROVENANCE: &[Field] = &[
 ];
 
 pub(super) static VOTER: &[Field] = &[
-    Field::number("id", "controller id", "its node.id")
+    Field::number("id", "controller ID", "its node.id")
         .default_column()
         .identity()
         .read(|o, to| to.put(voter_id(o))),
@@ -77,15 +77,15 @@ pub(super) static EPOCH_LEADER: &[Field] = &[
         .default_column()
         .identity()
         .read(|o, to| to.put(leader(o).map(|leader| leader.epoch))),
-    Field::number("leader", "controller id", "the controller that leads")
+    Field::number("leader", "controller ID", "the controller that leads")
         .default_column()
         .read(|o, to| to.put(leader(o).map(|leader| leader.leader))),
-    Field::new("voters", T::Numbers, "controller ids", "voters as the leader knew them")
+    Field::new("voters", T::Numbers, "controller IDs", "voters as the leader knew them")
         .default_column()
         .read(|o, to| {
             to.put_all(leader(o).into_iter().flat_map(|leader| leader.voters.iter().copied()))
         }),
-    Field::new("grantingVoters", T::Numbers, "controller ids", "voters that granted their vote")
+    Field::new("grantingVoters", T::Numbers, "controller IDs", "voters that granted their vote")
         .default_column()
         .read(|o, to| {
             to.put_all(

@@ -11,7 +11,7 @@ pub(super) static REPLICA: &[Field] = &[
     Field::number("partition", "", "its partition number")
         .default_column()
         .read(|o, to| to.put(replica(o).map(|r| r.partition))),
-    Field::number("broker", "broker id", "the broker that the disk belongs to")
+    Field::number("broker", "broker ID", "the broker that the log directory belongs to")
         .default_column()
         .read(|o, to| to.put(replica(o).and_then(|r| r.broker))),
     Field::text("state", "leader, in-sync, out-of-sync, unassigned, future, stray or deleted")

@@ -14,7 +14,7 @@ use crate::record::{
 };
 
 pub(super) static ACL: &[Field] = &[
-    Field::new("id", T::Uuid, "", "its id")
+    Field::new("id", T::Uuid, "", "its ID")
         .identity()
         .read(|o, to| to.put(extract!(o.id(), Id::Acl(id) => *id))),
     Field::text("principal", "who: TYPE:NAME")
@@ -77,7 +77,7 @@ pub(super) static SCRAM: &[Field] = &[
 ];
 
 pub(super) static TOKEN: &[Field] = &[
-    Field::text("tokenId", "its id")
+    Field::text("tokenId", "its ID")
         .default_column()
         .identity()
         .read(|o, to| to.put(extract!(o.id(), Id::Token(id) => &**id))),

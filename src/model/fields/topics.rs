@@ -12,7 +12,7 @@ pub(super) static TOPIC: &[Field] = &[
     Field::text("name", "its name")
         .default_column()
         .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("id", T::Uuid, "", "its id")
+    Field::new("id", T::Uuid, "", "its ID")
         .default_column()
         .read(|o, to| to.put(o.topic().map(Topic::id))),
     Field::text("mirrorName", "the cluster mirror that it is in; a draft of Kafka 4.5")
@@ -83,7 +83,7 @@ pub(super) static PARTITION: &[Field] = &[
         .same_per_topic()
         .identity()
         .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("topicId", T::Uuid, "", "id of its topic")
+    Field::new("topicId", T::Uuid, "", "ID of its topic")
         .same_per_topic()
         .identity()
         .read(|o, to| to.put(o.id().topic())),
@@ -91,7 +91,7 @@ pub(super) static PARTITION: &[Field] = &[
         .default_column()
         .identity()
         .number_from_partition(|p| Some(p.id().into())),
-    Field::number("leader", "broker id", "its leader; null when it is offline")
+    Field::number("leader", "broker ID", "its leader; null when it is offline")
         .default_column()
         .number_from_partition(|p| if p.is_offline() { None } else { Some(p.leader().0.into()) }),
     Field::broker_list(
@@ -173,7 +173,7 @@ pub(super) static PARTITION: &[Field] = &[
     ),
     Field::flag("atMinIsr", "exactly minIsr in-sync replicas")
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr_count(p) == min))),
-    Field::number("preferredLeader", "broker id", "its first replica")
+    Field::number("preferredLeader", "broker ID", "its first replica")
         .derive(|o, to| to.put(o.partition_view().and_then(|v| v.replicas.first()))),
     Field::flag("notPreferredLeader", "its first replica does not lead it")
         .derive(|o, to| to.put(o.partition().map(|p| !p.has_preferred_leader()))),

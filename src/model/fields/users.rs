@@ -41,7 +41,7 @@ pub(super) static USER: &[Field] = &[
         "rights",
         T::Texts,
         "",
-        "what the ACLs that name it allow or deny in effect; see `access`",
+        "what the ACLs that name it effectively allow or deny; see `access`",
     )
     .default_column()
     .derive_from_state(|o, d, to| to.put_all(describe_rights(o, d).into_iter())),
@@ -60,7 +60,7 @@ fn describe_rights(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<Strin
     let authorizer = derived.authorizer();
     let principal = Principal::new(name(object));
     if !authorizer.settings.has_authorizer() {
-        return vec!["everything: no authorizer is on".to_owned()];
+        return vec!["everything: no authorizer is enabled".to_owned()];
     }
     if authorizer.is_super_user(&principal) {
         return vec!["everything".to_owned()];

@@ -204,7 +204,7 @@ impl ControllerLifecycle {
             }
             ControllerState::Decommissioned if self.can_unregister => "It can be unregistered now.",
             ControllerState::Decommissioned => {
-                "From metadata.version 4.4-IV2 on it can be unregistered."
+                "It can be unregistered once metadata.version is 4.4-IV2 or later."
             }
             ControllerState::NotAVoter if self.can_unregister => {
                 "If it will not come back, unregister it."

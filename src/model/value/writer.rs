@@ -1,7 +1,7 @@
 //! Single-line formatting of values.
 
 use super::{Value, ValueSink, WriteValue as _, format_version_range, reserved_directory_name};
-use crate::base::text::ZonedRfc3339;
+use crate::base::text::HumanTime;
 use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
@@ -129,7 +129,7 @@ impl ValueSink for ValueWriter<'_> {
                 out.add_number(*number)
             }
             Value::Time(time) if time.0 >= 0 && !is_machine_readable => {
-                out.add(&ZonedRfc3339(*time).to_string())
+                out.add(&HumanTime(*time).to_string())
             }
             Value::Time(time) if time.0 >= 0 => {
                 quote_if_json(format, out, |out| out.add_rfc3339(*time))
@@ -140,10 +140,10 @@ impl ValueSink for ValueWriter<'_> {
                 _ => quote_if_json(format, out, |out| out.add_uuid(*id)),
             },
             Value::TimeAtOrBefore(time, Some(after)) if time.0 >= 0 && !is_machine_readable => {
-                out.add(&format!("between {} and {}", ZonedRfc3339(*after), ZonedRfc3339(*time)))
+                out.add(&format!("between {} and {}", HumanTime(*after), HumanTime(*time)))
             }
             Value::TimeAtOrBefore(time, None) if time.0 >= 0 && !is_machine_readable => {
-                out.add("before ").add(&ZonedRfc3339(*time).to_string())
+                out.add("before ").add(&HumanTime(*time).to_string())
             }
             Value::Null | Value::Time(_) | Value::TimeAtOrBefore(..) => write_null(format, out),
             _ if format == ValueFormat::Json => {

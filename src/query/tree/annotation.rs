@@ -260,7 +260,7 @@ fn replication_annotation(all: usize, offline: usize, under_replicated: usize) -
             all,
             under_replicated,
             StatusMark::Warning,
-            "out of sync",
+            "under-replicated",
         ),
         _ => Annotation::total_and_affected(all, offline, StatusMark::Error, "offline"),
     }

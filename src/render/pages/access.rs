@@ -1,8 +1,6 @@
 //! Who may do what, as `access`, the report and the browser show it.
 
-use crate::base::text::{
-    BareTime, HumanTime, Thousands, counted, join_and, to_sentence, truncate_end,
-};
+use crate::base::text::{HumanTime, Thousands, counted, join_and, to_sentence, truncate_end};
 use crate::history::HistoryBounds;
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclResourceType};
@@ -24,7 +22,7 @@ pub(crate) fn rights_table(rights: &[Right<'_>]) -> Vec<Vec<String>> {
     const MAX_NAME_WIDTH: usize = 320;
     const UNTIL_COLUMN: usize = 4;
 
-    let head = ["principal", "access", "resource", "since", "until", "through"];
+    let head = ["principal", "access", "resource", "since", "until", "granted by"];
     let mut rows = vec![Vec::from(head.map(str::to_owned))];
     for right in rights {
         let denial = if right.reason.is_allow() { "" } else { "denied: " };
@@ -60,10 +58,10 @@ fn describe_time(when: EventTime) -> String {
         return "unknown".to_owned();
     }
     if let Some(after) = when.after {
-        return format!("between {} and {}", BareTime(after), BareTime(when.time));
+        return format!("between {} and {}", HumanTime(after), HumanTime(when.time));
     }
     let bound = if when.is_exact { "" } else { "before " };
-    format!("{bound}{}", BareTime(when.time))
+    format!("{bound}{}", HumanTime(when.time))
 }
 
 /// Names the rule, and says in what an ACL is wider than the row.
@@ -100,7 +98,7 @@ pub(crate) fn describe_answer(
     let who = scope.principal.describe();
     let what = format!("{operation} {}", scope.describe_resources_and_hosts());
     let why = match authorizer.decide(scope, operation).reason {
-        Reason::NoAuthorizer => "No authorizer is on, so ACLs are not enforced".to_owned(),
+        Reason::NoAuthorizer => "No authorizer is enabled, so ACLs are not enforced".to_owned(),
         Reason::SuperUser => format!("{who} is a super user"),
         Reason::Acl(acl) if acl.has_untyped_principal() => {
             "Requests fail, because the principal of an ACL has no type".to_owned()
@@ -132,7 +130,7 @@ pub(crate) fn summarize_rights(
 ) -> String {
     let is_past = period.is_some();
     if !is_past && rights.iter().any(|right| right.reason == Reason::NoAuthorizer) {
-        return "No authorizer is on: everyone may do everything, and ACLs are not enforced."
+        return "No authorizer is enabled: everyone may do everything, and ACLs are not enforced."
             .to_owned();
     }
 

@@ -1,6 +1,6 @@
 //! Changes field by field, for `history`, `diff -v` and the browser.
 
-use crate::base::text::BareTime;
+use crate::base::text::HumanTime;
 use crate::diff::Action;
 use crate::history::{ObjectEvent, ObjectEventKind};
 use crate::image::METADATA_VERSION;
@@ -152,7 +152,7 @@ impl Page {
         // A snapshot does not say when its objects were set.
         let before = if event.kind == ObjectEventKind::InSnapshot { "before " } else { "" };
         let time = event.time.filter(|time| time.0 >= 0);
-        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", BareTime(time)));
+        let time = time.map_or_else(String::new, |time| format!("{before}{}  ", HumanTime(time)));
         self.line(
             format!(
                 "{time}{} {} (offset {})",
@@ -175,10 +175,10 @@ impl Page {
             let byte = origin.position;
             let text =
                 format!("{record} at byte {byte} of {file} (epoch {}{leader})", origin.epoch);
-            rows.push(Row::new("record", text).with_tone(Tone::Dim));
+            rows.push(Row::new("Record", text).with_tone(Tone::Dim));
         }
         if event.kind == ObjectEventKind::Removed && event.subject.kind == Some(Kind::Topic) {
-            rows.push(Row::new("by whom", UNKNOWN_DELETER_NOTE));
+            rows.push(Row::new("User", UNKNOWN_DELETER_NOTE));
         }
         self.rows(rows);
     }

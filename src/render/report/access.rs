@@ -18,14 +18,14 @@ pub(super) fn to_html(image: &Image, files: &[ServerProperties], bounds: History
     ended.retain(|right| bounds.may_overlap(right.period));
 
     html! {
-        h3 { "Rights at the end of the log" }
+        h3 { "Permissions as of the last record" }
         p { (text_to_html(&summarize_rights(&current, &filter, None))) }
         @for note in access_notes(&history, image, &filter) {
             p.intro { (text_to_html(&note)) }
         }
         @if !current.is_empty() { (rights_to_html(&current, "kraftlens access")) }
         @if !ended.is_empty() {
-            h3 { "Rights that have ended" }
+            h3 { "Revoked permissions" }
             (rights_to_html(&ended, "kraftlens access --from"))
         }
     }

@@ -38,7 +38,7 @@ const SECTION_TITLES: [&str; 7] = [
     "Nodes",
     "Differing configs",
     "Access",
-    "What could not be known",
+    "Not checked",
     "Inputs",
 ];
 
@@ -203,7 +203,7 @@ impl ClusterReport<'_> {
                 h3 { "Copies of the metadata" } (page_to_html(&copies))
             },
             html! {
-                p.intro { "Configs whose value is not the same on all brokers, with broker ids in \
+                p.intro { "Configs that differ between brokers, with broker IDs in \
                      brackets." }
                 (objects(Kind::ConfigDifference))
                 @if let Some(limit) = &unknown_configs { p { (limit) } }
@@ -309,7 +309,7 @@ impl ClusterReport<'_> {
             Row::new(note.problem.code.as_str(), to_sentence(&note.title(cluster)))
         });
         html! {
-            @if problems.is_empty() { p.empty { "No problem found in the files that were read." } }
+            @if problems.is_empty() { p.empty { "No problems found in the files that were read." } }
             @for (index, _) in problems.iter().take(MAX_ROWS) { div.card { (card(*index)) } }
             (truncation_note(problems.len(), "kraftlens audit -v"))
             @if !plan_rows.is_empty() {
@@ -320,7 +320,7 @@ impl ClusterReport<'_> {
                 (markup::rows_to_html(&plan_rows))
             }
             @if notes.len() > 0 {
-                h3 { "Also worth knowing" } (markup::rows_to_html(&notes.collect::<Vec<_>>()))
+                h3 { "Notes" } (markup::rows_to_html(&notes.collect::<Vec<_>>()))
             }
         }
     }
@@ -366,7 +366,7 @@ impl ClusterReport<'_> {
     fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let mut gaps: Vec<String> =
-            diagnosis.evidence_gaps.iter().map(|what| format!("Not seen: {what}.")).collect();
+            diagnosis.evidence_gaps.iter().map(|what| format!("Not checked: {what}.")).collect();
         for (nodes, history) in &self.histories_by_lineage {
             let source = if self.histories_by_lineage.len() > 1 {
                 format!("On {}: ", cluster.node_names(nodes))

@@ -43,7 +43,7 @@ named! {
         Up = "good" => "up",
         AccessChange = "change" => "change of access",
         PlannedDowntime = "planned" => "shut down or starting",
-        Degraded = "warning" => "replicas out of sync",
+        Degraded = "warning" => "under-replicated partitions",
         Unknown = "unknown" => "unknown",
         Failed = "error" => "down, offline, refused or no leader",
     }
@@ -239,7 +239,7 @@ impl Timeline {
                 td.number { (span.interval.start.offset) }
                 td.what {
                     (text_to_html(&capitalize(&span.title)))
-                    @if span.interval.is_ongoing { ", until the log ends" }
+                    @if span.interval.is_ongoing { ", ongoing" }
                 }
                 td.time { (span.duration_text()) }
                 td { (text_to_html(span.cause.as_deref().unwrap_or_default())) }
@@ -366,7 +366,7 @@ impl Picture {
             Lane::QuorumLeader => "Quorum leader".to_owned(),
             Lane::OfflinePartitions => "Partitions offline".to_owned(),
             Lane::WritesRefused => "Writes refused".to_owned(),
-            Lane::UnderReplicated => "Out of sync".to_owned(),
+            Lane::UnderReplicated => "Under-replicated".to_owned(),
             Lane::AccessChanges => "Access changes".to_owned(),
             Lane::Broker(id) => format!("Broker {id}"),
             Lane::OtherBrokers(count) => format!("{count} brokers"),

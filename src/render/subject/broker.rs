@@ -85,7 +85,7 @@ impl<'a> PageBuilder<'_, 'a> {
             && let Some(outage) = simulate_stop(id, self.derived.state(), premises)
         {
             let is_down = outage.includes_fenced_broker();
-            let title = if is_down { "If its disk is lost" } else { "If it stops" };
+            let title = if is_down { "If its data is lost" } else { "If it stops" };
             page.section(title, self.stop_prediction(id, &outage, premises));
         }
         page.section("Load", self.load_rows(broker).into());
@@ -164,7 +164,7 @@ impl<'a> PageBuilder<'_, 'a> {
             return body;
         }
 
-        let mut effect = Row::new("effect", describe_impact(outage));
+        let mut effect = Row::new("Effect", describe_impact(outage));
         if outage.is_harmful() {
             effect = effect.with_tone(Tone::Warning);
         }
@@ -173,13 +173,13 @@ impl<'a> PageBuilder<'_, 'a> {
             rows.push(effect);
         } else {
             rows.push(effect.with_link(Link::Outage(broker)));
-            rows.push(Row::new("topics", describe_topics(outage)));
+            rows.push(Row::new("Topics", describe_topics(outage)));
         }
         rows.extend(outage_summary_rows(outage));
         let state = self.derived.state();
         if state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some() {
             let text = "some records, which are missing or cannot be read";
-            rows.push(Row::new("not seen", text).with_tone(Tone::Warning));
+            rows.push(Row::new("Not checked", text).with_tone(Tone::Warning));
         }
 
         // A higher value in the brokers' files would make more partitions refuse writes.
@@ -189,7 +189,7 @@ impl<'a> PageBuilder<'_, 'a> {
             && self.derived.server_properties().is_empty()
         {
             let text = "min.insync.replicas is 1 unless a topic sets it";
-            rows.push(Row::new("assumed", text).with_tone(Tone::Dim));
+            rows.push(Row::new("Assumptions", text).with_tone(Tone::Dim));
         }
 
         body = rows.into();
@@ -204,7 +204,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let load = self.derived.broker_load(id);
         let balance = LeaderBalance::new(self.derived);
         let share = describe_share(load.leader_count, balance.median, balance.max);
-        let mut leaders = Row::new("leaders", share);
+        let mut leaders = Row::new("Leaders", share);
         if broker.state() == BrokerState::Active && balance.is_outlier(load.leader_count) {
             leaders = leaders.with_tone(Tone::Warning);
         }
@@ -213,7 +213,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let counts: Vec<u64> = ids.map(|id| self.derived.broker_load(*id).replica_count).collect();
         let max = counts.iter().copied().max().unwrap_or(0);
         let replicas =
-            Row::new("replicas", describe_share(load.replica_count, median(counts), max));
+            Row::new("Replicas", describe_share(load.replica_count, median(counts), max));
 
         vec![
             self.link_unless_removed(leaders, Link::Partitions(&format!("leader = {id}"))),
@@ -224,20 +224,20 @@ impl<'a> PageBuilder<'_, 'a> {
     fn node_rows(&self, id: i32, object: &Object<'a>) -> Vec<Row> {
         let mut rows = address_rows(object);
         let fields = [
-            ("rack", "rack"),
+            ("Rack", "rack"),
             ("release", "release"),
-            ("directories", "logDirs"),
+            ("Directories", "logDirs"),
             ("cordoned", "cordonedLogDirs"),
         ];
         rows.extend(field_rows(object, &fields));
 
         if self.image().cluster().controllers().contains_key(&id) {
             let controller = Subject::Controller(id);
-            rows.push(Row::new("also", controller.title()).with_link(controller.to_string()));
+            rows.push(Row::new("Other role", controller.title()).with_link(controller.to_string()));
         }
         if !self.derived.broker_configs().knows_static_configs(id) {
             let text = "its static configs: add --server-properties";
-            rows.push(Row::new("not seen", text).with_tone(Tone::Dim));
+            rows.push(Row::new("Not checked", text).with_tone(Tone::Dim));
         }
         rows
     }

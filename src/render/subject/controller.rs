@@ -25,10 +25,10 @@ impl PageBuilder<'_, '_> {
 
         let mut upgrades = Vec::new();
         if let Some(blocked) = controller.describe_blocked_upgrades() {
-            upgrades.push(Row::new("effect", blocked).with_link("/image/features"));
+            upgrades.push(Row::new("Effect", blocked).with_link("/image/features"));
         }
         if let Some(advice) = controller.cleanup_advice() {
-            upgrades.push(Row::new("next", advice));
+            upgrades.push(Row::new("Next step", advice));
         }
         page.section("Upgrades", upgrades.into());
         page.section("Node", self.controller_node_rows(controller).into());
@@ -56,11 +56,11 @@ impl PageBuilder<'_, '_> {
             rows = address_rows(&object);
         }
         if let Some(release) = controller.inferred_release() {
-            rows.push(Row::new("release", release.to_string()));
+            rows.push(Row::new("Release", release.to_string()));
         }
         if self.image().cluster().brokers().contains_key(&controller.id) {
             let broker = Subject::Broker(controller.id);
-            rows.push(Row::new("also", broker.title()).with_link(broker.to_string()));
+            rows.push(Row::new("Other role", broker.title()).with_link(broker.to_string()));
         }
         rows
     }

@@ -87,7 +87,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let rows = self.event_rows(&history.events);
         if rows.is_empty() {
-            body.note("The log has no event about it.");
+            body.note("The log has no events for it.");
         }
         body.rows(rows);
         for gap in history.coverage.gaps(HistoryBounds::default()).iter().take(self.row_limit()) {
@@ -118,12 +118,7 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     fn event_row(&self, event: &ClusterEvent) -> Row {
-        let mut text = event.summary();
-        // The replay ended at the moment of the page, but the log continues.
-        if self.image().log().cutoff_offset().is_some() {
-            text = text.replace("until the log ends", "up to this moment");
-        }
-
+        let text = event.summary();
         Row::new(short_time(event.start.time, Some(self.image().provenance().time)), text)
             .with_tone(event.severity().and_then(Tone::from_severity))
             .with_link(Link::Event(event.start.offset))

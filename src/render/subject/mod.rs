@@ -101,7 +101,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
         // The times below that have no date are of this day.
         let then = HumanTime(state.image().provenance().time);
-        let text = format!("This page shows it as it last was, at {then} (offset {before})");
+        let text = format!("This page shows its last state, at {then} (offset {before})");
         page.spans(vec![(Some(Tone::Dim), text)], Some(Link::Moment(before).into()));
 
         let files = self.derived.server_properties();

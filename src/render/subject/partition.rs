@@ -24,9 +24,9 @@ impl Health {
             Self::Offline => "offline".to_owned(),
             Self::LeaderDown => "led by a broker that is down".to_owned(),
             Self::UnderMinIsr => "below min.insync.replicas: writes with acks=all fail".to_owned(),
-            Self::UnderReplicated if lagging_brokers.is_empty() => "out of sync".to_owned(),
+            Self::UnderReplicated if lagging_brokers.is_empty() => "under-replicated".to_owned(),
             Self::UnderReplicated => {
-                format!("out of sync on {}", join_with_noun("broker", lagging_brokers))
+                format!("under-replicated on {}", join_with_noun("broker", lagging_brokers))
             }
             Self::InSync => "online and in sync".to_owned(),
         }
@@ -74,7 +74,7 @@ impl ReplicaState {
             Self::Leader => "leader",
             Self::InSync => "in sync",
             Self::BeingAdded => "being added",
-            Self::OutOfSync => "out of sync",
+            Self::OutOfSync => "not in the ISR",
             Self::BrokerDown => "broker down",
         }
     }
@@ -118,11 +118,11 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut rows = Vec::new();
         if let Subject::Partition(name, _) = self.subject {
             let link = Subject::Topic(name.clone()).to_string();
-            rows.push(Row::new("topic", &**topic.name()).with_link(link));
+            rows.push(Row::new("Topic", &**topic.name()).with_link(link));
         }
         let (min_isr, source) = self.derived.min_isr().for_partition(topic, partition);
-        rows.push(Row::new("min ISR", format!("{min_isr}, from {}", source.label())));
-        let fields = [("leader epoch", "leaderEpoch"), ("directories", "directories")];
+        rows.push(Row::new("Min ISR", format!("{min_isr}, from {}", source.label())));
+        let fields = [("Leader epoch", "leaderEpoch"), ("Directories", "directories")];
         rows.extend(field_rows(&object, &fields));
         page.section("Partition", rows.into());
 
@@ -153,7 +153,7 @@ impl<'a> PageBuilder<'_, 'a> {
             }
 
             let text = format!("{} {}", state.symbol(), parts.join(", "));
-            let row = Row::new(format!("broker {id}"), text).with_tone(state.tone());
+            let row = Row::new(format!("Broker {id}"), text).with_tone(state.tone());
             rows.push(row.with_link(Subject::Broker(id).to_string()));
         }
         rows.extend(Row::and_n_more((replicas.len() - rows.len()) as u64));

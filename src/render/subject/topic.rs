@@ -33,7 +33,7 @@ impl<'a> PageBuilder<'_, 'a> {
         facts.push(format!("id {}", topic.id()));
         page.line(facts.join(", "), None);
 
-        page.section("Configs in force", self.topic_configs(topic).into());
+        page.section("Effective configs", self.topic_configs(topic).into());
         page.section("Access", self.current_rights(&Subject::Topic(topic.name().clone())));
         page.section("Replicas", self.replica_map(topic));
         self.add_availability_history(&object, &mut page);
@@ -192,7 +192,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let (tone, text) = match self.health(topic, partition) {
             Health::Offline => (Some(Tone::Error), "offline"),
             Health::LeaderDown => (Some(Tone::Error), "leader down"),
-            Health::UnderMinIsr => (Some(Tone::Error), "too few in sync"),
+            Health::UnderMinIsr => (Some(Tone::Error), "under min ISR"),
             _ if partition.is_reassigning() => (None, "reassigning"),
             _ => return None,
         };

@@ -40,10 +40,7 @@ impl PageBuilder<'_, '_> {
         let mut ended: Vec<_> = rights.iter().filter(|it| !it.period.is_current()).collect();
         sort_by_key(&mut ended, |right| Reverse(right.period.until.map(|until| until.offset)));
         if !ended.is_empty() {
-            page.wide_section(
-                "Access that has ended",
-                self.right_rows(&ended, self.subject).into(),
-            );
+            page.wide_section("Revoked access", self.right_rows(&ended, self.subject).into());
         }
         page.section("Credentials", self.credential_rows(principal).into());
         page.section("Quotas", self.quota_rows(principal).into());
@@ -97,7 +94,9 @@ impl PageBuilder<'_, '_> {
             // Most such clusters have no authorizer, so "nobody has access" would be a bad guess.
             let assumed = &self.derived.authorizer().settings.assumed;
             if self.image().acls().is_empty() && assumed.contains(&"authorizer.class.name") {
-                body.note("There are no ACLs. Unless an authorizer is on, everyone has access.");
+                body.note(
+                    "There are no ACLs. Unless an authorizer is enabled, everyone has access.",
+                );
                 return body;
             }
             if matches!(subject, Subject::User(_)) && filter.scope.principal == Principal::Everyone

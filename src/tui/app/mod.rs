@@ -519,8 +519,8 @@ impl Model {
         };
         let fits = text.len() <= clipboard::MAX_BYTES;
         self.status_message = Some(match text.lines().next() {
-            Some(first) if fits => format!("copied, and printed when you leave: {}", first.trim()),
-            _ => "too long for a clipboard: it is printed when you leave".to_owned(),
+            Some(first) if fits => format!("copied, and printed on exit: {}", first.trim()),
+            _ => "too long for the clipboard; it will be printed on exit".to_owned(),
         });
         self.copied_texts.push(text);
         fits.then_some(Effect::CopyToClipboard)

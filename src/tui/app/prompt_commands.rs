@@ -97,7 +97,7 @@ impl Browser {
                     }
                     _ => {
                         return PromptOutcome::Failed(
-                            "nothing in these files has such a name".to_owned(),
+                            "nothing in these files has that name".to_owned(),
                         );
                     }
                 }

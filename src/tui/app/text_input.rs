@@ -6,7 +6,7 @@ use crate::tui::keymap::Command;
 use tui_input::{Input, InputRequest};
 
 const PROMPT_EXAMPLES: &str =
-    "any name or id, 14:00, -2h, 9:00.. (changes since), w FILE.csv, cd, ls, cat";
+    "any name or ID, 14:00, -2h, 9:00.. (changes since), w FILE.csv, cd, ls, cat";
 
 /// Whether a command closes the prompt without a result.
 fn cancels_input(command: Command, line: &Input) -> bool {

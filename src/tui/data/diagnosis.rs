@@ -53,7 +53,8 @@ impl DiagnosisSummary {
             IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
         let is_cluster_stopped =
             matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let not_seen = evidence_gaps_row(&assessment).map(|row| format!("Not seen: {}.", row.text));
+        let not_seen =
+            evidence_gaps_row(&assessment).map(|row| format!("Not checked: {}.", row.text));
         let hints = is_cluster_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()

@@ -92,7 +92,7 @@ fn describe_node(
 
     page.append(fields_page(&tree, node, derived, shows_all_fields));
     if let Some(owner) = owner(node, &tree) {
-        page.paragraph(vec![Row::new("belongs to", owner.title()).with_link(owner.to_string())]);
+        page.paragraph(vec![Row::new("Parent", owner.title()).with_link(owner.to_string())]);
     }
     page
 }

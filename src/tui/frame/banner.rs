@@ -81,7 +81,7 @@ impl Banner {
 
         let counts = image.topics().partition_counts();
         let text = format!(
-            "{} {} down. Partitions in the cluster: {} offline, {} out of sync.",
+            "{} {} down. Partitions in the cluster: {} offline, {} under-replicated.",
             capitalize(&format_ids("broker", &ids)),
             if ids.len() == 1 { "is" } else { "are" },
             Thousands(counts.offline as u64),

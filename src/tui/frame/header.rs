@@ -81,7 +81,7 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
     } else if parts.is_empty() && browser.ctx.is_cluster_stopped() {
         parts.push(("■ shut down".to_owned(), theme::TITLE));
     } else if parts.is_empty() {
-        parts.push(("● no problem found".to_owned(), theme::GOOD));
+        parts.push(("● no problems found".to_owned(), theme::GOOD));
     }
     let progress = browser.history_load_percent().filter(|percent| *percent > 0);
     parts.splice(..0, progress.map(|percent| (format!("events {percent}%"), theme::DIM)));

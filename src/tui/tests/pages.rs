@@ -181,8 +181,8 @@ fn pages_name_what_they_assume_without_static_configs() {
     line_with(&model, &["cleanup.policy", "delete", "assumed"]);
     line_with(&model, &["no ACLs"]);
     keys(&mut model, ":broker:1<Enter>");
-    line_with(&model, &["assumed", "min.insync.replicas"]);
-    assert!(!text(&open_page("broker:1", (120, 40))).contains("assumed"));
+    line_with(&model, &["Assumptions", "min.insync.replicas"]);
+    assert!(!text(&open_page("broker:1", (120, 40))).contains("Assumptions"));
 }
 
 /// 20 partitions have all their replicas on the three brokers, and 80 have some.

@@ -32,7 +32,7 @@ use std::cmp::Reverse;
 /// All rights, or those of one user or on one topic.
 pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
     let mut columns = vec![Column::untruncated("principal"), Column::untruncated("resource")];
-    columns.extend(["access", "since", "until", "through"].map(Column::text));
+    columns.extend(["access", "since", "until", "granted by"].map(Column::text));
     ListView::open("Access", columns, &[Command::Sort], move |ctx, _, progress| {
         let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
         load(subject.as_ref(), history, ctx, progress)
@@ -74,7 +74,7 @@ fn count_rights(rights: &[Right<'_>]) -> String {
         text += &format!(", and {} that ended", Thousands(ended.len() as u64));
     }
     if current.iter().any(|right| right.reason == Reason::NoAuthorizer) {
-        text += "; no authorizer is on";
+        text += "; no authorizer is enabled";
     }
     text
 }
@@ -127,15 +127,15 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
 
 fn right_details(right: &Right<'_>, user: &Subject, notes: &[String]) -> Page {
     let resources = &right.scope.resources;
-    let mut resource = Row::new("resource", describe_resources(right));
+    let mut resource = Row::new("Resource", describe_resources(right));
     if resources.resource_type == AclResourceType::TOPIC && resources.is_single {
         resource = resource.with_link(Subject::Topic(resources.name.clone()).to_string());
     }
 
-    let mut rows = vec![resource, Row::new("principal", user.title()).with_link(user.to_string())];
+    let mut rows = vec![resource, Row::new("Principal", user.title()).with_link(user.to_string())];
     rows.extend(right.period.since.map(|time| time_row("began", time)));
     rows.extend(right.period.until.map(|time| time_row("ended", time)));
-    rows.push(Row::new("through", describe_rule(right)));
+    rows.push(Row::new("Granted by", describe_rule(right)));
 
     let mut page = Page::from(rows);
     for note in notes {

@@ -52,9 +52,9 @@ pub(crate) fn open_key(name: String) -> Box<dyn View> {
 fn columns() -> Vec<Column> {
     vec![
         Column::untruncated("key"),
-        Column::text("most brokers"),
+        Column::text("majority"),
         Column::text("others").with_status_color(),
-        Column::text("in force"),
+        Column::text("effective"),
     ]
 }
 
@@ -125,7 +125,7 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
         count if count == brokers.len() => format!("{counts}; static configs unknown"),
         _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
     };
-    let empty = "No broker reported its static configs. Give their files with --server-properties.";
+    let empty = "No broker reported its static configs. Pass their files with --server-properties.";
     Some(
         Listing::new(rows, empty)
             .with_summary(summary)
@@ -205,7 +205,7 @@ impl<'w> ConfigLayerRenderer<'w> {
                 match self.history.last_static_config_change(broker, &setting.key)? {
                     (when, Some(before)) => {
                         format!(
-                            "reported at its start, {}; it was {} before",
+                            "reported on startup, {}; it was {} before",
                             since(when),
                             self.display_value(&before)
                         )

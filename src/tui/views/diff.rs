@@ -62,7 +62,9 @@ impl DiffSource {
             MarkedState { state: ctx.state.clone(), log_position: ctx.log_position.clone() };
         let shared = ctx.input.timeline.as_ref();
         let timeline = || {
-            shared.and_then(|timeline| timeline.lock().ok()).ok_or("there is no log to go back in")
+            shared
+                .and_then(|timeline| timeline.lock().ok())
+                .ok_or("there is no log with earlier states")
         };
         let visit = |offset: Offset| {
             let mut timeline = timeline()?;
@@ -137,7 +139,7 @@ impl DiffSource {
         let empty = if is_damaged {
             "No differences were found in what could be read."
         } else {
-            "Nothing differs."
+            "No differences."
         };
         Some(
             Listing::new(rows, empty)

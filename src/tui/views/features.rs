@@ -71,7 +71,7 @@ fn summarize_verdicts(answers: &[VariantVerdict]) -> (Status, String) {
         let is_conditional = stock.verdicts.iter().any(|verdict| !verdict.conditions.is_empty());
         return (
             Status::Good,
-            if is_conditional { "possible under a condition" } else { "possible" }.to_owned(),
+            if is_conditional { "conditionally possible" } else { "possible" }.to_owned(),
         );
     }
     let nodes: Vec<BlockingNode> = stock.blockers.iter().map(|blocker| blocker.node).collect();

@@ -92,7 +92,7 @@ pub(super) const TAB_COUNT: usize = 9;
 
 /// In the order of [`ScreenId`].
 pub(super) static SCREENS: &[ScreenEntry] = &[
-    screen(ScreenId::Overview, "Overview", "how the cluster is, and what to do", overview::open),
+    screen(ScreenId::Overview, "Overview", "cluster health, and what to do", overview::open),
     screen(ScreenId::Timeline, "Timeline", "what happened, and for how long", |_| {
         vec![timeline::open()]
     }),

@@ -167,7 +167,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
         let (status, note) = match (offline, lagging) {
             (0, 0) => (Status::Plain, counted(count(size), "partition", "partitions")),
             (0, _) => {
-                (Status::Warning, format!("{} of {} out of sync", count(lagging), count(size)))
+                (Status::Warning, format!("{} of {} under-replicated", count(lagging), count(size)))
             }
             _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
         };
@@ -177,7 +177,7 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
     });
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     let summary = format!("{} with {partitions}", Thousands(topics.len() as u64));
-    Some(Listing::new(rows.collect(), "No topic exists.").with_summary(summary))
+    Some(Listing::new(rows.collect(), "No topics.").with_summary(summary))
 }
 
 /// Which cluster it is, and what was read.

@@ -52,7 +52,7 @@ fn load(ctx: &Context, shows_codes_and_notes: bool, expands_notes: bool) -> List
         }
         _ => serious.to_string(),
     };
-    Listing::new(rows.collect(), "No problem found.").with_summary(summary)
+    Listing::new(rows.collect(), "No problems found.").with_summary(summary)
 }
 
 /// All objects of the problem with this index, or the partitions of one of its consequences.

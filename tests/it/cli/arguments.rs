@@ -133,3 +133,9 @@ fn quiet_prints_no_notes() {
     assert!(kraftlens(args).err.starts_with("note: "));
     assert_eq!(kraftlens([&args[..], &["-q"]].concat()).err, "");
 }
+
+#[test]
+fn printed_time_can_be_pasted() {
+    let brokers = |time| output(&["list", "sample-snapshots/demo", "brokers", "--at", time]);
+    assert_eq!(brokers("2026-12-07 12:46:00 UTC"), brokers("2026-12-07T12:46:00Z"));
+}

@@ -98,7 +98,7 @@ fn exit_status_and_stderr() {
             &["/image/topics/byName/order\n", " /image/topics/byName/orders\n"],
         ),
         (cat(&intact, "/topics/byName/orders"), 2, &[" /image/topics/byName/orders\n"]),
-        (cat(&intact, "/image/zzz"), 2, &[" /image/zzz\n", "\nhelp: "]),
+        (cat(&intact, "/image/zzz"), 2, &[" '/image/zzz'\n", "\nhelp: "]),
         (cat(&intact, "/image/topics"), 2, &["/image/topics: is a directory\nhelp: "]),
         (with(&intact, &["--color", "sometimes"]), 2, &["invalid value 'sometimes'"]),
         (with(&intact, &["--bootstrap-server", "x:9092"]), 2, &["connect"]),

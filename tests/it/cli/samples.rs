@@ -123,7 +123,7 @@ fn planned_facts_can_be_read() {
                 "leader 3001 of epoch 1",
                 "metadata.version 4.4-IV2 (33)",
                 "topics      7 with 19 partitions",
-                "UnregisterControllerRecord 1 15 bytes   0.1%",
+                "UnregisterControllerRecord 1 15 B   0.1%",
             ],
         ),
         (

@@ -181,8 +181,11 @@ impl fmt::Display for JavaTime {
 pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
     // Java adds the name of the zone after its offset, and log4j has a comma before the
     // milliseconds.
-    let (bare, zone_name) =
-        text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, ""));
+    let (bare, zone_name) = match text.strip_suffix(" UTC") {
+        // A time that we printed can be pasted.
+        Some(bare) => (bare, "UTC"),
+        None => text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, "")),
+    };
     let bare = bare.to_ascii_uppercase().replacen(' ', "T", 1).replacen(',', ".", 1);
     let parse = |clock: &str, offset: &str| {
         let mut parsed = Parsed::new();

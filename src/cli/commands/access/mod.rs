@@ -124,7 +124,7 @@ pub(crate) fn run(
     }
     if gap_at_moment.is_some() {
         review.summary =
-            format!("Unknown: no copy covers this time. Before it: {}", review.summary);
+            format!("Unknown: these files do not cover this time. Last known: {}", review.summary);
         review.answer = None;
     }
     review.notes.extend(access_notes(&history, state.image(), &filter));
@@ -234,7 +234,7 @@ impl<'a> AccessReview<'a> {
         rights.retain(|right| bounds.may_overlap(right.period));
         let mut summary = summarize_rights(&rights, filter, Some(bounds));
         if !gaps.is_empty() {
-            summary += " The files cover only a part of this period.";
+            summary += " The files cover only part of this period.";
         }
 
         let note = "Assumed: super.users and allow.everyone.if.no.acl.found did not change.";

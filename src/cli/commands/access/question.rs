@@ -51,7 +51,7 @@ fn is_principal(text: &str) -> bool {
 
 fn parse_principal(text: &str) -> Result<Principal, Failure> {
     if !is_principal(text) {
-        return Err(usage_error(format!("{text} is not a principal; write it as in User:alice")));
+        return Err(usage_error(format!("{text} is not a principal; use the form User:alice")));
     }
     // The other commands select a user like this.
     match text.strip_prefix("user:") {

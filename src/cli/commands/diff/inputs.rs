@@ -159,11 +159,12 @@ impl<'a> DiffInputs<'a> {
                 _ => String::new(),
             };
             return Some(format!(
-                "Two different clusters{ids}, compared by name: without ids, epochs and addresses."
+                "Two different clusters{ids}, compared by name, ignoring IDs, epochs and addresses."
             ));
         }
-        self.is_reversed()
-            .then(|| "The first state is the later one. Swap them to see what happened.".to_owned())
+        self.is_reversed().then(|| {
+            "The first state is newer than the second. Swap them to see what happened.".to_owned()
+        })
     }
 
     pub(super) fn is_reversed(&self) -> bool {

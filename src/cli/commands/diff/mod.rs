@@ -180,7 +180,7 @@ pub(crate) fn run(
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
         global.queue_note(format!(
-            "left out {count} that the damage may have caused; --include-damaged shows them"
+            "omitted {count} that the damage may have caused; use --include-damaged to show all"
         ));
     }
     Ok(outcome)

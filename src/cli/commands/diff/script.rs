@@ -17,7 +17,7 @@ const BEFORE_DAMAGED_WARNING: &str = "\
 const AFTER_DAMAGED_WARNING: &str = "\
 #
 # WARNING: the files of the second state are damaged. The cluster may still have what this script
-# creates, and newer values than it sets back. `kraftlens verify` shows what is lost.";
+# creates, and newer values than those it restores. `kraftlens verify` shows what is lost.";
 
 const SCRIPT_PREAMBLE: &str = r#"# Read it first. It needs the tools of Kafka 4.4 on the PATH, and
 #   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]

@@ -2,8 +2,7 @@
 
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{
-    BareTime, DAY_MS, HumanTime, PadRight, Thousands, counted, display_width, escape,
-    escape_keeping_shell_quotes, wall_clock,
+    HumanTime, PadRight, Thousands, counted, display_width, escape, escape_keeping_shell_quotes,
 };
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
@@ -232,10 +231,8 @@ fn describe_span(inputs: &DiffInputs<'_>) -> String {
     if from.0.min(to.0) < 0 {
         span
     } else if from.0 / 1000 == to.0 / 1000 {
-        format!("{span}, at {}", BareTime(to))
-    } else if wall_clock(from).0 / DAY_MS == wall_clock(to).0 / DAY_MS {
-        format!("{span}, {} to {:#}", BareTime(from), BareTime(to))
+        format!("{span}, at {}", HumanTime(to))
     } else {
-        format!("{span}, {} to {}", BareTime(from), BareTime(to))
+        format!("{span}, {} to {}", HumanTime(from), HumanTime(to))
     }
 }

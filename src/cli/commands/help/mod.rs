@@ -50,20 +50,20 @@ a directory or archive (tar, tar.gz, tar.zst, zip) of these, or - for stdin.
 kraftlens COMMAND --help      what a command does, with examples
 kraftlens help options        shared options, such as --reveal and --schema
 kraftlens help objects        how to name a topic, broker, config, ...
-kraftlens help exit-status    0 fine, 1 found something, 2 could not do it
+kraftlens help exit-status    0 success, 1 found something, 2 failed to run
 ";
 
 const EXIT_STATUS_HELP: &str = "\
 The exit status means the same for every command:
 
-  0  fine
+  0  success
   1  found something: a difference, a refusal, damaged data, or a problem that
      --fail-on counts
-  2  could not do it: wrong usage, unreadable input, no such object
+  2  failed to run: wrong usage, unreadable input, no such object
 
 --fail-on is the lowest severity that counts: error, warning, info or never.
 The default is warning for audit and verify, and never for info. Like
-info, the other commands that only look give 0 whenever they have an answer.
+info, the other read-only commands exit with 0 whenever they have an answer.
 
 --strict gives 2 as soon as any data is damaged or unknown. A command that would
 say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.

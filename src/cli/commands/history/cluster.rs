@@ -205,7 +205,10 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory, gaps: &[G
     history.events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
     if !args.verbose && history.events.iter().any(ClusterEvent::is_aggregate) {
         page.blank_line();
-        page.line("-v unfolds restarts and groups; --intervals lists the outages.", Tone::Dim);
+        page.line(
+            "Use -v to expand restarts and groups, or --intervals to list the outages.",
+            Tone::Dim,
+        );
     }
     page
 }

@@ -3,7 +3,7 @@
 use super::rows::{ChangeRow, DocumentFooter, begin_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_before_following, gaps_page, markdown};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{BareTime, Escaped, Thousands, counted};
+use crate::base::text::{Escaped, HumanTime, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
@@ -92,7 +92,7 @@ pub(super) fn run(
                 "--type",
                 "REMOVE_TOPIC_RECORD",
             ]);
-            writeln!(console.err, "help: a deletion records only the topic id; see `{command}`")?;
+            writeln!(console.err, "help: a deletion records only the topic ID; see `{command}`")?;
         }
         outcome.has_failed = true;
     } else if !coverage.covers_any(options.bounds) {
@@ -216,7 +216,7 @@ impl PartitionEventGroup {
             line += &format!(" {} times", Thousands(self.event_count));
         }
         if self.end.0 / 1000 != self.start.0 / 1000 {
-            line += &format!(", until {}", BareTime(self.end));
+            line += &format!(", until {}", HumanTime(self.end));
         }
         if self.went_offline_count > 0 {
             line += &format!("; {} went offline", Thousands(self.went_offline_count));

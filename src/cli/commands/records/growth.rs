@@ -160,7 +160,7 @@ fn last_rows<T>(label: &str, all: &[T], describe: impl Fn(&T) -> String) -> Vec<
 fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page {
     let mut page = Page::default();
     let Some(span) = summary.span else {
-        page.line("There is no log here, and a snapshot does not say how fast it grew.", None);
+        page.line("There is no log here, and growth cannot be measured from a snapshot.", None);
         return page;
     };
     let days = summary.active_ms as f64 / 86_400_000.0;
@@ -175,14 +175,14 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     let records = counted(Thousands(summary.records), "record", "records");
     let batches = counted(Thousands(summary.batches), "batch", "batches");
     let size = format!(
-        "{:#}: {records} in {batches}, offsets {} to {}",
+        "{:#}: {records} in {batches}, offsets {}-{}",
         ByteSize(summary.bytes),
         span.first,
         span.last
     );
     let mut rows = vec![
-        Row::new("size", size),
-        Row::new("time", format!("{} to {}", HumanTime(span.from), HumanTime(span.to))),
+        Row::new("Size", size),
+        Row::new("Time", format!("{} to {}", HumanTime(span.from), HumanTime(span.to))),
     ];
     let no_ops = activity.no_op_tally();
     if no_ops.records > 0 {
@@ -192,13 +192,13 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
             "{share:.1}% of the records are NoOp ({size:#}): an active controller writes two a \
              second"
         );
-        rows.push(Row::new("idle", text));
+        rows.push(Row::new("Idle", text));
     }
-    let silences = last_rows("silent", summary.silences, |s| {
+    let silences = last_rows("Silent", summary.silences, |s| {
         format!("no active controller from {} to {}", HumanTime(s.from), HumanTime(s.to))
     });
     rows.extend(silences.into_iter().map(|row| row.with_tone(Tone::Warning)));
-    rows.extend(last_rows("leaders", summary.elections, |e| {
+    rows.extend(last_rows("Leaders", summary.elections, |e| {
         format!(
             "controller {} from offset {}, {} (epoch {})",
             e.leader,
@@ -207,7 +207,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
             e.epoch
         )
     }));
-    rows.extend(last_rows("snapshots", summary.snapshots, |s| {
+    rows.extend(last_rows("Snapshots", summary.snapshots, |s| {
         let time = s.time.map(|time| format!(", {}", HumanTime(time)));
         format!(
             "{:#} up to offset {}{}",
@@ -227,7 +227,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
 
 fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
     let rate = node.run.restarts_per_minute().map(|n| format!(", {n:.1} times a minute"));
-    let conflict = if node.run.id_conflicts > 0 { "; several processes use this id" } else { "" };
+    let conflict = if node.run.id_conflicts > 0 { "; several processes use this ID" } else { "" };
     let text = format!(
         "{} {} registered {} more times{}, until {}{conflict}",
         node.role,
@@ -236,7 +236,7 @@ fn flapping_rows(node: &FlappingNode<'_>) -> Vec<Row> {
         rate.unwrap_or_default(),
         HumanTime(node.run.last.time),
     );
-    let mut rows = vec![Row::new("flapping", text).with_tone(Tone::Error)];
+    let mut rows = vec![Row::new("Flapping", text).with_tone(Tone::Error)];
     rows.extend(node.processes.iter().take(MAX_LISTED).map(|process| {
         let host = process.host.as_deref().unwrap_or("no endpoint");
         Row::new(

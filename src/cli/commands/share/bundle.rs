@@ -162,7 +162,7 @@ fn summary_lines(
         format!(" into {} ({:#})", args.out.display(), ByteSize(size))
     });
     let secrets = if reveal {
-        "It has every password and SCRAM key: keep it as safe as the node."
+        "It contains all passwords and SCRAM keys. Protect it as you would the node."
     } else {
         "Secrets are masked; the names of topics, users and hosts are not. For a backup, add \
          --reveal."

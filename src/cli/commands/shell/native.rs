@@ -112,10 +112,10 @@ impl<'a> NativeShell<'a> {
                 .as_str()
             {
                 "" => "`help` lists the commands".to_owned(),
-                candidates => format!("did you mean {candidates}"),
+                candidates => format!("did you mean {candidates}?"),
             };
             return Err(Failure::Other {
-                message: format!("no command {}", Escaped(name)),
+                message: format!("unknown command '{}'", Escaped(name)),
                 hint: Some(hint),
             });
         }
@@ -127,7 +127,7 @@ impl<'a> NativeShell<'a> {
         let matches = self.command.clone().try_get_matches_from(args);
         let line = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
             Ok(line) if line.global.time_zone.as_ref().is_some_and(|it| !it.is_active()) => {
-                writeln!(console.err, "error: give --time-zone when you start the shell")?;
+                writeln!(console.err, "error: --time-zone can only be set when the shell starts")?;
                 return Ok(LineStatus::Failed);
             }
             Ok(parsed) => parsed,

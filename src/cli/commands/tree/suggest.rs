@@ -50,7 +50,9 @@ pub(super) fn report_deleted_topic(
 
 /// Reports a missing entry, with a suggestion.
 pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
-    let _ = writeln!(err, "error: no such entry: {}", Escaped(path));
+    // A bare word has been resolved against the root.
+    let shown = path.strip_prefix('/').filter(|name| !name.contains('/')).unwrap_or(path);
+    let _ = writeln!(err, "error: no topic or path named '{}'", Escaped(shown));
     if let Some((pattern, found)) = search_by_name(tree, path) {
         let _ = match found.as_slice() {
             [one] => writeln!(err, "help: did you mean {}", tree.path(one)),

@@ -21,10 +21,10 @@ pub(super) fn describe_type(kind: FieldType) -> &'static str {
         FieldType::Text | FieldType::LevelRange | FieldType::Fields => "text",
         FieldType::Bool => "yes or no",
         FieldType::Time => "a time",
-        FieldType::Uuid => "an id",
+        FieldType::Uuid => "an ID",
         FieldType::Numbers => "a list of numbers",
-        FieldType::Texts | FieldType::Endpoints | FieldType::FeatureRanges => "a list of texts",
-        FieldType::Uuids => "a list of ids",
+        FieldType::Texts | FieldType::Endpoints | FieldType::FeatureRanges => "a list of strings",
+        FieldType::Uuids => "a list of IDs",
     }
 }
 

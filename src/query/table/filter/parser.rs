@@ -261,7 +261,7 @@ impl Parser {
     }
 
     fn suggest_field(&self, word: &str) -> Option<String> {
-        Some(format!("did you mean {}", self.object_kind.field(word).err()?.nearest?))
+        Some(format!("did you mean {}?", self.object_kind.field(word).err()?.nearest?))
     }
 
     /// A list field, and the type of its elements.
@@ -373,7 +373,7 @@ impl Parser {
                 }
                 FieldType::Bool => Some("use true, false, yes or no"),
                 FieldType::Uuid => Some(
-                    "ids have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are ids too",
+                    "IDs have 22 base64url characters; LOST, MIGRATING and UNASSIGNED are IDs too",
                 ),
                 _ => wanted
                     .element_type()
@@ -467,7 +467,7 @@ impl Operand {
     /// of an enumeration gets its usual case.
     fn normalize_literal(&self, value: Value, span: &Range<usize>) -> Result<Value> {
         match (self, value) {
-            (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" id") => Ok(Value::Null),
+            (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" ID") => Ok(Value::Null),
             (Self::Field(field), Value::Text(text)) => {
                 canonical_enum_value(field, text, span).map(Value::Text)
             }

@@ -159,7 +159,7 @@ fn errors_have_message_and_span() {
         ("partition in (1, x)", "x", "x is not a number"),
         ("partition in (1", "(", "unclosed parenthesis"),
         ("originTime > soon", "soon", "soon is not a time"),
-        ("topicId = soon", "soon", "soon is not an id"),
+        ("topicId = soon", "soon", "soon is not an ID"),
         ("leader ! 3", "!", "! is not an operator"),
         ("leader = =", "=", "a field or value was expected here, not ="),
     ] {
@@ -168,7 +168,7 @@ fn errors_have_message_and_span() {
         assert_eq!(&filter[error.span.clone()], wrong, "{filter}");
     }
     let error = Filter::parse("offline and ledaer = 3", Kind::Partition).unwrap_err();
-    assert_eq!(error.hint.as_deref(), Some("did you mean leader"));
+    assert_eq!(error.hint.as_deref(), Some("did you mean leader?"));
     let (text, carets) = error.text_and_carets();
     assert_eq!(text, "offline and ledaer = 3");
     assert_eq!(carets, "            ^^^^^^");

@@ -86,7 +86,7 @@ pub(crate) fn describe_divergence(divergence: &Divergence) -> String {
             "the node truncated its log at offset {offset}: ignore the records shown from there on"
         ),
         Some(start_after_gap) => format!(
-            "the node replaced its log, probably after fetching a snapshot: offsets {offset} to \
+            "the node replaced its log, probably after fetching a snapshot: offsets {offset}-\
              {} are only in the snapshot",
             start_after_gap.plus(-1)
         ),

@@ -71,14 +71,14 @@ fn describe(name: &Name, ctx: &Context) -> String {
         }
         Meaning::Host(id) => format!("an address of {}", id.describe(None)),
         Meaning::Uuid { object, topic: Some(topic) } => {
-            format!("the id of {}", object.describe(Some(topic)))
+            format!("the ID of {}", object.describe(Some(topic)))
         }
         Meaning::Uuid { object, topic: None } => {
-            format!("the id of a process or directory of {}", object.describe(None))
+            format!("the ID of a process or directory of {}", object.describe(None))
         }
         Meaning::Principal => "its logins, quotas and rights".to_owned(),
         Meaning::Rack => "the brokers in this rack".to_owned(),
-        Meaning::ClusterId => "the id of this cluster".to_owned(),
+        Meaning::ClusterId => "the ID of this cluster".to_owned(),
         Meaning::BrokerConfigKey => "its value on each broker".to_owned(),
         Meaning::DynamicConfigKey => "everywhere that it is set".to_owned(),
         Meaning::AclResource => "the ACLs that name this resource".to_owned(),

@@ -40,5 +40,5 @@ fn load(broker: i32, ctx: &Context, progress: &TaskProgress) -> Option<Listing> 
     }
 
     let total = outage.affected_partitions.len() as u64;
-    Some(Listing::new(rows, "No partition would be harmed.").with_total(total))
+    Some(Listing::new(rows, "No partitions would be affected.").with_total(total))
 }

@@ -110,7 +110,7 @@ pub(super) fn draw(
                         raise_cells_to_at_least(&mut peaks, columns, peak_partition_count);
                     }
                 }
-                draw_counts("out of sync", &peaks, theme::WARNING, &unknown, line, canvas);
+                draw_counts("under-repl.", &peaks, theme::WARNING, &unknown, line, canvas);
             }
             Lane::Offline => {
                 let mut counts = vec![0; window.column_count];

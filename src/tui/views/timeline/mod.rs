@@ -85,7 +85,7 @@ fn empty_message(ctx: &Context) -> &'static str {
         Some(history) if history.log_range.is_none() => {
             "A snapshot without a log has no timeline. Open its directory, or :diff OLDER_SNAPSHOT."
         }
-        Some(_) => "No event in this log.",
+        Some(_) => "No events in this log.",
     }
 }
 
@@ -270,12 +270,12 @@ impl TimelineView {
             "when",
             format!("{}{until} {}", BareTime(start.time), zone_label(start.time)),
         ));
-        rows.push(Row::new("offsets", offsets).with_link(format!("@{}", start.offset)));
+        rows.push(Row::new("Offsets", offsets).with_link(format!("@{}", start.offset)));
         rows.extend(
             event
                 .object_selector
                 .as_ref()
-                .map(|object| Row::new("object", object).with_link(object)),
+                .map(|object| Row::new("Object", object).with_link(object)),
         );
         page.rows(rows);
         Some(CustomDetails {

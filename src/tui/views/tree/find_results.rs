@@ -47,7 +47,7 @@ fn load(
     while let Some(node) = pending.pop() {
         if rows.len() == MAX_LISTED_NODES {
             let summary =
-                format!("the first {}; give a longer path", Thousands(MAX_LISTED_NODES as u64));
+                format!("the first {}; enter a longer path", Thousands(MAX_LISTED_NODES as u64));
             return Some(Listing::new(rows, "").with_summary(summary));
         }
         progress.continue_unless_canceled()?;

@@ -333,7 +333,7 @@ fn prompt_completes_edits_remembers_and_exits() {
     // An unknown command.
     prompt.clear();
     prompt.type_in("lss\r");
-    prompt.wait_until("the error message", |text| text.contains("error: no command lss"));
+    prompt.wait_until("the error message", |text| text.contains("error: unknown command 'lss'"));
     prompt.wait_for_suffix(">>");
 
     // History: two lines back.
