@@ -4,7 +4,7 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::problem::Defects;
 use crate::base::text::{Hex, join_and};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_TOP_FILES, LogOptions};
-use crate::source::{EntryKind, SourceBuffers, Storage, Volume, default_to_current_dir};
+use crate::source::{EntryKind, Links, SourceBuffers, Storage, Volume, default_to_current_dir};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
@@ -122,7 +122,8 @@ impl Manifest {
 
     fn load(files: &Storage, path: &Path) -> io::Result<Self> {
         const MAX_BYTES: u64 = 256 << 20;
-        let manifest: Self = serde_json::from_slice(&files.head_and_size(path, MAX_BYTES)?.0)?;
+        let manifest: Self =
+            serde_json::from_slice(&files.read(path, MAX_BYTES, Links::Refuse)?)?;
         if manifest.version > Self::VERSION {
             return Err(io::Error::other(format!(
                 "it needs kraftlens {}",

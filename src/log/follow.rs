@@ -137,7 +137,7 @@ impl LogFollower {
             let buffer = if index + 1 == later.len() {
                 open_growing(log.buffers(), path)?
             } else {
-                log.storage().load(
+                log.storage().load_log_file(
                     log.buffers(),
                     path,
                     log.options.mmap,

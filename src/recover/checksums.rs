@@ -6,8 +6,8 @@ use crate::base::bytes::crc32c;
 use crate::base::ids::Uuid;
 use crate::evidence::log_dirs::{LogDir, PartitionSummary};
 use crate::log::{FileKind, METADATA_DIR, file_name};
-use crate::plan::repair::{META_PROPERTIES, read_summaries, refuse_unreadable};
-use crate::source::Storage;
+use crate::plan::repair::{META_PROPERTIES, read_summaries, refuse_link, refuse_unreadable};
+use crate::source::{Links, Storage};
 use crc32c::crc32c_append;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -22,14 +22,24 @@ pub(super) fn entry_checksums(disk: &LogDir) -> Result<BTreeMap<String, u32>, Re
     }
 
     let identity = disk.path.join(META_PROPERTIES);
-    if let Ok((bytes, _)) = disk.storage.head_and_size(&identity, MAX_META_PROPERTIES_BYTES) {
+    if let Ok(bytes) = disk.storage.read(&identity, MAX_META_PROPERTIES_BYTES, Links::Refuse) {
         sums.insert(META_PROPERTIES.to_owned(), crc32c(&bytes));
     }
     let metadata = disk.path.join(METADATA_DIR);
+    check_not_linked(&disk.storage, &disk.path.join("bootstrap.checkpoint"))?;
+    check_not_linked(&disk.storage, &metadata)?;
     if disk.storage.is_dir(&metadata) {
         sums.insert(METADATA_DIR.to_owned(), read_metadata_checksum(&disk.storage, &metadata)?);
     }
     Ok(sums)
+}
+
+/// The checks read metadata through a link, as Kafka does, but a plan must not be built on it.
+fn check_not_linked(storage: &Storage, path: &Path) -> Result<(), Refusal> {
+    if storage.is_link(path) && !storage.is_broken_link(path) {
+        return Err(refuse_link(path));
+    }
+    Ok(())
 }
 
 pub(super) fn partition_checksum(topic_id: Option<Uuid>, log: &PartitionSummary) -> u32 {
@@ -41,6 +51,7 @@ pub(super) fn partition_checksum(topic_id: Option<Uuid>, log: &PartitionSummary)
 fn read_metadata_checksum(storage: &Storage, dir: &Path) -> Result<u32, Refusal> {
     let mut by_name = BTreeMap::new();
     for path in storage.list(dir).map_err(|error| refuse_unreadable(dir, error))? {
+        check_not_linked(storage, &path)?;
         let extension = path.extension().unwrap_or_default();
         if (extension == "log" || extension == "checkpoint") && storage.is_file(&path) {
             let read = FileChecksum::read(storage, &path);
@@ -65,7 +76,7 @@ impl FileChecksum {
             return Ok(Self { size, crc: digests.crc32c });
         }
 
-        let file = storage.reader(path)?;
+        let file = storage.open(path, Links::Refuse)?;
         let mut crc = 0;
 
         // No plan depends on a file with another name, and even an exact bundle may mask it.

@@ -6,13 +6,14 @@ use super::plan_file::{
 };
 use super::{DiskPlan, Messages, Refusal};
 use crate::base::ids::Offset;
-use crate::evidence::log_dirs::LogDir;
+use crate::evidence::log_dirs::{LogDir, read_offset_checkpoint};
 use crate::log::writer::segment_name;
 use crate::log::{ReadDepth, file_name};
 use crate::plan::repair::{
-    Disk, DiskEdits, META_PROPERTIES, PartitionEdits, identity_lines, refuse_unreadable,
+    Disk, DiskEdits, META_PROPERTIES, PartitionEdits, identity_lines, refuse_link,
+    refuse_unreadable,
 };
-use itertools::Itertools as _;
+use crate::source::LinkError;
 
 impl DiskPlan {
     pub(super) fn new(Disk { node_id, dir, edits, .. }: &Disk<'_>) -> Result<Self, Refusal> {
@@ -53,12 +54,24 @@ impl DiskPlan {
             if edits.malformed_checkpoints.contains(&name) {
                 self.set_aside.push(name.to_owned());
             } else if !wrong.is_empty() && dir.storage.is_file(&path) {
-                let read = dir.storage.head_and_size(&path, u64::MAX);
-                let (bytes, _) = read.map_err(|error| refuse_unreadable(&path, error))?;
-                let text = String::from_utf8_lossy(&bytes);
-                let mut entries: Vec<_> = text.lines().skip(2).map(str::to_owned).collect();
-                entries.retain(|entry| !wrong.contains(&entry.split(' ').take(2).join("-")));
-                self.files.insert(name.to_owned(), checkpoint_text(&entries));
+                let entries = match read_offset_checkpoint(&dir.storage, &path) {
+                    Ok(entries) => entries,
+                    Err(error) if LinkError::is_cause_of(&error) => return Err(refuse_link(&path)),
+                    Err(error) => return Err(refuse_unreadable(&path, error)),
+                };
+                // Only what was parsed may get into a plan. Kafka creates the file again.
+                let Some(entries) = entries else {
+                    self.set_aside.push(name.to_owned());
+                    continue;
+                };
+
+                let mut lines = Vec::new();
+                for ((topic, partition), offset) in entries {
+                    if !wrong.contains(&format!("{topic}-{partition}")) {
+                        lines.push(format!("{topic} {partition} {}", offset.0));
+                    }
+                }
+                self.files.insert(name.to_owned(), checkpoint_text(&lines));
             }
         }
         Ok(())

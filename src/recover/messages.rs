@@ -9,7 +9,7 @@ use crate::base::ids::Offset;
 use crate::base::text::{Hex, without_errno};
 use crate::evidence::log_dirs::find_batches;
 use crate::plan::repair::BatchCopy;
-use crate::source::{FileReader, Storage};
+use crate::source::{FileReader, LinkError, Links, Storage};
 use sha2::{Digest as _, Sha256};
 use std::io::{self, Write};
 use std::ops::Range;
@@ -48,7 +48,7 @@ impl Messages {
     /// When writing fails, or a segment has changed since the plan was made.
     pub fn write(&self, out: &mut dyn Write) -> io::Result<()> {
         for SegmentPart { path, bytes, sha256 } in &self.parts {
-            if copy_and_hash(&Storage::Disk.reader(path)?, bytes, out)? != *sha256 {
+            if copy_and_hash(&Storage::Disk.open(path, Links::Refuse)?, bytes, out)? != *sha256 {
                 let message = format!("{} has changed since it was read", path.display());
                 return Err(io::Error::other(message));
             }
@@ -68,6 +68,9 @@ impl Messages {
                 copy.source.display(),
                 without_errno(&error)
             );
+            if LinkError::is_cause_of(&error) {
+                return Reason::Link.refuse(message, "replace the linked segments with copies");
+            }
             let hint = "add --deep to `recover`, or to `bundle`, so that the plan knows all damage";
             Reason::Unreadable.refuse(message, hint)
         })
@@ -76,7 +79,7 @@ impl Messages {
     fn try_add(&mut self, copy: &BatchCopy) -> io::Result<Vec<(Offset, CopiedBatches)>> {
         let mut added = Vec::new();
         for run in find_batches(&copy.source, &copy.offsets)? {
-            let file = Storage::Disk.reader(&run.path)?;
+            let file = Storage::Disk.open(&run.path, Links::Refuse)?;
             let sha256 = copy_and_hash(&file, &run.bytes, &mut io::sink())?;
             let bytes = self.size..self.size + (run.bytes.end - run.bytes.start);
             self.size = bytes.end;

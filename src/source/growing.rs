@@ -1,5 +1,6 @@
 //! An append-only buffer for a file that grows while it is read. Existing bytes never move.
 
+use super::links::{Links, open_regular};
 use super::{BufferId, Bytes, MAX_SEGMENT_SIZE, SourceBuffers, fill};
 use std::fs::File;
 use std::io::{self, Read as _, Seek as _, SeekFrom};
@@ -17,8 +18,8 @@ pub(crate) struct GrowingFile {
 
 impl GrowingFile {
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
-        let file = File::open(path)?;
-        Ok(Self { size_at_open: file.metadata()?.len(), file })
+        let (file, size_at_open) = open_regular(path, Links::FollowIfPermitted)?;
+        Ok(Self { file, size_at_open })
     }
 
     /// Whether the file still has these bytes at `position`.

@@ -10,6 +10,7 @@
 mod archive;
 mod budget;
 mod growing;
+mod links;
 mod live_files;
 mod live_probe;
 mod pipe;
@@ -23,6 +24,7 @@ pub(crate) use budget::{
     BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget,
 };
 pub(crate) use growing::GrowingFile;
+pub(crate) use links::{LinkError, Links, SYMLINK_REASON};
 pub use live_files::Volume;
 pub use live_probe::{LiveProbe, SystemProbe};
 pub(crate) use storage::{
@@ -145,7 +147,11 @@ const MIN_MAPPED_SIZE: u64 = 1 << 20;
 
 /// Opens a file read-only, without locking. Its length is read once, here.
 fn read_or_map(path: &Path, mmap: bool) -> io::Result<Bytes> {
-    let file = open_with_pipe_timeout(path)?;
+    read_or_map_open(open_with_pipe_timeout(path)?, mmap, u64::MAX)
+}
+
+/// Fails for a file of more than `limit` bytes.
+fn read_or_map_open(file: File, mmap: bool, limit: u64) -> io::Result<Bytes> {
     let metadata = file.metadata()?;
     if metadata.is_dir() {
         return Err(io::ErrorKind::IsADirectory.into());
@@ -154,6 +160,7 @@ fn read_or_map(path: &Path, mmap: bool) -> io::Result<Bytes> {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "a device, not a regular file"));
     }
     let length = metadata.len();
+    check_size(length, limit)?;
     if mmap && metadata.is_file() && length >= MIN_MAPPED_SIZE {
         return map(&file).map(Bytes::Mapped);
     }
@@ -162,6 +169,14 @@ fn read_or_map(path: &Path, mmap: bool) -> io::Result<Bytes> {
     file.take(if metadata.is_file() { length } else { MAX_SEGMENT_SIZE as u64 })
         .read_to_end(&mut bytes)?;
     Ok(Bytes::Owned(bytes.into()))
+}
+
+fn check_size(size: u64, limit: u64) -> io::Result<()> {
+    if size > limit {
+        let message = format!("more than {limit} bytes");
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, message));
+    }
+    Ok(())
 }
 
 /// Reads until a buffer is full or the stream ends.
@@ -197,7 +212,7 @@ fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
         return stdin.map(File::from);
     }
     if !is_pipe(&path.metadata()?) {
-        return File::open(path);
+        return Ok(links::open_regular(path, Links::FollowIfPermitted)?.0);
     }
     let (sender, receiver) = mpsc::channel();
     let path = path.to_owned();

@@ -1,8 +1,10 @@
 //! Uniform access to files on disk, in archives, and with changes that exist only in memory.
 
 use super::archive::{Archive, ArchiveOptions, Excerpt, FilePermissions, is_archive};
+use super::links::{Links, open_regular};
 use super::{
-    BudgetLease, BufferId, Bytes, MemoryBudget, STDIN, SourceBuffers, is_pipe, read_or_map,
+    BudgetLease, BufferId, Bytes, MAX_SEGMENT_SIZE, MemoryBudget, STDIN, SourceBuffers, check_size,
+    is_pipe, read_or_map_open,
 };
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Defect, Defects};
@@ -127,8 +129,37 @@ impl Storage {
         mmap: bool,
         defects: &mut Defects,
     ) -> Result<BufferId> {
+        self.load_at_most(u64::MAX, source, path, mmap, defects)
+    }
+
+    /// Like [`Self::load`], but fails for a file on disk that is too large for Kafka to open.
+    // Kafka: FileRecords holds the size of a segment or a snapshot in an int.
+    pub(crate) fn load_log_file(
+        &self,
+        source: &SourceBuffers,
+        path: &Path,
+        mmap: bool,
+        defects: &mut Defects,
+    ) -> Result<BufferId> {
+        self.load_at_most(MAX_SEGMENT_SIZE as u64, source, path, mmap, defects)
+    }
+
+    fn load_at_most(
+        &self,
+        limit: u64,
+        source: &SourceBuffers,
+        path: &Path,
+        mmap: bool,
+        defects: &mut Defects,
+    ) -> Result<BufferId> {
         let content = match self.resolve(path) {
-            ResolvedPath::Disk(path) => read_or_map(&path, mmap).map(|bytes| (bytes, None)),
+            ResolvedPath::Disk(path) => match open_regular(&path, Links::FollowIfPermitted) {
+                Ok((file, _)) => read_or_map_open(file, mmap, limit).map(|bytes| (bytes, None)),
+                Err(error) if error.kind() == io::ErrorKind::IsADirectory => {
+                    Err(error.kind().into())
+                }
+                Err(error) => Err(error),
+            },
             ResolvedPath::ArchiveMember(archive, path) => archive.read_member(&path, None),
             ResolvedPath::Memory(content) => Ok((Bytes::Owned(content.into()), None)),
             ResolvedPath::MemoryDir => Err(io::ErrorKind::IsADirectory.into()),
@@ -140,6 +171,17 @@ impl Storage {
             defects.push(Defect::new(Code::BadArchive, Location::file(path), message));
         }
         Ok(source.push(bytes))
+    }
+
+    /// Returns all of a regular file. Fails with `FileTooLarge` if it has more than `limit` bytes.
+    pub(crate) fn read(&self, path: &Path, limit: u64, links: Links) -> io::Result<Vec<u8>> {
+        if let ResolvedPath::ArchiveMember(archive, member) = self.resolve(path) {
+            check_size(archive.size(&member).unwrap_or(0), limit)?;
+            return Ok(self.head_and_size(path, limit)?.0);
+        }
+        let file = self.open(path, links)?;
+        check_size(file.size(), limit)?;
+        file.read_at(0, limit)
     }
 
     /// Returns at most `limit` bytes from the start of a regular file, and its total size.
@@ -163,8 +205,16 @@ impl Storage {
 
     /// Opens a regular file for reads at any position, without loading or mapping it.
     pub(crate) fn reader(&self, path: &Path) -> io::Result<FileReader> {
+        self.open(path, Links::FollowIfPermitted)
+    }
+
+    /// Like [`Self::reader`], with a choice about links. Those in an archive cannot leave it.
+    pub(crate) fn open(&self, path: &Path, links: Links) -> io::Result<FileReader> {
         Ok(match self.resolve(path) {
-            ResolvedPath::Disk(path) => FileReader::open(&path)?,
+            ResolvedPath::Disk(path) => {
+                let (file, size) = open_regular(&path, links)?;
+                FileReader::Disk(file, size)
+            }
             ResolvedPath::ArchiveMember(archive, path) => match archive.excerpt(&path) {
                 Some(excerpt) => FileReader::Excerpt(excerpt),
                 None => FileReader::Memory(archive.read_member(&path, None)?.0),
@@ -380,16 +430,6 @@ pub(crate) enum FileReader {
 }
 
 impl FileReader {
-    fn open(path: &Path) -> io::Result<Self> {
-        // Opening a pipe could block forever.
-        if !path.metadata()?.is_file() {
-            return Err(io::Error::other("not a regular file"));
-        }
-        let file = File::open(path)?;
-        let size = file.metadata()?.len();
-        Ok(Self::Disk(file, size))
-    }
-
     pub(crate) fn size(&self) -> u64 {
         match self {
             Self::Disk(_, size) => *size,

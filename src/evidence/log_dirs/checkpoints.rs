@@ -1,8 +1,9 @@
 //! The offset checkpoints of a log directory: what the broker last knew about each partition.
 
 use crate::base::ids::Offset;
-use crate::source::Storage;
+use crate::source::{Links, Storage};
 use std::collections::BTreeMap;
+use std::io;
 use std::path::Path;
 
 const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
@@ -15,6 +16,9 @@ pub(crate) const OFFSET_CHECKPOINTS: [&str; 3] = [HIGH_WATERMARKS, RECOVERY_POIN
 
 /// A million partitions with long names.
 const MAX_FILE_BYTES: u64 = 256 << 20;
+
+/// A topic and a partition, with an offset.
+type Entry = ((String, i32), Offset);
 
 /// One partition's entries in the checkpoints. They name its topic, but not the topic id.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -49,19 +53,15 @@ impl OffsetCheckpoints {
     pub(super) fn read(storage: &Storage, log_dir: &Path) -> Self {
         let mut checkpoints = Self::default();
         for name in [HIGH_WATERMARKS, RECOVERY_POINTS, LOG_STARTS, CLEANER] {
-            let path = log_dir.join(name);
-            if !storage.is_link(&path)
-                && storage.size(&path) < Some(MAX_FILE_BYTES)
-                && let Ok((bytes, _)) = storage.head_and_size(&path, MAX_FILE_BYTES)
-            {
-                checkpoints.add_file(name, &String::from_utf8_lossy(&bytes));
+            if let Ok(entries) = read_offset_checkpoint(storage, &log_dir.join(name)) {
+                checkpoints.add_file(name, entries);
             }
         }
         checkpoints
     }
 
-    fn add_file(&mut self, name: &'static str, text: &str) {
-        let Some(entries) = parse_offset_checkpoint(text) else {
+    fn add_file(&mut self, name: &'static str, entries: Option<Vec<Entry>>) {
+        let Some(entries) = entries else {
             if name != CLEANER {
                 self.malformed.push(name);
             }
@@ -100,9 +100,18 @@ impl OffsetCheckpoints {
     }
 }
 
+/// Reads an offset checkpoint, but not through a link. `None` if it is malformed.
+pub(crate) fn read_offset_checkpoint(
+    storage: &Storage,
+    path: &Path,
+) -> io::Result<Option<Vec<Entry>>> {
+    let bytes = storage.read(path, MAX_FILE_BYTES, Links::Refuse)?;
+    Ok(parse_offset_checkpoint(&String::from_utf8_lossy(&bytes)))
+}
+
 /// The entries of an offset checkpoint; `None` if it is malformed.
 // Kafka: CheckpointFile.CheckpointReadBuffer, which accepts a file that ends before the count.
-pub(crate) fn parse_offset_checkpoint(text: &str) -> Option<Vec<((String, i32), Offset)>> {
+pub(crate) fn parse_offset_checkpoint(text: &str) -> Option<Vec<Entry>> {
     let mut lines = text.lines();
     if lines.next().is_some_and(|version| version != "0") {
         return None;

@@ -11,7 +11,7 @@ use crate::log::{
     BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, LogOptions, MetaProperties, ReadDepth,
     SideFileError, file_name,
 };
-use crate::source::{DirEntry, EntryKind, FilePermissions, Storage, Volume};
+use crate::source::{DirEntry, EntryKind, FilePermissions, Links, Storage, Volume};
 use rayon::prelude::*;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -263,17 +263,14 @@ impl LogDir {
 }
 
 pub(crate) const CLEAN_SHUTDOWN_FILE: &str = ".kafka_cleanshutdown";
-pub(super) const SYMLINK_REASON: &str = "it is a link, and links are not followed";
 
 fn read_meta_properties(
     storage: &Storage,
     path: &Path,
 ) -> std::result::Result<Option<MetaProperties>, MetaPropertiesError> {
-    if storage.is_link(path) {
-        return Err(MetaPropertiesError::Unreadable(SYMLINK_REASON.to_owned()));
-    }
     MetaProperties::load(storage, path).map_err(|unread| match unread {
         SideFileError::Denied(denied) => MetaPropertiesError::Unreadable(denied.to_string()),
+        SideFileError::Link(reason) => MetaPropertiesError::Unreadable(reason),
         SideFileError::Invalid(reason) => MetaPropertiesError::Malformed(reason),
     })
 }
@@ -283,11 +280,7 @@ fn read_meta_properties(
 fn read_clean_shutdown_epoch(storage: &Storage, log_dir: &Path) -> Option<i64> {
     /// Kafka writes some 30 bytes.
     const MAX_BYTES: u64 = 4096;
-    let path = log_dir.join(CLEAN_SHUTDOWN_FILE);
-    if storage.is_link(&path) {
-        return None;
-    }
-    let (bytes, _) = storage.head_and_size(&path, MAX_BYTES).ok()?;
+    let bytes = storage.read(&log_dir.join(CLEAN_SHUTDOWN_FILE), MAX_BYTES, Links::Refuse).ok()?;
     let content: serde_json::Value = serde_json::from_slice(&bytes).ok()?;
     content.get("brokerEpoch")?.as_i64()
 }

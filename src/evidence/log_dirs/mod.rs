@@ -16,7 +16,7 @@ mod wrong_epochs;
 
 pub(crate) use batch_search::find_batches;
 pub use checkpoints::Checkpointed;
-pub(crate) use checkpoints::{OFFSET_CHECKPOINTS, parse_offset_checkpoint};
+pub(crate) use checkpoints::{OFFSET_CHECKPOINTS, parse_offset_checkpoint, read_offset_checkpoint};
 pub(crate) use deleted_topics::{StateWithDeletedTopics, missing_records_error};
 pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{CLEAN_SHUTDOWN_FILE, LogDir, MetaPropertiesError};

@@ -1,7 +1,7 @@
 //! One partition directory: its name, its small files and its listing.
 
 use super::dir_name::{DirName, DirSuffix};
-use super::log_dir::{LogDir, SYMLINK_REASON};
+use super::log_dir::LogDir;
 use super::ownership::WrongOwner;
 use super::partition_summary::PartitionSummary;
 use crate::base::error::{Error, Result};
@@ -10,7 +10,7 @@ use crate::log::{
     BUNDLED_PARTITIONS_FILE, LeaderEpochs, PartitionMetadata, ReadDepth, SideFileError, file_name,
     parse_log_file_offset,
 };
-use crate::source::{DirEntry, EntryKind, FilePermissions, Storage};
+use crate::source::{DirEntry, EntryKind, FilePermissions, Links, SYMLINK_REASON, Storage};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::io;
@@ -155,8 +155,9 @@ impl PartitionDir {
         /// Over a million partitions.
         const MAX_BYTES: u64 = 512 << 20;
         let path = dir.join(BUNDLED_PARTITIONS_FILE);
-        let (bytes, _) =
-            storage.head_and_size(&path, MAX_BYTES).map_err(|error| Error::io(error, &path))?;
+        let bytes = storage
+            .read(&path, MAX_BYTES, Links::Refuse)
+            .map_err(|error| Error::io(error, &path))?;
 
         let lines = serde_json::Deserializer::from_slice(&bytes).into_iter::<Self>();
         let dirs: io::Result<Vec<Self>> = lines.map(|line| line?.with_parsed_name()).collect();
@@ -209,13 +210,13 @@ impl PartitionDir {
     }
 
     fn read_leader_epochs(&mut self, storage: &Storage, path: &Path) {
-        match LeaderEpochs::load(storage, path) {
+        match LeaderEpochs::load(storage, path, Links::Refuse) {
             Ok(file) => self.leader_epoch = file.and_then(|file| Some(file.entries.last()?.0)),
             Err(SideFileError::Invalid(_)) => {
                 let file = path.join("leader-epoch-checkpoint");
                 self.has_malformed_epochs = storage.head_and_size(&file, 1).is_ok();
             }
-            Err(SideFileError::Denied(_)) => {}
+            Err(SideFileError::Denied(_) | SideFileError::Link(_)) => {}
         }
     }
 
@@ -258,15 +259,13 @@ fn is_leftover(name: &str) -> bool {
 
 fn read_topic_id(storage: &Storage, dir: &Path) -> Option<TopicIdFile> {
     let path = dir.join("partition.metadata");
-    if storage.is_link(&path) {
-        return Some(TopicIdFile::Unreadable(
-            format!("partition.metadata: {SYMLINK_REASON}").into(),
-        ));
-    }
     Some(match PartitionMetadata::load(storage, &path) {
         Ok(Some(read)) => TopicIdFile::Valid(read.topic_id),
         Ok(None) if !storage.is_dir(dir) => return None,
         Ok(None) => TopicIdFile::Missing,
+        Err(SideFileError::Link(reason)) => {
+            TopicIdFile::Unreadable(format!("partition.metadata: {reason}").into())
+        }
         // The broker may have permissions that this user lacks.
         Err(SideFileError::Denied(denied)) => TopicIdFile::Unreadable(denied.to_string().into()),
         Err(SideFileError::Invalid(reason)) if storage.head_and_size(&path, 1).is_err() => {

@@ -9,7 +9,7 @@ use crate::base::ids::{Epoch, Offset};
 use crate::base::sort::sort_by;
 use crate::base::text::without_errno;
 use crate::log::{LeaderEpochs, LogOptions, ReadDepth, SideFileError, parse_log_file_offset};
-use crate::source::{DirEntry, EntryKind, Storage};
+use crate::source::{DirEntry, EntryKind, Links, Storage};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::io;
@@ -175,9 +175,12 @@ impl PartitionSummary {
         let reached = summary.former_end.max(files.highest_named_offset());
         summary.former_end = reached.filter(|reached| *reached > end);
         summary.max_producer_id = summary.max_producer_id.max(files.max_producer_id(storage)?);
-        summary.epochs = match LeaderEpochs::load(storage, dir) {
+        summary.epochs = match LeaderEpochs::load(storage, dir, Links::Refuse) {
             Ok(file) => file.map(|file| file.entries).unwrap_or_default(),
             Err(SideFileError::Invalid(_)) => Vec::new(),
+            Err(SideFileError::Link(reason)) => {
+                return Err(io::Error::other(format!("leader-epoch-checkpoint: {reason}")));
+            }
             Err(SideFileError::Denied(_)) => return Err(io::ErrorKind::PermissionDenied.into()),
         };
         summary.wrong_epochs = find_wrong_epochs(&epoch_runs, &summary.epochs);

@@ -161,7 +161,10 @@ impl BundleContents {
             dir = enclosing_metadata_dir(log.storage(), log.path());
         }
 
-        if let Some((dir, period)) = log.dir().zip(CopyPeriod::of_log(log)) {
+        // A period has the ids from meta.properties, which must not come through a link.
+        let identity = log.side_files().meta_properties.as_ref();
+        let is_identity_linked = identity.is_some_and(|file| log.storage().is_link(&file.path));
+        if !is_identity_linked && let Some((dir, period)) = log.dir().zip(CopyPeriod::of_log(log)) {
             self.periods.insert(normalize_path(dir), period);
         }
 

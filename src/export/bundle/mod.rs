@@ -13,7 +13,7 @@ pub use contents::BundleContents;
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
-use crate::base::problem::{Code, Defects};
+use crate::base::problem::Code;
 use crate::base::text::Rfc3339;
 use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_APPLY_MARKER};
 use crate::evidence::series::BUNDLE_PERIODS;
@@ -23,11 +23,11 @@ use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
     BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_SERVER_PROPERTIES, BatchEntry,
     FileContent, FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, LogOptions,
-    MASKED_MARKER_FILE, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties, file_name,
-    may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
+    MASKED_MARKER_FILE, METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties,
+    file_name, may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
 };
 use crate::record::schema::Schemas;
-use crate::source::{SourceBuffers, Storage};
+use crate::source::{LinkError, Links, Storage};
 use archive::ArchiveWriter;
 use contents::PartKind;
 use mask_side_files::{LEFT_OUT_PLACEHOLDER, mask_server_properties};
@@ -38,6 +38,8 @@ use std::path::{Path, PathBuf};
 
 /// How often a directory is listed again because a file vanished.
 const MAX_LISTING_ATTEMPTS: u32 = 10;
+/// The limit for a file that is not parsed as a log, such as an index or an offset checkpoint.
+const MAX_OTHER_FILE_BYTES: u64 = 256 << 20;
 /// What a partition counts for in the progress, which is in bytes.
 const PROGRESS_BYTES_PER_PARTITION: usize = 4 << 10;
 
@@ -182,6 +184,13 @@ impl Packer<'_> {
     }
 
     fn pack_metadata_dir(&mut self, dir: &Path, name: &Path) -> PackResult {
+        // Leaving it out would make the node look as if it had lost its metadata.
+        if dir.ends_with(METADATA_DIR) && self.storage.is_link(dir) {
+            let error = Error::io(io::Error::other(LinkError::Refused), dir);
+            return Err(error
+                .with_hint("to pack the metadata, give the link's target".into())
+                .into());
+        }
         let mut loaded = self.load_dir(dir);
         if let Some(probe) = self.live_probe() {
             reread_mismatches(
@@ -241,7 +250,7 @@ impl Packer<'_> {
         }
 
         // There was an election after the segments were read.
-        if let Ok(Some(epochs)) = LeaderEpochs::load(&self.storage, dir)
+        if let Ok(Some(epochs)) = LeaderEpochs::load(&self.storage, dir, Links::Refuse)
             && epochs.entries.last().map(|(_, start)| *start) > log_end
         {
             changed.insert(epochs.path.to_path_buf());
@@ -290,12 +299,8 @@ impl Packer<'_> {
             }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
-        let source = SourceBuffers::default();
-        Ok(LoadedFile::Other(
-            source
-                .bytes(self.storage.load(&source, path, false, &mut Defects::default())?)
-                .to_vec(),
-        ))
+        let read = self.storage.read(path, MAX_OTHER_FILE_BYTES, Links::Refuse);
+        Ok(LoadedFile::Other(read.map_err(|error| Error::io(error, path))?))
     }
 
     fn load_log(&self, path: &Path) -> Result<LoadedFile> {
@@ -306,8 +311,7 @@ impl Packer<'_> {
 
     fn pack_file(&mut self, path: &Path, name: &Path, loaded: Result<LoadedFile>) -> PackResult {
         let permissions = self.storage.permissions(path);
-        // A link may lead to a file that only our user may read, so it must prove to be metadata.
-        let reveal = self.options.reveal && !self.storage.is_link(path);
+        let reveal = self.options.reveal;
         let bytes = match loaded {
             Err(error) if error.as_permission_denied().is_some() => return Err(error.into()),
             Err(error) => {
@@ -321,8 +325,15 @@ impl Packer<'_> {
                 self.advance_progress(file.size as usize)?;
                 let is_metadata = file.entries.iter().any(BatchEntry::is_valid_v2);
                 let is_named = FileKind::from_name(&file_name(path)).is_some();
-                if self.options.reveal && is_metadata || reveal && is_named {
+                if reveal && is_metadata {
                     return Ok(self.archive.add_file(name, permissions, file.bytes())?);
+                }
+                // What a link leads to is copied only if it proves to be metadata.
+                if reveal
+                    && is_named
+                    && let Ok(bytes) = self.storage.read(path, file.size, Links::Refuse)
+                {
+                    return Ok(self.archive.add_file(name, permissions, &bytes)?);
                 }
                 self.mask(content, &file)?
             }
@@ -354,14 +365,13 @@ impl Packer<'_> {
     }
 
     fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
-        let config = ServerProperties::load(&self.storage, path)?;
-        let bytes = if self.options.reveal
-            && (config.node_id().is_some() || !self.storage.is_link(path))
-        {
-            self.storage.head_and_size(path, u64::MAX).map_err(|error| Error::io(error, path))?.0
-        } else {
-            mask_server_properties(config.entries())
-        };
+        let mut bytes = ServerProperties::read_bytes(&self.storage, path)?;
+        let config = ServerProperties::parse(path, &bytes)?;
+        let is_exact =
+            self.options.reveal && (config.node_id().is_some() || !self.storage.is_link(path));
+        if !is_exact {
+            bytes = mask_server_properties(config.entries());
+        }
         Ok(self.archive.add_file(name, self.storage.permissions(path), &bytes)?)
     }
 
@@ -418,7 +428,12 @@ impl Packer<'_> {
             if self.storage.is_file(&backup.join(UNFINISHED_APPLY_MARKER)) {
                 self.archive.add_file(&name.join(UNFINISHED_APPLY_MARKER), None, &[])?;
             }
-            if let Ok(old) = LogDir::read(&backup.join("old"), &self.options.log_options) {
+            let old = backup.join("old");
+            let is_linked = self.storage.is_link(backup) || self.storage.is_link(&old);
+            if !is_linked
+                && self.storage.is_dir(&old)
+                && let Ok(old) = LogDir::read(&old, &self.options.log_options)
+            {
                 self.pack_partition_summaries(&old, &name.join("old"))?;
             }
         }

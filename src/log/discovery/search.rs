@@ -221,6 +221,10 @@ impl DiscoveredPaths {
         let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
         if is_log_dir {
             self.log_dirs.push(dir.to_owned());
+            // Its owner could otherwise add any other node on this machine to a plan or a bundle.
+            dirs.retain(|entry| {
+                entry.kind != EntryKind::Link || entry.path.ends_with(METADATA_DIR)
+            });
         }
         for entry in files {
             let name = file_name(&entry.path);

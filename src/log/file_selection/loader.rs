@@ -95,7 +95,7 @@ impl LogLoader {
         let buffer = if is_growing {
             open_growing(&log.buffers, path)?
         } else {
-            log.storage.load(&log.buffers, path, log.options.mmap, &mut log.defects)?
+            log.storage.load_log_file(&log.buffers, path, log.options.mmap, &mut log.defects)?
         };
         let mut file = ScannedFile::scan(&log.buffers, buffer, path, limits, (Position(0), None));
         let content = classify(&log.storage, &file);

@@ -13,7 +13,7 @@ use crate::log::file::{
 };
 use crate::log::side_files::{LeaderEpochs, SideFileError};
 use crate::log::{Log, LogOptions};
-use crate::source::{SourceBuffers, Storage};
+use crate::source::{Links, SourceBuffers, Storage};
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -121,7 +121,7 @@ impl SegmentSummary {
         /// Exceeds the maximum size of a metadata segment.
         const MAX_BATCH_BYTES: u64 = 2 << 30;
         let source = Arc::<SourceBuffers>::default();
-        let Ok(buffer) = storage.load(&source, path, true, &mut Defects::default()) else {
+        let Ok(buffer) = storage.load_log_file(&source, path, true, &mut Defects::default()) else {
             return Self::default();
         };
         let limits = &mut DecompressionLimits::for_probe(MAX_BATCH_BYTES);
@@ -184,11 +184,13 @@ impl RecoveredLog {
                 }
             }
         }
-        let epochs = match LeaderEpochs::load(storage, dir) {
+        let epochs = match LeaderEpochs::load(storage, dir, Links::FollowIfPermitted) {
             Ok(file) => file.map(|file| file.entries).unwrap_or_default(),
             // Kafka may have access even if this user does not.
             Err(SideFileError::Denied(_)) => Vec::new(),
-            Err(SideFileError::Invalid(_)) => return Err(RecoveryFailure::InvalidEpochFile),
+            Err(SideFileError::Invalid(_) | SideFileError::Link(_)) => {
+                return Err(RecoveryFailure::InvalidEpochFile);
+            }
         };
         let mut recovery = Self::from_segments(segments, &indexed_bases, EpochCache(epochs))?;
         recovery.select_snapshot(snapshots)?;

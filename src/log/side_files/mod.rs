@@ -12,7 +12,7 @@ use crate::base::text::parse_properties;
 use crate::log::batch::header::{BatchHeader, Codec};
 use crate::log::file::{file_name, has_metadata_dir_name};
 use crate::log::plan_container::PlanIdentity;
-use crate::source::Storage;
+use crate::source::{LinkError, Links, Storage};
 use serde_json::Value;
 use std::path::Path;
 use std::sync::Arc;
@@ -91,6 +91,8 @@ pub struct PartitionMetadata {
 pub(crate) enum SideFileError {
     /// The current user lacks permission, which does not affect Kafka.
     Denied(PermissionDenied),
+    /// It is behind a link that was not followed. Contains the reason.
+    Link(String),
     /// It is unreadable or invalid, for Kafka too. Contains the reason.
     Invalid(String),
 }
@@ -98,21 +100,26 @@ pub(crate) enum SideFileError {
 impl MetaProperties {
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
     pub(crate) fn load(storage: &Storage, path: &Path) -> Result<Option<Self>, SideFileError> {
-        load_file(storage, path, parse_meta_properties).transpose()
+        load_file(storage, path, Links::Refuse, parse_meta_properties).transpose()
     }
 }
 
 impl PartitionMetadata {
     /// Reads the file from disk or an archive. Returns `None` if it is absent.
     pub(crate) fn load(storage: &Storage, path: &Path) -> Result<Option<Self>, SideFileError> {
-        load_file(storage, path, parse_partition_metadata).transpose()
+        load_file(storage, path, Links::Refuse, parse_partition_metadata).transpose()
     }
 }
 
 impl LeaderEpochs {
     /// Reads the file in the directory of a partition. Returns `None` if it is absent.
-    pub(crate) fn load(storage: &Storage, dir: &Path) -> Result<Option<Self>, SideFileError> {
-        load_file(storage, &dir.join("leader-epoch-checkpoint"), parse_leader_epochs).transpose()
+    pub(crate) fn load(
+        storage: &Storage,
+        dir: &Path,
+        links: Links,
+    ) -> Result<Option<Self>, SideFileError> {
+        load_file(storage, &dir.join("leader-epoch-checkpoint"), links, parse_leader_epochs)
+            .transpose()
     }
 }
 
@@ -244,16 +251,19 @@ type ParseResult<T> = Result<T, String>;
 fn load_file<T>(
     storage: &Storage,
     path: &Path,
+    links: Links,
     parse: impl FnOnce(Arc<Path>, &[u8]) -> ParseResult<T>,
 ) -> Option<Result<T, SideFileError>> {
-    let parsed = match storage.head_and_size(path, MAX_FILE_SIZE.saturating_add(1)) {
+    let parsed = match storage.read(path, MAX_FILE_SIZE, links) {
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return None,
+        Err(e) if LinkError::is_cause_of(&e) => {
+            return Some(Err(SideFileError::Link(e.to_string())));
+        }
         Err(e) => match PermissionDenied::from_io_error(&e, path) {
             Some(denied) => return Some(Err(SideFileError::Denied(denied))),
             None => Err(e.to_string()),
         },
-        Ok((_, size)) if size > MAX_FILE_SIZE => Err(format!("more than {MAX_FILE_SIZE} bytes")),
-        Ok((bytes, _)) => parse(path.into(), &bytes),
+        Ok(bytes) => parse(path.into(), &bytes),
     };
     Some(parsed.map_err(SideFileError::Invalid))
 }
@@ -266,11 +276,12 @@ fn load_or_report<T>(
 ) -> Option<T> {
     let report = |error| match error {
         SideFileError::Denied(denied) => Defect::permission_denied(path, &denied),
-        SideFileError::Invalid(what) => {
+        SideFileError::Link(what) | SideFileError::Invalid(what) => {
             bad_side_file_defect(path, format!("{} cannot be parsed: {what}", file_name(path)))
         }
     };
-    load_file(storage, path, parse)?.map_err(|error| defects.push(report(error))).ok()
+    let loaded = load_file(storage, path, Links::FollowIfPermitted, parse)?;
+    loaded.map_err(|error| defects.push(report(error))).ok()
 }
 
 /// The defect for a side file that prevents the node from starting.

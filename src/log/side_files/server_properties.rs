@@ -3,7 +3,7 @@
 use super::MAX_FILE_SIZE;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_properties;
-use crate::source::Storage;
+use crate::source::{Links, Storage};
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -34,18 +34,24 @@ impl ServerProperties {
 
     /// Like [`Self::read_from_disk`], also from an archive.
     pub(crate) fn load(files: &Storage, path: &Path) -> Result<Self> {
+        Self::parse(path, &Self::read_bytes(files, path)?)
+    }
+
+    /// Follows a link, such as that of a Kubernetes ConfigMap, except in place of a bundle's copy.
+    pub(crate) fn read_bytes(files: &Storage, path: &Path) -> Result<Vec<u8>> {
+        let is_bundled = path.ends_with(BUNDLED_SERVER_PROPERTIES);
+        let links = if is_bundled { Links::Refuse } else { Links::FollowIfPermitted };
+        let read = files.read(path, MAX_FILE_SIZE, links);
+        read.map_err(|error| Error::new(ErrorKind::Io(error), Location::file(path)))
+    }
+
+    /// Parses the content of the file at `path`.
+    pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
-        let (bytes, _) = files.head_and_size(path, MAX_FILE_SIZE.saturating_add(1)).map_err(io)?;
-        let parsed = if bytes.len() as u64 > MAX_FILE_SIZE {
-            Err(format!("more than {MAX_FILE_SIZE} bytes"))
-        } else {
-            // Java: Properties.load reads one character per byte, but comments are often UTF-8.
-            match std::str::from_utf8(&bytes) {
-                Ok(text) => parse_properties(text),
-                Err(_) => {
-                    parse_properties(&bytes.iter().copied().map(char::from).collect::<String>())
-                }
-            }
+        // Java: Properties.load reads one character per byte, but comments are often UTF-8.
+        let parsed = match std::str::from_utf8(bytes) {
+            Ok(text) => parse_properties(text),
+            Err(_) => parse_properties(&bytes.iter().copied().map(char::from).collect::<String>()),
         };
         let invalid_data =
             |message| io(std::io::Error::new(std::io::ErrorKind::InvalidData, message));

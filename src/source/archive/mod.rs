@@ -17,6 +17,7 @@ mod tar;
 mod zip;
 
 use super::budget::{BUDGET_PER_INPUT_BYTE, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget};
+use super::links::{Links, open_regular};
 use super::pipe::PipeReader;
 use super::{Bytes, STDIN, read_or_map};
 use crate::base::error::Location;
@@ -176,8 +177,8 @@ fn is_tar(bytes: &[u8]) -> bool {
 /// Whether a file is an archive that can be opened, by its content.
 pub(super) fn is_archive(path: &Path) -> bool {
     let mut head = Vec::new();
-    let read =
-        std::fs::File::open(path).and_then(|f| f.take(SNIFF_BYTES as u64).read_to_end(&mut head));
+    let read = open_regular(path, Links::FollowIfPermitted)
+        .and_then(|(f, _)| f.take(SNIFF_BYTES as u64).read_to_end(&mut head));
     read.is_ok() && (Compression::detect(&head).is_some() || ArchiveFormat::detect(&head).is_some())
 }
 

@@ -7,7 +7,7 @@ use crate::support::copy_dir;
 
 /// Of the seven batches of `orders-1`, broker 5 lacks the fifth and the last, and broker 4 three
 /// others. Also returns the original log.
-fn scattered_damage() -> (Drill, Vec<u8>) {
+pub(super) fn scattered_damage() -> (Drill, Vec<u8>) {
     let drill = Drill::healthy();
     let original = fs::read(segment(&drill, 5)).unwrap();
     let batches = batches(&original);

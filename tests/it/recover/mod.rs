@@ -6,6 +6,7 @@ mod damaged_files;
 mod drills;
 mod interference;
 mod joined_logs;
+mod links;
 mod losses;
 mod owners;
 mod refusals;

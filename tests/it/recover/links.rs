@@ -1,0 +1,223 @@
+//! Links, pipes and huge files in a log directory that `recover` and `bundle` read.
+
+use super::joined_logs::scattered_damage;
+use super::*;
+use crate::cli::{arg, kraftlens};
+use std::os::unix::fs::{PermissionsExt as _, chown, lchown, symlink};
+
+/// It is a valid topic name, property key and line of a checkpoint.
+const SECRET: &str = "hunter2hunter2";
+const CLEANER_CHECKPOINT: &str = "broker-4/data/cleaner-offset-checkpoint";
+const KAFKA_UID: Option<u32> = Some(1001);
+
+fn has(bytes: &[u8], text: &str) -> bool {
+    memchr::memmem::find(bytes, text.as_bytes()).is_some()
+}
+
+/// The unpacked bundle of a node, if there is one, and what the command prints.
+fn bundle(node: &Path) -> Vec<u8> {
+    let temp = tempfile::tempdir().unwrap();
+    let out = temp.path().join("b.tar.gz");
+    let ran = kraftlens(["bundle", "--reveal", arg(node), "--out", arg(&out)]);
+    let mut bytes = format!("{}{}", ran.out, ran.err).into_bytes();
+    if let Ok(file) = fs::File::open(out) {
+        flate2::read::MultiGzDecoder::new(file).read_to_end(&mut bytes).unwrap();
+    }
+    bytes
+}
+
+/// The plan with its notes and messages, or the refusal.
+fn repair(drill: &Drill) -> Vec<u8> {
+    match drill.try_recover(&none()) {
+        Ok(recovery) => {
+            let mut bytes = format!("{:?}{:?}", recovery.plan.disks, recovery.notes).into_bytes();
+            bytes.extend(&recovery.plan.snapshot);
+            recovery.messages.write(&mut bytes).unwrap();
+            bytes
+        }
+        Err(refusal) => format!("{refusal:?}").into_bytes(),
+    }
+}
+
+/// The repair copies messages from broker 4, and rewrites its offset checkpoints.
+fn damaged_cluster() -> Drill {
+    let (drill, _) = scattered_damage();
+    let log_starts = drill.path("broker-4/data/log-start-offset-checkpoint");
+    fs::write(log_starts, "0\n1\norders 0 999999\n").unwrap();
+    fs::write(drill.path(CLEANER_CHECKPOINT), "0\n0\n").unwrap();
+    drill
+}
+
+/// Moves a file or directory out of the cluster while `check` runs, and leaves a link to it.
+fn with_link(path: &Path, check: impl FnOnce(&Path)) {
+    let outside = tempfile::tempdir().unwrap();
+    let target = outside.path().join(path.file_name().unwrap());
+    fs::rename(path, &target).unwrap();
+    symlink(&target, path).unwrap();
+    check(&target);
+    fs::remove_file(path).unwrap();
+    fs::rename(target, path).unwrap();
+}
+
+#[test]
+fn link_in_place_of_any_file_leaks_nothing() {
+    let drill = damaged_cluster();
+    let data = drill.path("broker-4/data");
+    let mut files = walk(&data);
+    let dirs = [data.clone(), data.join(METADATA), data.join("orders-1")];
+    files.retain(|file| file.is_file() && dirs.iter().any(|dir| file.parent() == Some(dir)));
+    for name in ["given-server.properties", "server.properties", "bootstrap.checkpoint"] {
+        if !files.contains(&data.join(name)) {
+            files.push(data.join(name));
+        }
+    }
+
+    for file in files {
+        let original = fs::read(&file).ok();
+        // Where the format allows it, the target is valid, so that parsing alone is no defense.
+        let secret = match file.file_name().unwrap().to_str().unwrap() {
+            "meta.properties" => format!("version=1\nnode.id=4\ncluster.id={SECRET}\n"),
+            "quorum-state" => {
+                fs::read_to_string(&file).unwrap().replacen('{', &format!("{{\"{SECRET}\":1,"), 1)
+            }
+            name if name.ends_with(".properties") => format!("{SECRET}=1\n"),
+            _ => format!("0\n1\n{SECRET} 0 1\n"),
+        };
+        fs::write(&file, secret).unwrap();
+        with_link(&file, |_| {
+            assert!(!has(&repair(&drill), SECRET), "recover: {file:?}");
+            assert!(!has(&bundle(&drill.path("broker-4")), SECRET), "bundle: {file:?}");
+        });
+        match original {
+            Some(bytes) => fs::write(&file, bytes).unwrap(),
+            None => fs::remove_file(&file).unwrap(),
+        }
+    }
+}
+
+#[test]
+fn plan_has_only_the_parsed_entries_of_a_checkpoint() {
+    let drill = damaged_cluster();
+    fs::write(drill.path(CLEANER_CHECKPOINT), format!("0\n1\n{SECRET} 0 1\n")).unwrap();
+    assert!(has(&repair(&drill), SECRET));
+    assert!(has(&bundle(&drill.path("broker-4")), SECRET));
+
+    fs::write(drill.path(CLEANER_CHECKPOINT), format!("0\n1\n{SECRET}\n")).unwrap();
+    assert!(!has(&repair(&drill), SECRET));
+    let plan = drill.recover(&none()).plan;
+    let disk = plan.disks.iter().find(|disk| disk.node == 4).unwrap();
+    assert!(disk.set_aside.iter().any(|name| name == "cleaner-offset-checkpoint"));
+}
+
+#[test]
+fn repair_takes_no_metadata_or_messages_through_a_link() {
+    let drill = damaged_cluster();
+    let metadata = drill.path("broker-4/data").join(METADATA);
+    let segment = super::damaged_files::segment(&drill, 4);
+    let recovery = drill.recover(&none());
+    for path in [&metadata, &metadata.join("quorum-state"), &segment] {
+        with_link(path, |_| assert_eq!(drill.refusal(&none()), Reason::Link, "{path:?}"));
+    }
+
+    // The link appears after the plan was made.
+    with_link(&segment, |_| assert!(recovery.messages.write(&mut Vec::new()).is_err()));
+}
+
+#[test]
+fn bundle_does_not_enter_linked_directories() {
+    let drill = Drill::healthy();
+    let node = drill.path("broker-4");
+    let other = drill.path("broker-5/data");
+    fs::write(other.join(METADATA).join("99.index"), SECRET).unwrap();
+    assert!(has(&bundle(&other), SECRET));
+
+    symlink(&other, node.join("data/other")).unwrap();
+    symlink(other.join(METADATA), node.join("data/other-0")).unwrap();
+    assert!(!has(&bundle(&node), SECRET));
+
+    fs::remove_dir_all(node.join("data").join(METADATA)).unwrap();
+    symlink(other.join(METADATA), node.join("data").join(METADATA)).unwrap();
+    assert!(!has(&bundle(&node), SECRET));
+}
+
+#[test]
+fn linked_log_directory_and_config_map_keep_working() {
+    let drill = Drill::healthy();
+    let node = drill.path("broker-4");
+    let expected = drill.recover(&none()).plan.id();
+
+    drill.edit("broker-4/server.properties", |text| format!("{text}\n# {SECRET}\n"));
+    fs::create_dir(node.join("..2026")).unwrap();
+    fs::rename(node.join("server.properties"), node.join("..2026/server.properties")).unwrap();
+    symlink("..2026", node.join("..data")).unwrap();
+    symlink("..data/server.properties", node.join("server.properties")).unwrap();
+    with_link(&node.join("data"), |_| {
+        assert_eq!(drill.recover(&none()).plan.id(), expected);
+        let packed = bundle(&node);
+        assert!(has(&packed, SECRET) && has(&packed, "leaderEpoch"));
+    });
+}
+
+#[test]
+fn pipes_and_huge_files_are_not_read() {
+    let drill = damaged_cluster();
+    let metadata = drill.path("broker-4/data").join(METADATA);
+    let made = std::process::Command::new("mkfifo").arg(metadata.join("98.index")).status();
+    assert!(made.unwrap().success());
+    fs::File::create(drill.path(CLEANER_CHECKPOINT)).unwrap().set_len(1 << 40).unwrap();
+    assert_eq!(drill.refusal(&none()), Reason::Unreadable);
+
+    for name in ["99.index", "00000000000000999999.log"] {
+        fs::File::create(metadata.join(name)).unwrap().set_len(1 << 40).unwrap();
+    }
+    assert!(has(&bundle(&drill.path("broker-4")), "leaderEpoch"));
+}
+
+/// Only root can make files for another user, so this test does nothing for others.
+#[test]
+fn link_gives_its_owner_nothing_that_it_may_not_read() {
+    let drill = Drill::healthy();
+    let node = drill.path("broker-4");
+    if node.metadata().unwrap().uid() != 0 {
+        return;
+    }
+    let set_mode = |path: &Path, mode| {
+        fs::set_permissions(path, fs::Permissions::from_mode(mode)).unwrap();
+    };
+
+    let config = node.join("server.properties");
+    drill.edit("broker-4/server.properties", |text| format!("{text}\n# {SECRET}\n"));
+    with_link(&config, |target| {
+        lchown(&config, KAFKA_UID, KAFKA_UID).unwrap();
+        for (dir_mode, mode, is_read) in
+            [(0o755, 0o644, true), (0o755, 0o640, false), (0o700, 0o644, false)]
+        {
+            set_mode(target.parent().unwrap(), dir_mode);
+            set_mode(target, mode);
+            assert_eq!(has(&bundle(&node), SECRET), is_read, "{dir_mode:o} {mode:o}");
+        }
+    });
+    fs::remove_file(config).unwrap();
+
+    let metadata = node.join("data").join(METADATA);
+    let secret = drill.path("secret");
+    fs::write(&secret, SECRET).unwrap();
+    set_mode(&secret, 0o600);
+    chown(&metadata, KAFKA_UID, KAFKA_UID).unwrap();
+    fs::hard_link(&secret, metadata.join("99.index")).unwrap();
+    assert!(!has(&bundle(&node), SECRET));
+    chown(&secret, KAFKA_UID, KAFKA_UID).unwrap();
+    assert!(has(&bundle(&node), SECRET));
+
+    let open = || Log::open(&metadata, &LogOptions::default()).ok()?.end_offset();
+    let end = open();
+    assert!(end > Some(Offset(0)));
+    with_link(&metadata, |_| {
+        assert_eq!(open(), end);
+        lchown(&metadata, KAFKA_UID, KAFKA_UID).unwrap();
+        for file in walk(&metadata) {
+            set_mode(&file, 0o600);
+        }
+        assert_ne!(open(), end);
+    });
+}
