@@ -199,3 +199,7 @@ pub mod internal {
 // Code shared by unit and integration tests refers to the crate by name.
 #[cfg(test)]
 extern crate self as kraftlens;
+
+#[cfg(test)]
+#[path = "../tests/support/sweep.rs"]
+mod sweep;

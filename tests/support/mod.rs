@@ -13,6 +13,7 @@ pub(crate) mod live;
 pub(crate) mod random_acls;
 pub(crate) mod random_history;
 pub(crate) mod recorded_starts;
+pub(crate) mod sweep;
 pub(crate) mod tree_diff;
 
 use std::fs;

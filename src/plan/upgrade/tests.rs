@@ -3,6 +3,7 @@
 use super::remedy::{Remedy, RemedyAction, find_remedy};
 use crate::predict::upgrade::tests::*;
 use crate::predict::upgrade::*;
+use crate::sweep;
 use std::sync::Arc;
 
 fn remedy_for(
@@ -169,7 +170,8 @@ fn remedy_is_sufficient_and_minimal() {
     let mut random = Random(7);
     let mut cured = 0;
     let mut stuck = 0;
-    for round in 0..4000 {
+    let rounds = sweep::quick_or_full(200, 4000);
+    for round in 0..rounds {
         let cluster = random.cluster();
         let request = random.request();
         for variant in [KafkaVariant::Stock, KafkaVariant::Patched] {
@@ -201,5 +203,8 @@ fn remedy_is_sufficient_and_minimal() {
             cured += 1;
         }
     }
-    assert!(cured > 2000 && stuck > 200, "{cured} cured, {stuck} stuck");
+    assert!(
+        cured > rounds / 2 && stuck > sweep::quick_or_full(0, 200),
+        "{cured} cured, {stuck} stuck"
+    );
 }

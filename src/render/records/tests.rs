@@ -6,6 +6,7 @@ use crate::log::{Log, LogOptions};
 use crate::model::{Id, Kind, Object, RecordSubject, Selector, TopicNames};
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::record::Text;
+use crate::sweep;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -68,7 +69,7 @@ fn leaves(tree: &Tree<'_>, directory: &Node, all: &mut Vec<(Id, String, String)>
 #[test]
 fn leaf_paths_select_their_objects() {
     let mut kinds = HashSet::new();
-    for directory in directories() {
+    for directory in sweep::one_in(20, directories()) {
         let Ok(log) = Log::open(&directory, &LogOptions::default()) else {
             continue;
         };
@@ -118,5 +119,7 @@ fn leaf_paths_select_their_objects() {
         }
     }
     let all: HashSet<Kind> = Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();
-    assert_eq!(all.difference(&kinds).collect::<Vec<_>>(), [&Kind::Provenance]);
+    if sweep::is_full() {
+        assert_eq!(all.difference(&kinds).collect::<Vec<_>>(), [&Kind::Provenance]);
+    }
 }

@@ -24,6 +24,7 @@ use super::theme::Theme;
 use super::{FuzzDriver, frame};
 use crate::image::Progress as _;
 use crate::query::tree::Secrets;
+use crate::sweep;
 use crate::tui::keymap::{HelpGroup, Key};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -318,7 +319,7 @@ fn random_keys_do_not_panic() {
     let runner =
         FuzzDriver::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"])
             .unwrap();
-    for mut seed in 0..4u64 {
+    for mut seed in 0..sweep::quick_or_full(1, 4u64) {
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(12345);
             seed.to_be_bytes()[0]

@@ -3,6 +3,7 @@
 use crate::support::builder::state;
 use crate::support::random_acls::{ADDRESSES, Request, random_acl_history, random_settings};
 use crate::support::random_history::random::Random;
+use crate::support::sweep;
 use kraftlens::internal::diff::{Comparison, RiskCode, Selection};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::model::access::{
@@ -10,7 +11,7 @@ use kraftlens::internal::model::access::{
 };
 
 fn seeds() -> std::ops::Range<u64> {
-    if std::env::var_os("KRAFTLENS_MANY_CASES").is_some() { 0..300 } else { 0..12 }
+    sweep::quick_or_full(0..3, 0..300)
 }
 
 fn settings(random: &mut Random) -> [ServerProperties; 1] {

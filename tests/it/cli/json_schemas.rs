@@ -1,7 +1,7 @@
 //! JSON output conforms to the schemas in `docs/schema`.
 
 use super::{arg, kraftlens};
-use crate::support::{all_cases, project, samples, small_trees, walk};
+use crate::support::{all_cases, project, samples, small_trees, sweep, walk};
 use serde_json::Value;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -166,7 +166,7 @@ fn type_of(value: &Value) -> &'static str {
 fn histories_fit_their_schema() {
     let schema = Schema::read("history.json");
     let mut events = 0;
-    for golden in small_trees() {
+    for golden in sweep::one_in(8, small_trees()) {
         // Without an object, `history` covers the whole cluster.
         for object in ["", "broker:1", "topic:orders", "voters", "epoch-leaders", "static-configs"]
         {
@@ -187,7 +187,7 @@ fn histories_fit_their_schema() {
             assert_eq!(document["events"], Value::Array(lines), "{path} {object}");
         }
     }
-    assert!(events > 100, "{events} events");
+    assert!(events > sweep::quick_or_full(0, 100), "{events} events");
 }
 
 #[test]
@@ -196,7 +196,7 @@ fn answers_fit_their_schemas() {
     let audit = Schema::read("audit.json");
     let access = Schema::read("access.json");
     let growth = Schema::read("growth.json");
-    let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
+    let mut dirs = sweep::one_in(8, small_trees().into_iter().map(|tree| tree.sample));
     dirs.push(samples().join("every-record"));
     dirs.push(project().join("tests/cases/snapshots/controllers-missing/level-16"));
     for dir in &dirs {
@@ -226,9 +226,8 @@ fn diagnoses_of_all_cases_fit_their_schema() {
     let schema = Schema::read("audit.json");
     let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"]
         .map(|name| samples().join(name));
-    for (path, command) in
-        all_cases().into_iter().chain(clusters).zip(["audit", "info", "verify"].iter().cycle())
-    {
+    let paths = sweep::one_in(10, all_cases().into_iter().chain(clusters));
+    for (path, command) in paths.into_iter().zip(["audit", "info", "verify"].iter().cycle()) {
         assert_eq!(
             schema.check(&super::run_json(&[command, arg(&path)])),
             Ok(()),
@@ -243,7 +242,7 @@ fn diagnoses_of_all_cases_fit_their_schema() {
 #[test]
 fn preflights_fit_their_schema() {
     let schema = Schema::read("preflight.json");
-    let mut dirs: Vec<_> = small_trees().into_iter().map(|tree| tree.sample).collect();
+    let mut dirs = sweep::one_in(8, small_trees().into_iter().map(|tree| tree.sample));
     dirs.push(project().join("tests/cases/upgrades/blocked-by-old-controllers"));
     dirs.push(project().join("tests/cases/brokers/gone-but-registered"));
     for dir in &dirs {
@@ -265,7 +264,7 @@ fn preflights_fit_their_schema() {
 #[test]
 fn clusters_without_parts_fit_their_schema() {
     let schema = Schema::read("whatif.json");
-    for golden in small_trees() {
+    for golden in sweep::one_in(8, small_trees()) {
         let path = arg(&golden.sample);
         let brokers =
             kraftlens(["list", "brokers", path, "--columns", "id", "--format", "jsonl"]).out;
@@ -287,7 +286,7 @@ fn tables_fit_their_schema() {
     let schema = Schema::read("tables.json");
     for sample in ["every-record", "static-configs", "kafka-4.4.0-dynamic/controller-3001"] {
         let path = samples().join(sample);
-        for kind in kraftlens::internal::model::Kind::tables() {
+        for kind in sweep::one_in(3, kraftlens::internal::model::Kind::tables()) {
             let list = |more: &[&str]| {
                 let mut args = vec!["list", kind.plural(), arg(&path)];
                 args.extend(more);

@@ -1,7 +1,7 @@
 //! Whichever directory of the samples a newcomer tries, the answer makes sense.
 
 use super::{arg, codes, items, kraftlens, only_cluster, run_json};
-use crate::support::{copy_dir, has_facts, is_data_partition, samples, subdirs, walk};
+use crate::support::{copy_dir, has_facts, is_data_partition, samples, subdirs, sweep, walk};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -21,7 +21,7 @@ fn info_answers_for_every_directory() {
         files.iter().flat_map(|file| file.ancestors().skip(1)).collect();
     dirs.retain(|dir| dir.starts_with(samples()));
 
-    for dir in dirs {
+    for dir in sweep::one_in(12, dirs) {
         let ran = kraftlens(["info", arg(dir)]);
         if is_data_partition(dir) {
             assert_eq!(ran.status, 2, "{dir:?}");

@@ -2,7 +2,7 @@
 //! file changes.
 
 use super::{arg, kraftlens};
-use crate::support::{samples, trees, walk};
+use crate::support::{samples, sweep, trees, walk};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -35,7 +35,7 @@ fn command_lines(path: &str) -> Vec<Vec<&str>> {
 #[test]
 fn every_command_answers_and_changes_nothing() {
     let before = file_states(&samples());
-    for sample in crate::support::small_trees() {
+    for sample in sweep::one_in(12, crate::support::small_trees()) {
         for args in command_lines(arg(&sample.sample)) {
             let ran = kraftlens(&args);
             assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
@@ -68,7 +68,7 @@ fn every_command_answers_and_changes_nothing() {
 
 #[test]
 fn every_sample_file_opens_alone() {
-    for golden in crate::support::files("records.jsonl") {
+    for golden in sweep::one_in(6, crate::support::files("records.jsonl")) {
         let cluster = super::only_cluster(&["info", arg(&golden.sample)]);
         let is_damage = |problem: &&serde_json::Value| {
             problem["damage"] == true && problem["severity"] == "error"
@@ -89,7 +89,7 @@ fn every_sample_file_opens_alone() {
 fn printed_paths_are_valid_arguments() {
     let mut dirs: Vec<PathBuf> = trees().into_iter().map(|tree| tree.sample).collect();
     dirs.push(samples().join("every-record"));
-    for dir in dirs {
+    for dir in sweep::one_in(6, dirs) {
         let all = kraftlens(["find", arg(&dir)]).out;
         let mut args = vec!["ls", arg(&dir), "--format", "jsonl"];
         args.extend(all.lines());

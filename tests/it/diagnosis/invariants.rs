@@ -6,7 +6,7 @@ use crate::assessed::{
     evidence, find, starts,
 };
 use crate::cli::{arg, kraftlens};
-use crate::support::{case, copy_dir, samples, walk};
+use crate::support::{case, copy_dir, samples, sweep, walk};
 use kraftlens::internal::base::ids::Offset;
 
 use kraftlens::internal::diagnosis::{BackupStatus, DiagnoseOptions, Situation};
@@ -113,11 +113,12 @@ fn healthy_restarts_raise_no_alarm() {
     ] {
         let log = open(&case(node)).reopen(None, BaseSnapshot::Earliest).unwrap();
         // An idle batch has 72 bytes.
-        for batch in log.batches().filter(|batch| {
+        let batches = log.batches().filter(|batch| {
             !batch.in_snapshot()
                 && batch.header.base_offset >= log.first_applied_offset()
                 && batch.bytes().len() > 72
-        }) {
+        });
+        for batch in sweep::one_in(8, batches) {
             let offset = batch.header.last_offset();
             let then = Arc::new(log.reopen(Some(offset), BaseSnapshot::Newest).unwrap());
             assert_eq!(codes(&assess_log(then)), [""; 0], "{node} at {offset}");

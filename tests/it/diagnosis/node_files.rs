@@ -3,7 +3,7 @@
 
 use crate::cli::{arg, codes, kraftlens, only_cluster, problems, steps};
 use crate::recover::Drill;
-use crate::support::{copy_dir, project, walk};
+use crate::support::{copy_dir, project, sweep, walk};
 use kraftlens::internal::recover::Reason;
 use serde_json::Value;
 use std::fs;
@@ -30,7 +30,8 @@ fn codes_also_in_bundle(path: &Path) -> Vec<String> {
 #[test]
 fn settings_are_refused_exactly_if_kafka_refuses_them() {
     let drill = Drill::new("topic-deleted");
-    for row in fs::read_to_string(project().join("tests/drills/settings.tsv")).unwrap().lines() {
+    let table = fs::read_to_string(project().join("tests/drills/settings.tsv")).unwrap();
+    for row in sweep::one_in(10, table.lines()) {
         let [node, verdict, lines] = row.split('\t').collect::<Vec<_>>().try_into().unwrap();
         let dir = drill.path(node);
         let config = drill.path(node).join("server.properties");
@@ -240,7 +241,7 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
     for index in walk(&broker).iter().filter(|path| arg(path).ends_with(".timeindex")) {
         fs::write(index, "").unwrap();
     }
-    for (path, access, is_error) in [
+    let rows = [
         ("data", (0, 0o755), true),
         ("data", (0, 0o775), true),
         ("data", (2000, 0o2775), false),
@@ -255,7 +256,8 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
         ("data/orders-0", (1000, 0o775), false),
         ("data/orders-0/00000000000000000000.log", (0, 0o644), true),
         ("data/orders-0/00000000000000000000.timeindex", (0, 0o644), true),
-    ] {
+    ];
+    for (path, access, is_error) in sweep::one_in(5, rows) {
         pack_with_owners(&broker, &tar_file, path, access);
         let expected = if is_error { &["wrong-owner"][..] } else { &[] };
         assert_eq!(codes_also_in_bundle(&tar_file), expected, "{path} {access:?}");

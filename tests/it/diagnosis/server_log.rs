@@ -2,7 +2,7 @@
 
 use crate::cli::generated_docs::check_generated;
 use crate::cli::{arg, kraftlens};
-use crate::support::project;
+use crate::support::{project, sweep};
 use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::diagnosis::explain::{
     LoggedFailure, MessageKind, ServerLog, Timing, known_messages,
@@ -128,8 +128,7 @@ const TRANSPORTS: &[fn(&str) -> String] = &[
 
 #[test]
 fn laws_prefixes_change_nothing() {
-    let has_many_cases = std::env::var_os("KRAFTLENS_MANY_CASES").is_some();
-    let stride = if has_many_cases { 1 } else { TRANSPORTS.len() };
+    let stride = sweep::quick_or_full(TRANSPORTS.len(), 1);
     for (index, (expected, output)) in recordings().into_iter().enumerate() {
         let plain = without_line_numbers(&output);
         for transport in TRANSPORTS.iter().skip(index % stride).step_by(stride) {

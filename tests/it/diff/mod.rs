@@ -10,7 +10,7 @@ use crate::support::random_history::{History, LEVELS};
 use crate::support::tree_diff::{
     TreeNodes, assert_diff_matches_trees, differences, only, open, our_tree, parse_kafka_tree,
 };
-use crate::support::{samples, trees};
+use crate::support::{samples, small_trees, sweep, trees};
 use kraftlens::internal::diff::{Action, Selection, SelectionTerm};
 use kraftlens::internal::image::State;
 use kraftlens::internal::model::{Id, Kind, Value};
@@ -19,14 +19,15 @@ use std::collections::BTreeSet;
 
 #[test]
 fn sample_diffs_match_kafka_trees() {
-    let all: Vec<(String, State, TreeNodes)> = trees()
+    let goldens = sweep::quick_or_full(small_trees(), trees());
+    let all: Vec<(String, State, TreeNodes)> = sweep::one_in(4, goldens)
         .iter()
         .map(|golden| {
             let state = open(&golden.sample, None);
             (golden.name(), state, parse_kafka_tree(&golden.text()))
         })
         .collect();
-    assert!(all.len() > 10, "{} trees", all.len());
+    assert!(all.len() > sweep::quick_or_full(1, 10), "{} trees", all.len());
     let mut nodes = 0;
     for (before, a, kafka_a) in &all {
         for (after, b, kafka_b) in &all {
@@ -37,7 +38,7 @@ fn sample_diffs_match_kafka_trees() {
             );
         }
     }
-    assert!(nodes > 10_000, "{nodes} nodes differ");
+    assert!(nodes > sweep::quick_or_full(0, 10_000), "{nodes} nodes differ");
 }
 
 #[test]
@@ -45,7 +46,7 @@ fn random_history_diffs_match_trees() {
     let dir = tempfile::tempdir().unwrap();
     let mut nodes = 0;
     let mut same = 0;
-    for seed in 0..LEVELS.count() as u64 {
+    for seed in sweep::one_in(7, 0..LEVELS.count() as u64) {
         let path = dir.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
@@ -77,7 +78,10 @@ fn random_history_diffs_match_trees() {
             }
         }
     }
-    assert!(nodes > 4_000 && same > 0, "{nodes} nodes, {same} the same");
+    assert!(
+        nodes > sweep::quick_or_full(0, 4_000) && same >= sweep::quick_or_full(0, 1),
+        "{nodes} nodes, {same} the same"
+    );
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::support::random_history::{History, LEVELS};
-use crate::support::samples;
 use crate::support::tree_diff::{differences, open};
+use crate::support::{samples, sweep};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::diff::{Comparison, RiskLevel, Selection, write_state_lines};
 use kraftlens::internal::image::State;
@@ -16,7 +16,7 @@ use std::path::Path;
 /// Calls `check` with the directory of each history, and the offsets at which its batches end.
 fn for_each_history(mut check: impl FnMut(&Path, Vec<i64>)) {
     let directory = tempfile::tempdir().unwrap();
-    for seed in 0..LEVELS.count() as u64 {
+    for seed in sweep::one_in(7, 0..LEVELS.count() as u64) {
         let path = directory.path().join(seed.to_string());
         let history = History::new(seed);
         history.write(&path);
@@ -118,11 +118,13 @@ fn only_and_ignore_partition_changes_and_set_status() {
             turn += 4;
         }
     });
-    assert!(
-        terms.iter().all(|(term, _)| statuses.contains(&(term, "--only", false))),
-        "{statuses:?}"
-    );
-    assert!(statuses.iter().filter(|(.., is_empty)| *is_empty).count() > 4, "{statuses:?}");
+    if sweep::is_full() {
+        assert!(
+            terms.iter().all(|(term, _)| statuses.contains(&(term, "--only", false))),
+            "{statuses:?}"
+        );
+        assert!(statuses.iter().filter(|(.., is_empty)| *is_empty).count() > 4, "{statuses:?}");
+    }
 }
 
 fn lines(state: &State, selection: &Selection) -> String {
@@ -167,7 +169,9 @@ fn lines_are_equal_exactly_when_diff_finds_no_change() {
             }
         }
     });
-    assert_eq!(outcomes.len(), 2 * selections.len());
+    if sweep::is_full() {
+        assert_eq!(outcomes.len(), 2 * selections.len());
+    }
 }
 
 /// Real Kafka wrote these snapshots and logs.
@@ -250,7 +254,7 @@ fn summary_has_every_high_risk() {
             assert_eq!(rows.is_empty(), totals.changes == 0);
         }
     });
-    assert!(seen.len() > 8, "{seen:?}");
+    assert!(seen.len() > sweep::quick_or_full(0, 8), "{seen:?}");
 }
 
 /// Narrowing a selection to the partitions of a topic does not make the loss of the topic harmless.
@@ -274,7 +278,7 @@ fn partitions_share_risk_of_their_topic() {
             lost += 1;
         }
     });
-    assert!(lost > 5, "{lost}");
+    assert!(lost > sweep::quick_or_full(0, 5), "{lost}");
 }
 
 /// Whether it is an ACL that applies to some topic name with a 1 in it, as every prefix does.

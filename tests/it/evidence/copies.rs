@@ -5,7 +5,7 @@ use crate::assessed::{
     alarms, assess_all, assess_changed, assess_paths, codes, describe, edits, evidence, find, ids,
     starts,
 };
-use crate::support::{all_cases, case, has_facts, samples, walk};
+use crate::support::{all_cases, case, has_facts, samples, sweep, walk};
 use kraftlens::internal::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -551,7 +551,7 @@ fn node_in_two_histories_is_a_clone() {
 #[test]
 fn answer_is_independent_of_path_order() {
     let mut compared = 0;
-    for case in all_cases() {
+    for case in sweep::one_in(10, all_cases()) {
         let logs = walk(&case)
             .into_iter()
             .filter(|path| path.extension().is_some_and(|e| e == "log" || e == "checkpoint"));
@@ -576,7 +576,7 @@ fn answer_is_independent_of_path_order() {
         assert_eq!(answers(&dirs), expected, "{}", case.display());
         compared += 1;
     }
-    assert!(compared > 30, "only {compared} cases");
+    assert!(compared > sweep::quick_or_full(0, 30), "only {compared} cases");
 }
 
 /// Nodes with the same history are one cluster, even if their cluster.id is written differently.

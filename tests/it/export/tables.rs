@@ -3,7 +3,7 @@
 use super::{HOSTILE_NAMES, assert_no_secret, write_hostile_cluster, write_secret_cluster};
 use crate::cli::{RunOutput, arg, command, items, kraftlens, run_json};
 use crate::support::tree_diff::parse_kafka_tree;
-use crate::support::{case, copy_dir, large, samples, subdirs, trees, walk};
+use crate::support::{case, copy_dir, large, samples, subdirs, sweep, trees, walk};
 use itertools::Itertools as _;
 use kraftlens::internal::base::ids::Timestamp;
 use kraftlens::internal::base::text::Rfc3339;
@@ -203,7 +203,7 @@ fn rows_equal_kafka_tree() {
     let goldens: Vec<_> =
         trees().into_iter().filter(|golden| golden.name().starts_with("kafka-")).collect();
     assert!(goldens.len() > 10);
-    for golden in goldens {
+    for golden in sweep::one_in(6, goldens) {
         let out = export(&golden.sample, &["--reveal"]);
         let files = parse_kafka_tree(&golden.text())
             .into_iter()
@@ -386,7 +386,9 @@ fn nothing_is_written_into_a_log_directory() {
 
 #[test]
 fn full_disk_or_kill_leaves_no_table() {
-    for (format, is_killed) in ["parquet", "csv"].into_iter().cartesian_product([false, true]) {
+    for (format, is_killed) in
+        sweep::one_in(2, ["parquet", "csv"].into_iter().cartesian_product([false, true]))
+    {
         let out = tempdir().unwrap();
         super::run_with_size_limit(
             &["export", arg(&demo()), "-o", format, "--out", arg(out.path())],

@@ -2,6 +2,7 @@
 
 use super::coverage::DEMO;
 use crate::cli::{items, kraftlens, only_cluster, run_json};
+use crate::support::sweep;
 use kraftlens::internal::tui::HeadlessApp;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -33,6 +34,7 @@ fn every_object_of_the_demo_has_one_story() {
     let story = run_json(&["history", DEMO]);
 
     let mut kinds = Vec::new();
+    let mut changes = Vec::new();
     let mut partition_changes = BTreeMap::<String, Vec<Value>>::new();
 
     for (object, events) in changes_by_object() {
@@ -43,13 +45,16 @@ fn every_object_of_the_demo_has_one_story() {
             }
             // Partitions change by the hundred, so they are asked about together.
             if event["kind"] != "partition" || object == "partition:audit-0" {
-                check_change(&object, &events[0], event, &mut browser);
+                changes.push((object.clone(), events[0].clone(), event.clone()));
             }
             check_wording(event, items(&story["events"]));
             kinds.push(text(&event["kind"]).to_owned());
         }
     }
-    for events in partition_changes.values() {
+    for (object, first, event) in sweep::one_in(10, changes) {
+        check_change(&object, &first, &event, &mut browser);
+    }
+    for events in sweep::one_in(10, partition_changes.values()) {
         check_partition_changes(events);
     }
 

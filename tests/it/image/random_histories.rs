@@ -3,6 +3,7 @@
 
 use crate::support;
 use crate::support::random_history::{History, LEVELS};
+use crate::support::sweep;
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::history::{HistoryBounds, ObjectEvent, ObjectHistory as Events};
 use kraftlens::internal::image::{BrokerList, State};
@@ -58,7 +59,7 @@ fn filtered_history_matches_full_history() {
     let dir = tempfile::tempdir().unwrap();
     let mut partition_events = 0;
     let mut skipped_partitions = 0;
-    for seed in 0..27 {
+    for seed in sweep::one_in(7, 0..27) {
         let path = dir.path().join(seed.to_string());
         History::new(seed).write(&path);
         let log = Arc::new(Log::open(&path, &LogOptions::default()).unwrap());
@@ -82,8 +83,9 @@ fn filtered_history_matches_full_history() {
             skipped_partitions += all - retained;
         }
     }
+    let minimum = sweep::quick_or_full(0, 100);
     assert!(
-        partition_events > 100 && skipped_partitions > 100,
+        partition_events > minimum && skipped_partitions > minimum,
         "{partition_events} {skipped_partitions}"
     );
 }

@@ -2,6 +2,7 @@
 
 use super::disaster::Disaster;
 use super::operator::{Answer, Site};
+use crate::support::sweep;
 use std::fs;
 use std::os::unix::fs::symlink;
 
@@ -17,7 +18,7 @@ fn audit_directory_and_tar(site: &Site) -> [Answer; 2] {
 
 #[test]
 fn segment_behind_a_broken_link_is_missing() {
-    for offsets in [0..70, 70..80, 90..100] {
+    for offsets in sweep::one_in(3, [0..70, 70..80, 90..100]) {
         let disaster = Disaster::undamaged("static-combined", "stopped");
         let temp = tempfile::tempdir().unwrap();
         let site = Site::new(temp.path().join("cluster"), &disaster.damaged, &disaster);

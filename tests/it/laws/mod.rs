@@ -27,7 +27,7 @@ mod repairs;
 mod settings;
 mod verdicts;
 
-use crate::support::numbers;
+use crate::support::{numbers, sweep};
 use acknowledged::{Offsets, describe};
 use disaster::Disaster;
 use operator::Site;
@@ -36,8 +36,8 @@ use std::env;
 /// The error describes how a law is broken.
 type Verdict = Result<(), String>;
 
-/// How many times as many cases `KRAFTLENS_MANY_CASES` runs.
-const MANY: usize = 5;
+/// The full run checks this many times as many disasters as the quick one.
+const FULL_RUN_FACTOR: usize = 15;
 
 /// Checks a law on the first `count` disasters that meet its premise.
 fn check_law(
@@ -45,8 +45,7 @@ fn check_law(
     generate: impl Fn(u64) -> Option<Disaster>,
     law: impl Fn(&Disaster, &Site) -> Verdict,
 ) {
-    let mut count =
-        if env::var_os("KRAFTLENS_MANY_CASES").is_some() { count * MANY } else { count };
+    let mut count = sweep::quick_or_full(count.div_ceil(FULL_RUN_FACTOR), count);
     let mut seeds = 0..=u64::MAX;
     if let Ok(range) = env::var("KRAFTLENS_SEEDS") {
         let bounds = numbers(&range);

@@ -19,13 +19,13 @@ fn is_repairable(disaster: &Disaster) -> bool {
 /// The repair works: all nodes come up, and what is missing was announced and was on no disk.
 #[test]
 fn repair_keeps_every_message_that_exists() {
-    check_law(5, disasters_where(is_repairable), check_repair);
+    check_law(25, disasters_where(is_repairable), check_repair);
 }
 
 /// The same where it is hardest: no directory has all that is left of its partition.
 #[test]
 fn repair_joins_replicas_that_each_lack_other_messages() {
-    check_law(3, |seed| Some(Disaster::generate_scattered(seed)).filter(needs_join), check_repair);
+    check_law(15, |seed| Some(Disaster::generate_scattered(seed)).filter(needs_join), check_repair);
 }
 
 /// The original keeps its directory id, whether its node id is the lower or the higher one.
@@ -104,7 +104,7 @@ fn recover_agrees_with_audit() {
         3 => Some(Disaster::generate_harmless(seed)),
         _ => Some(Disaster::generate(seed)).filter(has_files),
     };
-    check_law(4, generate, |disaster, site| {
+    check_law(20, generate, |disaster, site| {
         let answer = site.audit()?;
         let repair = match site.recover(&disaster.damaged) {
             Ok(repair) => repair,

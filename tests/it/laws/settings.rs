@@ -3,7 +3,7 @@
 use super::cluster::Cluster;
 use crate::assessed::{alarms, assess_path, codes, describe, find, ids};
 use crate::cli::{arg, kraftlens};
-use crate::support::walk;
+use crate::support::{sweep, walk};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt as _, chown};
@@ -30,7 +30,7 @@ fn cluster_with(node: i32, changes: &[&str]) -> TempDir {
 
 #[test]
 fn wrong_voter_list_is_found_on_whichever_node_has_it() {
-    for id in 1..=3 {
+    for id in sweep::one_in(3, 1..=3) {
         let only_itself = format!("controller.quorum.voters={id}@node-{id}.example:930{id}");
         let dir = cluster_with(id, &[&only_itself]);
         let answer = assess_path(dir.path());
@@ -47,7 +47,7 @@ fn each_mistake_is_reported_with_its_setting() {
     let refusal = (Error, "server-properties");
     let tls =
         "listener.security.protocol.map=CONTROLLER:SSL,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SSL";
-    for (changes, alarm, fact) in [
+    let rows = [
         (&[tls][..], conflict, "SSL"),
         (&["advertised.listeners=PLAINTEXT://node-2.example:9102"], conflict, ":9102"),
         (&["advertised.listeners=PLAINTEXT://localhost:9101"], conflict, "localhost"),
@@ -59,7 +59,8 @@ fn each_mistake_is_reported_with_its_setting() {
         (&["node.id", "\u{feff}node.id=1"], doubt, "byte order mark"),
         (&["super.users=User:ANONYMOUS,User:admin"], refusal, "semicolon"),
         (&["authorizer.class.name=kafka.security.authorizer.AclAuthorizer"], refusal, "authorizer"),
-    ] {
+    ];
+    for (changes, alarm, fact) in sweep::one_in(4, rows) {
         let dir = cluster_with(1, changes);
         let answer = assess_path(dir.path());
         assert_eq!(alarms(&answer).first(), Some(&alarm), "{changes:?}");
@@ -74,7 +75,7 @@ fn unusual_settings_that_work_raise_no_alarm() {
         "listeners=PLAINTEXT://:9101,CONTROLLER://:9301,NEW://:9401",
         "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,NEW:SSL",
     ];
-    for changes in [
+    let rows = [
         &second_controller_listener[..],
         &["controller.quorum.voters=3@c:9303,1@localhost:9301,2@b:9302"],
         &["advertised.listeners=PLAINTEXT://node-2.example:9101,SASL_PLAINTEXT://localhost:9201"],
@@ -83,7 +84,8 @@ fn unusual_settings_that_work_raise_no_alarm() {
         &["node.id", "broker.id=1"],
         &["node.id=${ID}"],
         &["process.roles", "zookeeper.connect=zk:2181"],
-    ] {
+    ];
+    for changes in sweep::one_in(4, rows) {
         let dir = cluster_with(1, changes);
         let answer = assess_path(dir.path());
         assert_eq!(alarms(&answer), [], "{changes:?}: {}", describe(&answer));

@@ -14,7 +14,7 @@ use std::fs;
 /// Sound: if a plain start fails or loses messages, and the files show it, an error says so.
 #[test]
 fn harm_is_announced() {
-    check_law(12, disasters_where(has_files), |disaster, site| {
+    check_law(60, disasters_where(has_files), |disaster, site| {
         let answer = site.audit()?;
         for name in disaster.damaged.nodes.keys() {
             if disaster.is_refused_by_kafka(name) {
@@ -80,7 +80,7 @@ fn check_safe_plan(disaster: &Disaster, site: &Site, answer: &Answer) -> Verdict
 #[test]
 fn harmless_start_is_allowed() {
     let generate = |seed| Some(Disaster::generate_harmless(seed));
-    check_law(6, generate, |_, site| {
+    check_law(30, generate, |_, site| {
         let answer = site.audit()?;
         require!(answer.is_safe() && !answer.has_error(), "false alarm: {}", answer.headline());
         require!(!answer.has_step("recover"), "a repair is offered");
@@ -96,7 +96,7 @@ fn harmless_start_is_allowed() {
 #[test]
 fn more_nodes_hide_no_problem() {
     let generate = disasters_where(|it| it.kind != "single" && damaged_nodes(it).next().is_some());
-    check_law(3, generate, |disaster, site| {
+    check_law(15, generate, |disaster, site| {
         let mut random = Random::new(disaster.seed);
         let all = site.audit_verbosely(&["."])?;
         for name in damaged_nodes(disaster) {
@@ -192,23 +192,23 @@ fn check_layout(count: usize, rearrange: fn(&Disaster) -> Cluster) {
 
 #[test]
 fn layout_with_metadata_disks_does_not_matter() {
-    check_layout(3, layouts::with_metadata_disks);
+    check_layout(15, layouts::with_metadata_disks);
 }
 
 #[test]
 fn layout_with_more_data_disks_does_not_matter() {
-    check_layout(3, layouts::with_more_data_disks);
+    check_layout(15, layouts::with_more_data_disks);
 }
 
 #[test]
 fn layout_with_many_segments_does_not_matter() {
-    check_layout(1, layouts::with_many_segments);
+    check_layout(5, layouts::with_many_segments);
 }
 
 #[test]
 fn layout_with_a_bundle_per_node_does_not_matter() {
     let generate = disasters_where(|it| nodes_with_files(it).count() == it.damaged.nodes.len());
-    check_law(2, generate, |disaster, site| {
+    check_law(10, generate, |disaster, site| {
         let names: Vec<_> = disaster.damaged.nodes.keys().cloned().collect();
         check_same_essence(&site.audit()?, &audit_bundles(site, &names)?)
     });
@@ -222,7 +222,7 @@ fn layout_with_a_bundle_per_disk_does_not_matter() {
         disaster.damaged.disks().count() > nodes.len()
             && nodes.keys().all(|name| disaster.is_file_unchanged(name, IDENTITY))
     });
-    check_law(1, generate, |disaster, site| {
+    check_law(5, generate, |disaster, site| {
         for name in disaster.damaged.nodes.keys() {
             fs::remove_file(site.root.join(name).join("server.properties")).unwrap();
         }
@@ -245,7 +245,7 @@ fn layout_with_a_bundle_per_disk_does_not_matter() {
 /// It is read as a stream, like a tar on standard input.
 #[test]
 fn layout_as_a_compressed_tar_does_not_matter() {
-    check_law(3, disasters_where(has_files), |_, site| {
+    check_law(15, disasters_where(has_files), |_, site| {
         let file = fs::File::create(site.root.with_file_name("all.tar.zst")).unwrap();
         write_tar(&site.root, zstd::Encoder::new(file, 1).unwrap().auto_finish());
         check_same_essence(&site.audit()?, &site.check("audit", &["../all.tar.zst"])?)
@@ -270,7 +270,7 @@ fn first_line_names_the_largest_loss() {
     let generate = disasters_where(|disaster| {
         has_files(disaster) && !disaster.has_disk_in_wrong_machine() && !disaster.is_traceless()
     });
-    check_law(10, generate, |disaster, site| {
+    check_law(50, generate, |disaster, site| {
         let answer = site.audit()?;
         let headline = answer.headline();
 

@@ -4,7 +4,7 @@
 use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::run_json;
-use crate::support::{all_cases, copy_dir, samples, subdirs};
+use crate::support::{all_cases, copy_dir, samples, subdirs, sweep};
 use rayon::prelude::*;
 use serde_json::{Value, json};
 use std::fs;
@@ -98,6 +98,7 @@ fn every_case_gets_one_answer() {
     let mut all: Vec<PathBuf> = all_cases().iter().flat_map(|case| inputs(case)).collect();
     all.extend(inputs(&samples().join("demo")));
     assert!(all.iter().any(|input| input.ends_with("quorum/empty-disk-beside-a-lagging-one")));
+    let all = sweep::one_in(20, all);
     let failures =
         all.par_iter().map(|input| (input, differences(input))).filter(|(_, how)| !how.is_empty());
     let failures: Vec<String> =

@@ -3,6 +3,7 @@
 
 use crate::assessed::{assess_only, describe};
 use crate::support::recorded_starts::{RecordedStart, starts};
+use crate::support::sweep;
 use kraftlens::internal::base::problem::{Code, StartupEffect};
 use kraftlens::internal::diagnosis::{Cause, DiagnoseOptions};
 use kraftlens::internal::evidence::collect;
@@ -33,7 +34,7 @@ fn metadata(path: &Path) -> PathBuf {
 #[test]
 fn log_recovery_matches_kafka() {
     let mut wrong = Vec::new();
-    for start in starts() {
+    for start in sweep::one_in(8, starts()) {
         let dir = metadata(&start.path);
         let recovery = match Log::open(&dir, &LogOptions::default()) {
             Ok(log) => log.simulate_recovery().unwrap(),
@@ -84,11 +85,11 @@ static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
         // A static is never dropped, so delete the temporary copy now.
         Some((RecordedStart { temp_dir: None, ..start }, assessment))
     };
-    let all = starts();
+    let all = sweep::one_in(8, starts());
     let count = all.len();
     let assessed: Vec<_> = all.into_par_iter().filter_map(assess).collect();
     assert!(
-        assessed.len() * 20 > count * 19,
+        assessed.len() * 20 > count * sweep::quick_or_full(10, 19),
         "only {} of {count} directories are one node",
         assessed.len()
     );
@@ -177,5 +178,7 @@ fn lone_node_drops_log_only_conditionally() {
             drop_count += 1;
         }
     }
-    assert!(drop_count > 0);
+    if sweep::is_full() {
+        assert!(drop_count > 0);
+    }
 }

@@ -1,7 +1,7 @@
 //! Runs `preflight` on the samples and cases, and checks the results that their READMEs describe.
 
 use crate::cli::{arg, kraftlens};
-use crate::support::{builder, case, samples};
+use crate::support::{builder, case, samples, sweep};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
@@ -612,7 +612,7 @@ fn retirement_follows_stock_and_patched_rules() {
     let demo = samples().join("demo");
     let static_log = marked.join("static-quorum-log");
     let before_registration = case("brokers/gone-but-registered");
-    for (path, request, outcome, accepted, safe) in [
+    let rows = [
         // Below level 33.
         (&marked.join("stale-unmarked"), "--decommission 3000", "decommissions", true, true),
         (&marked.join("option-a"), "--decommission 3000", "unchanged", true, true),
@@ -631,7 +631,8 @@ fn retirement_follows_stock_and_patched_rules() {
         (&demo, "--decommission 3000 --voters 3000", "static-voter", false, true),
         (&demo, "--unregister 7", "not-registered", false, true),
         (&demo, "--unregister 3000 --unregister 3000", "not-registered", false, true),
-    ] {
+    ];
+    for (path, request, outcome, accepted, safe) in sweep::one_in(4, rows) {
         let answer = answer(path, &request.split(' ').collect::<Vec<_>>());
         let last = answer["retirements"].as_array().unwrap().last().unwrap();
         let found = json!([last["outcome"], answer["accepted"], answer["safe"]]);

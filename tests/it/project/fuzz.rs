@@ -14,7 +14,7 @@ mod recovery;
 #[path = "../../../fuzz/src/targets.rs"]
 mod targets;
 
-use crate::support::samples;
+use crate::support::{samples, sweep};
 use std::collections::BTreeSet;
 
 /// A deterministic pseudo-random generator (xorshift).
@@ -75,6 +75,7 @@ fn every_target_passes_on_seeds_and_mutations() {
                 (0..mutation_count).map(|n| random.mutate(&seeds[n % seeds.len()])).collect();
             // Copies of one log give the same seeds.
             let inputs = BTreeSet::from_iter(seeds.iter().cloned().chain(mutated));
+            let inputs = sweep::one_in(10, inputs);
             scope.spawn(move || inputs.iter().for_each(|input| target(input)));
         }
     });
@@ -84,7 +85,7 @@ fn every_target_passes_on_seeds_and_mutations() {
 #[test]
 fn laws_of_recover_hold_for_replicas_with_any_epochs_and_damage() {
     const NO_METADATA: [u8; 2] = [0x14, 0];
-    let count = if std::env::var_os("KRAFTLENS_MANY_CASES").is_some() { 400 } else { 10 };
+    let count = sweep::quick_or_full(10, 400);
     let mut random = Random(1);
     for _ in 0..count {
         let mut input = NO_METADATA.to_vec();

@@ -2,7 +2,7 @@
 //! same bytes again.
 
 use crate::record::codegen::rust_name;
-use crate::support::{Golden, files, project, samples, walk};
+use crate::support::{Golden, files, project, samples, sweep, walk};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::record::byte_labels::label_bytes;
@@ -201,7 +201,7 @@ fn decode_with_both(value: &[u8]) -> Option<Fields> {
 fn decoders_agree_and_samples_round_trip() {
     let values = values();
     assert!(values.len() > 1_000, "{} values", values.len());
-    for value in values {
+    for value in sweep::one_in(8, values) {
         let fields = decode_with_both(&value).unwrap();
         let api_key = i16::from(value[1]);
         let version = i16::from(value[2]);
@@ -377,7 +377,7 @@ fn labeled_spans_cover_record_in_order() {
     let schemas = kraftlens::internal::record::schema::Schemas::builtin();
     let mut seen = 0;
     for dir in [samples(), project().join("tests/dump-log"), project().join("tests/cases")] {
-        for file in walk(&dir) {
+        for file in sweep::one_in(8, walk(&dir)) {
             let Ok(log) = Log::open(&file, &LogOptions::default()) else {
                 continue;
             };
@@ -404,5 +404,5 @@ fn labeled_spans_cover_record_in_order() {
             }
         }
     }
-    assert!(seen > 100_000, "{seen}");
+    assert!(seen > sweep::quick_or_full(0, 100_000), "{seen}");
 }

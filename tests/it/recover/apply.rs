@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::cli::{arg, kraftlens};
+use crate::support::sweep;
 use kraftlens::internal::recover::apply::Step;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
@@ -93,9 +94,8 @@ fn every_interruption_can_be_finished_or_undone() {
             let is_kept = |bytes: &Vec<u8>| applied.values().any(|own| own.3 == *bytes);
             assert!(original.values().all(|own| is_kept(&own.3)), "nothing is deleted");
             let state = |undo| if undo { &original } else { &applied };
-            for (limit, first, second) in
-                itertools::iproduct!(0..count, [false, true], [false, true])
-            {
+            let interruptions = itertools::iproduct!(0..count, [false, true], [false, true]);
+            for (limit, first, second) in sweep::one_in(12, interruptions) {
                 take_steps(&plan, node, !first, usize::MAX);
                 take_steps(&plan, node, first, limit);
                 take_steps(&plan, node, second, usize::MAX);
@@ -386,7 +386,9 @@ fn apply_fails_while_kafka_could_not_start() {
 
 #[test]
 fn audit_advises_only_apply_after_any_interruption() {
-    for (name, node) in [("truncated-snapshot", 0), ("several-disks", 0), ("several-disks", 4)] {
+    for (name, node) in
+        sweep::one_in(3, [("truncated-snapshot", 0), ("several-disks", 0), ("several-disks", 4)])
+    {
         let drill = Drill::new(name);
         let plan = drill.recover(&none()).plan;
         let (id, dirs) = &drill.nodes()[node];

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::support::builder::config;
+use crate::support::sweep;
 use kraftlens::internal::log::ReadDepth;
 use std::ops::Range;
 
@@ -128,7 +129,7 @@ fn damaged_topic_id_is_written_again() {
     let mut flipped = original.clone();
     flipped.replace_range(30..31, if &original[30..31] == "b" { "c" } else { "b" });
 
-    for damaged in [None, Some(""), Some(&original[..30]), Some(&flipped)] {
+    for damaged in sweep::one_in(4, [None, Some(""), Some(&original[..30]), Some(&flipped)]) {
         let drill = Drill::healthy();
         match damaged {
             Some(text) => drill.edit(file, |_| text.to_owned()),
@@ -205,7 +206,7 @@ fn zeroed_segment_is_not_called_harmless() {
 
 #[test]
 fn damaged_identity_is_written_again() {
-    for node in ["controller-2", "broker-5"] {
+    for node in sweep::one_in(2, ["controller-2", "broker-5"]) {
         for kept_characters_of_id in [None, Some(5)] {
             let drill = Drill::healthy();
             let file = format!("{node}/data/meta.properties");

@@ -3,7 +3,7 @@
 
 use super::{Drill, contents, none, subjects};
 use crate::cli::{arg, items, kraftlens};
-use crate::support::{project, subdirs};
+use crate::support::{project, subdirs, sweep};
 use kraftlens::internal::recover::{NoteCode, RecoveryPlan};
 use kraftlens::{Code, DiagnoseOptions, Safety, Scope, Severity, assess};
 use serde_json::Value;
@@ -121,7 +121,8 @@ fn plans_are_those_that_kafka_has_judged() {
     use rayon::prelude::*;
     let rows = rows();
     assert!(rows.len() >= 22);
-    rows.par_iter().filter(|row| row["restarted"] == false).for_each(check_row);
+    let rows = sweep::one_in(8, rows.iter().filter(|row| row["restarted"] == false));
+    rows.into_par_iter().for_each(check_row);
 }
 
 #[test]
@@ -184,13 +185,14 @@ fn repair_by_hand_is_mentioned_first_if_it_loses_nothing() {
 
 #[test]
 fn recover_is_a_step_before_any_that_loses_and_its_command_works() {
-    for name in [
+    let rows = [
         "poison-record",
         "config-lockout",
         "topic-deleted",
         "metadata-lost",
         "metadata-lost-started-once",
-    ] {
+    ];
+    for name in sweep::one_in(5, rows) {
         let drill = Drill::new(name);
         // A copy of killed nodes could be that of a running cluster, where a deletion is no
         // problem.

@@ -235,6 +235,7 @@ fn the_worst_files_of_a_mebibyte_do_not_take_64_mebibytes() {
     let worst = |file: &files::HostileFile| WORST.contains(&file.name.as_str());
     let files: Vec<_> = all(65_000).into_iter().filter(worst).collect();
     assert_eq!(files.len(), WORST.len());
+    let files = crate::support::sweep::one_in(4, files);
     let failures = check(&files, &[&["info"]], Duration::MAX);
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

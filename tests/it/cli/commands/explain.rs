@@ -4,7 +4,7 @@ use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::diagnosis::server_log::{exception_line, json_rows, read, recording};
 use crate::support::recorded_starts::starts;
-use crate::support::{case, copy_dir};
+use crate::support::{case, copy_dir, sweep};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -42,7 +42,7 @@ fn confirmed_code(path: &Path, log: &str) -> Option<String> {
 fn the_files_of_each_failed_start_explain_its_message() {
     let mut wrong = Vec::new();
     let mut seen = BTreeSet::new();
-    for start in starts() {
+    for start in sweep::one_in(8, starts()) {
         let Some(line) = exception_line(&start.kafka) else { continue };
         if !is_specific(&line) || !seen.insert(line.clone()) {
             continue;
@@ -56,7 +56,7 @@ fn the_files_of_each_failed_start_explain_its_message() {
         let first = &answer["clusters"][cluster as usize]["problems"][0];
         assert_eq!(first, &answer["serverLog"]["cause"], "{}", start.name);
     }
-    assert!(wrong.is_empty() && seen.len() > 30, "{}", wrong.join("\n"));
+    assert!(wrong.is_empty() && seen.len() > sweep::quick_or_full(0, 30), "{}", wrong.join("\n"));
 }
 
 #[test]

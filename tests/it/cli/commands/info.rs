@@ -1,7 +1,7 @@
 //! The short output of `info`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, shows, start_order};
-use crate::support::{all_cases, case, samples, subdirs};
+use crate::support::{all_cases, case, samples, subdirs, sweep};
 
 #[test]
 fn healthy_cluster_fits_fifteen_lines() {
@@ -29,7 +29,7 @@ fn every_case_and_sample_fits_fifteen_lines() {
         .iter()
         .flat_map(|case| subdirs(case))
         .filter(|path| !path.ends_with("__cluster_metadata-0"));
-    for path in parts.chain(cases.iter().cloned()) {
+    for path in sweep::one_in(15, parts.chain(cases.iter().cloned())) {
         let ran = kraftlens(["info", arg(&path)]);
         assert!(ran.out.lines().count() <= 15, "{}:\n{}", path.display(), ran.out);
     }

@@ -1,7 +1,7 @@
 //! An archive as PATH gives the same output as the directory it was made from.
 
 use crate::cli::{arg, kraftlens};
-use crate::support::{is_large, samples, walk};
+use crate::support::{is_large, samples, sweep, walk};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
@@ -87,9 +87,9 @@ fn archives_give_same_output_as_dirs() {
         &["records", "--format", "dump-log"],
     ];
     // Each sample is tested with one archive format, round robin.
-    for (sample, archive) in
-        state_dirs().into_iter().filter(|sample| !is_large(sample)).zip(ARCHIVES.iter().cycle())
-    {
+    let dirs = sweep::one_in(6, state_dirs().into_iter().filter(|sample| !is_large(sample)));
+    assert!(dirs.len() >= ARCHIVES.len());
+    for (sample, archive) in dirs.into_iter().zip(ARCHIVES.iter().cycle()) {
         let temp = tempfile::tempdir().unwrap();
         pack(&sample, temp.path(), archive);
         let path = |name: &str| temp.path().join(name);

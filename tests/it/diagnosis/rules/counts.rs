@@ -1,7 +1,7 @@
 //! Compares the audit's partition counts with those of the state, on random histories.
 
-use crate::support::count_leaders_not_live;
 use crate::support::random_history::History;
+use crate::support::{count_leaders_not_live, sweep};
 use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions, audit};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::model::availability::AvailabilityCounts;
@@ -12,7 +12,7 @@ const HISTORIES: u64 = 270;
 
 #[test]
 fn every_offline_partition_is_reported() {
-    for seed in 20_000..20_000 + HISTORIES {
+    for seed in sweep::one_in(10, 20_000..20_000 + HISTORIES) {
         let temp = tempfile::tempdir().unwrap();
         let path = temp.path().join(seed.to_string());
         History::new(seed).write(&path);

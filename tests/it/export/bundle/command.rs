@@ -3,7 +3,7 @@
 use super::{decompress, pack, unpack};
 use crate::cli::{arg, command, kraftlens, only_cluster};
 use crate::support::builder::{cluster, write};
-use crate::support::{case, copy_dir, walk};
+use crate::support::{case, copy_dir, sweep, walk};
 use kraftlens::internal::export::bundle::{BundleContents, BundleOptions, write_bundle};
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
 use kraftlens::{Epoch, LogOptions, Offset, Timestamp};
@@ -135,7 +135,7 @@ fn altered_bundle_fails_and_names_the_file() {
         // A truncated bundle has no manifest.
         ("kraftlens-manifest.json", |path| fs::remove_file(path).unwrap()),
     ];
-    for (name, change) in changes {
+    for (name, change) in sweep::one_in(5, changes) {
         let temp = tempfile::tempdir().unwrap();
         let data = node(temp.path());
         fs::create_dir(data.join("empty")).unwrap();

@@ -5,7 +5,7 @@ use crate::assessed::{assess_path, find};
 use crate::cli::secrets::{canaries, encodings, write_secrets};
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{WRITE_TIME, batch_bytes, cluster, config, scram, topic, write};
-use crate::support::{samples, walk};
+use crate::support::{samples, sweep, walk};
 use kraftlens::internal::log::writer::{BatchWriter, control_key, segment_name, update_crc};
 use kraftlens::{Epoch, Log, LogOptions, Offset, Uuid};
 use std::fs;
@@ -218,7 +218,7 @@ fn report_and_export_do_not_depend_on_the_secrets() {
     let temp = tempfile::tempdir().unwrap();
     let dir = temp.path().join(METADATA);
     write(&dir, &cluster());
-    for (code, damage) in damages {
+    for (code, damage) in sweep::one_in(4, damages) {
         let outputs = ["hunter2-hunter2-hunter2", "letmein-letmein-letmein"].map(|password| {
             let mut batch = batch_bytes(
                 Offset(500),

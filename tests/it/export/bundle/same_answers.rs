@@ -3,7 +3,7 @@
 use super::{pack, unpack};
 use crate::assessed::{assess_all, assess_path, assess_paths, codes};
 use crate::cli::{arg, kraftlens};
-use crate::support::{all_cases, case, copy_dir, samples, subdirs, walk};
+use crate::support::{all_cases, case, copy_dir, samples, subdirs, sweep, walk};
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
 use kraftlens::{Action, Assessment, DiagnoseOptions, FileEdit, LogOptions, collect};
 use rayon::prelude::*;
@@ -66,7 +66,7 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let without_identity = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0");
     let single_files =
         single_files.chain([without_identity.join("00000000000000000000.log"), without_identity]);
-    let inputs: Vec<_> = all_cases().into_iter().chain(samples).chain(single_files).collect();
+    let inputs = sweep::one_in(12, all_cases().into_iter().chain(samples).chain(single_files));
     let compared = inputs.par_iter().filter(|path| {
         let temp = tempfile::tempdir().unwrap();
         // The bundle of these has the log directory around them, which shows that it has no
@@ -80,7 +80,7 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
         }
         !expected.is_empty()
     });
-    assert!(compared.count() > 100);
+    assert!(compared.count() > sweep::quick_or_full(0, 100));
 }
 
 #[test]

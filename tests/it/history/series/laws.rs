@@ -4,6 +4,7 @@ use super::random_copies::CompleteLog;
 use super::{ask, text};
 use crate::cli::items;
 use crate::support::random_history::random::Random;
+use crate::support::sweep;
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::diff::{Selection, diff};
 use kraftlens::internal::evidence::series::Catalog;
@@ -16,7 +17,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 fn seeds() -> Range<u64> {
-    if std::env::var_os("KRAFTLENS_MANY_CASES").is_some() { 0..100 } else { 16..22 }
+    sweep::quick_or_full(16..18, 0..100)
 }
 
 struct Case {

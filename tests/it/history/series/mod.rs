@@ -6,7 +6,7 @@ mod random_copies;
 use crate::cli::{RunOutput, arg, codes, items, kraftlens};
 use crate::support::builder::{ALLOW, LogBuilder, acl, batch_bytes, cluster, snapshot};
 use crate::support::large::nights::{self, Day, time, write_log_dir, write_night};
-use crate::support::{case, copy_dir, has_facts, subdirs, walk};
+use crate::support::{case, copy_dir, has_facts, subdirs, sweep, walk};
 use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::evidence::series::Catalog;
@@ -91,7 +91,7 @@ fn directories_and_bundles_answer_like_the_complete_log() {
     let nights = Nights::new(5, 480);
     let complete = nights.complete();
     let bundles = nights.bundles();
-    for question in [
+    let rows = [
         "history -o csv",
         "history --intervals -o csv",
         "history --intervals --from 2026-01-04 --to 2026-01-05 -o csv",
@@ -106,7 +106,8 @@ fn directories_and_bundles_answer_like_the_complete_log() {
         "tree --at 2026-01-02T12:05:00Z -o kafka",
         "tree --at 2026-01-01T05:05:00Z -o kafka",
         "diff --from 2026-01-01T10:00:00Z --to 2026-01-02T23:59:30Z -o csv",
-    ] {
+    ];
+    for question in sweep::one_in(4, rows) {
         let expected = text(&complete, question);
         assert_eq!(text(&nights.dir, question), expected, "{question}");
         assert_eq!(text(&bundles, question), expected, "{question}");

@@ -1,0 +1,39 @@
+//! A test that sweeps many cases runs a fixed sample of them, unless `KRAFTLENS_MANY_CASES` is set,
+//! as it is in `.ci/run`. What a test asserts about its own coverage is required of the full run.
+
+#![allow(dead_code, reason = "each test binary uses only a part")]
+
+/// Whether all cases are run.
+pub(crate) fn is_full() -> bool {
+    std::env::var_os("KRAFTLENS_MANY_CASES").is_some()
+}
+
+/// Chooses a number of cases, a range of seeds or a minimum of coverage.
+pub(crate) fn quick_or_full<T>(quick: T, full: T) -> T {
+    if is_full() { full } else { quick }
+}
+
+/// One of every `n` consecutive cases, or all of them in a full run.
+pub(crate) fn one_in<T>(n: usize, cases: impl IntoIterator<Item = T>) -> Vec<T> {
+    /// 2^32 divided by the golden ratio. Its multiples are evenly spread and have no short period.
+    const GOLDEN_RATIO: u32 = 0x9e37_79b9;
+
+    let mut cases = cases.into_iter();
+    if is_full() {
+        return cases.collect();
+    }
+
+    let mut sample = Vec::new();
+    let mut fraction = 0_u32;
+    loop {
+        let mut group: Vec<T> = cases.by_ref().take(n).collect();
+        if group.is_empty() {
+            return sample;
+        }
+
+        // With a fixed position, a product of lists could give the same value of one every time.
+        fraction = fraction.wrapping_add(GOLDEN_RATIO);
+        let position = (u64::from(fraction) * group.len() as u64) >> 32;
+        sample.push(group.swap_remove(position as usize));
+    }
+}
