@@ -33,11 +33,13 @@ fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
     }
 
     let messages = counted(Thousands(gone), "message", "messages");
-    let summary = format!(
-        "there is no .log file at all, of the metadata or of any topic. Unless the copy left \
-         them out, {messages} and the newest metadata are gone"
+    let summary = "there are no .log files here, either for the metadata or for any topic";
+    let loss = format!(
+        "Unless they were left out of this copy, {messages} and the newest metadata are lost."
     );
-    Some(cause_on(Problem::without_location(Code::NoSegments, summary), cluster.node_indexes()))
+    let problem =
+        Problem::without_location(Code::NoSegments, summary.to_owned()).kafka_behavior(loss);
+    Some(cause_on(problem, cluster.node_indexes()))
 }
 
 /// Reports the `-stray` directories of partitions that the metadata has neither kept nor deleted.
@@ -61,33 +63,34 @@ fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
     let topics = counted(Thousands(topics.len() as u64), "topic", "topics");
     let replicas = counted(Thousands(strays.len() as u64), "replica", "replicas");
     let summary = format!(
-        "the brokers set {replicas} of {topics} aside, because the metadata lacks them. The \
-         messages are still in -stray directories"
+        "the brokers renamed {replicas} of {topics} to *-stray because they are not in the metadata"
     );
 
     // In records that are no longer here, the topics may have been deleted on purpose.
     let severity = if metadata.has_full_history { Severity::Error } else { Severity::Warning };
-    let mut problem = Problem::without_location(Code::StrayDirectory, summary)
-        .severity(severity)
-        .kafka_behavior("does not serve them, and never deletes them");
+    let mut problem =
+        Problem::without_location(Code::StrayDirectory, summary).severity(severity).kafka_behavior(
+            "The messages are still in the *-stray directories. Kafka does not serve them, and \
+             never deletes them.",
+        );
 
     let mut nodes: BTreeSet<NodeIndex> = strays.iter().map(|(node, _)| *node).collect();
     if let Some(begin) = find_new_beginning(cluster, &metadata, &strays) {
         nodes.extend(cluster.one_copy_per_node());
-        problem.summary = format!(
-            "the cluster lost its metadata, and began a new log at {}. The messages of {topics} \
-             are still in -stray directories",
-            HumanTime(begin)
+        problem.summary =
+            format!("the cluster lost its metadata and began a new log at {}", HumanTime(begin));
+        let evidence = format!(
+            "The brokers renamed {replicas} of {topics} to *-stray. The messages in them are \
+             older than the new log."
         );
-        let evidence = format!("{replicas}, whose messages are older than that log");
         problem.labeled_facts.push(("set aside".to_owned(), evidence));
         problem.fixes = vec![
-            Fix::new("do not remove the -stray directories, and do not create the topics again"),
+            Fix::new("do not remove the *-stray directories or recreate the topics"),
             Fix::new(advise_against_next_loss(cluster)),
         ];
     }
     problem.fixes.push(
-        Fix::new("to get them back, stop all nodes and run `kraftlens recover`").needing_outage(),
+        Fix::new("to restore them, stop all nodes and run `kraftlens recover`").needing_outage(),
     );
     Some(cause_on(problem, nodes))
 }
@@ -113,8 +116,8 @@ fn find_new_beginning(
 
 fn advise_against_next_loss(cluster: &Cluster) -> &'static str {
     if cluster.log_dirs().any(|disk| disk.has_only_metadata()) {
-        "make sure that metadata.log.dir is on a persistent volume, above all on the controllers, \
-         or the next stop repeats this"
+        "make sure that metadata.log.dir is on a persistent volume, especially on the \
+         controllers, or this will happen again at the next shutdown"
     } else {
         "find out what removed __cluster_metadata-0 on the controllers, or it may happen again"
     }

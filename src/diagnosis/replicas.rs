@@ -119,11 +119,12 @@ impl Group<'_> {
     }
 
     fn to_cause(&self) -> Cause {
-        let summary = format!("{}. {}", self.describe_fault(), self.describe_harm());
+        let summary = self.describe_fault();
+        let behavior = format!("{}. {}", self.describe_harm(), self.kafka_behavior());
         let severity = if self.harm == Harm::Loss { Severity::Error } else { Severity::Warning };
         let mut problem = Problem::new(code_of(self.fault), self.entries[0].location(), summary)
             .severity(severity)
-            .kafka_behavior(self.kafka_behavior());
+            .kafka_behavior(behavior);
         problem.fixes = self.fixes();
         let listed = self.entries.iter().take(MAX_LISTED_PARTITIONS);
         problem.affected = Some(AffectedObjects {
@@ -150,9 +151,13 @@ impl Group<'_> {
         let partitions = name_partitions(self.entries.iter()).unwrap_or_default();
 
         match self.fault {
-            ReplicaFault::NoDisk => format!("{brokers} {has} lost the disk with {partitions}"),
+            ReplicaFault::NoDisk => {
+                format!("{brokers} {has} lost the log directory that held {partitions}")
+            }
             ReplicaFault::OutdatedDisk => {
-                format!("{brokers} {has} an old copy of {partitions}, as after restoring a backup")
+                format!(
+                    "{brokers} {has} outdated data for {partitions}, as if restored from a backup"
+                )
             }
             ReplicaFault::NoDirectory => format!("{brokers} {has} no directory for {partitions}"),
             ReplicaFault::NoTopicId => {
@@ -163,7 +168,7 @@ impl Group<'_> {
                 format!("{brokers} {lacks} {messages} at the end of {partitions}")
             }
             ReplicaFault::MissingSegments => format!("{brokers} {lacks} segments of {partitions}"),
-            ReplicaFault::Corrupt => format!("{brokers} {has} a corrupt segment in {partitions}"),
+            ReplicaFault::Corrupt => format!("{brokers} {has} a damaged segment in {partitions}"),
             ReplicaFault::WrongEpoch => {
                 format!("{brokers} {has} a batch with a damaged leader epoch in {partitions}")
             }
@@ -171,13 +176,15 @@ impl Group<'_> {
                 format!("{brokers} {has} a log start offset beyond the end of {partitions}")
             }
             ReplicaFault::Misplaced => {
-                format!("{brokers} {has} the log of another partition in place of {partitions}")
+                format!("{brokers} {has} another partition's log in place of {partitions}")
             }
             ReplicaFault::StaleTimeIndex => {
                 format!("{brokers} {has} a time index that makes {partitions} look expired")
             }
             ReplicaFault::Diverged => {
-                format!("{brokers} {has} messages of {partitions} that the new leader lacks")
+                format!(
+                    "{brokers} {has} messages in {partitions} that the new leader does not have"
+                )
             }
         }
     }
@@ -185,21 +192,21 @@ impl Group<'_> {
     fn describe_harm(&self) -> String {
         let text = match self.harm {
             Harm::Loss => return self.describe_loss(),
-            Harm::None => "Kafka copies what is missing from the leader",
+            Harm::None => "Kafka would fetch the missing data from the leader",
             Harm::PossibleLoss(Doubt::OthersMayRun) => {
-                "That is harmless only while another in-sync replica is running"
+                "This is harmless only if another in-sync replica is running"
             }
             Harm::PossibleLoss(Doubt::CopiedWhileRunning) => {
-                "If the files were copied while Kafka ran, the cluster has lost nothing"
+                "If the files were copied while Kafka was running, the cluster has lost nothing"
             }
             Harm::PossibleLoss(Doubt::LeftOutOfCopy) => {
-                "This copy may have left out all partitions"
+                "All partitions may have been left out when the files were copied"
             }
             Harm::PossibleLoss(Doubt::OnlyEpochDamaged) => {
-                "Its messages are wrong too if the segment was copied from another partition"
+                "If the segment was copied from another partition, its messages are wrong too"
             }
             Harm::PossibleLoss(Doubt::MayBeCompacted) => {
-                "That is normal only if server.properties turns compaction on"
+                "This is normal only if server.properties enables compaction"
             }
         };
         text.to_owned()
@@ -211,14 +218,16 @@ impl Group<'_> {
         if endangered > 0 {
             let messages = count_messages(endangered);
             sentences
-                .push(format!("Kafka can lose up to {messages} that {}", self.describe_holders()));
+                .push(format!("You could lose up to {messages} that {}", self.describe_holders()));
         } else if self.fault == ReplicaFault::WrongEpoch {
-            sentences.push("Followers can stop at it, and writes can then fail".to_owned());
-        } else if self.replicas().any(|replica| replica.blocks_consumers) {
             sentences
-                .push("Consumers stop at the invalid bytes, and miss all new messages".to_owned());
+                .push("Followers could stop at this batch, and writes could then fail".to_owned());
+        } else if self.replicas().any(|replica| replica.blocks_consumers) {
+            sentences.push(
+                "Consumers would stop at the invalid bytes and miss all new messages".to_owned(),
+            );
         } else if self.replicas().any(|replica| replica.recovery == ReplicaRecovery::AtRisk) {
-            sentences.push("Kafka can lose messages that other brokers may still have".to_owned());
+            sentences.push("You could lose messages that other brokers may still have".to_owned());
         }
 
         let gone = self.sum(|entry| entry.partition.gone.count());
@@ -226,18 +235,19 @@ impl Group<'_> {
             name_partitions(self.entries.iter().filter(|entry| !entry.partition.is_end_known));
         let messages = counted(Thousands(gone), "message is", "messages are");
         if self.fault == ReplicaFault::ShortLog && sentences.is_empty() {
-            sentences.push("No other disk has them".to_owned());
+            sentences.push("No other replica has them".to_owned());
         } else if gone > 0 && without_end.is_none() {
-            sentences.push(format!("{messages} on none of these disks"));
+            sentences.push(format!("{messages} missing from all of these log directories"));
         } else if gone > 0 {
-            sentences.push(format!("At least {messages} on none of these disks"));
+            sentences
+                .push(format!("At least {messages} missing from all of these log directories"));
         } else if sentences.is_empty() {
             sentences.push("No complete replica is left".to_owned());
         }
 
         let mut losing = self.entries.iter().filter(|entry| entry.lost_count() > 0);
         if losing.any(|entry| entry.partition.topic == "__consumer_offsets") {
-            sentences.push("That includes group offsets".to_owned());
+            sentences.push("This includes consumer group offsets".to_owned());
         }
 
         // This loss has no count, and may well be the largest.
@@ -246,8 +256,8 @@ impl Group<'_> {
             && let Some(partitions) = without_end
         {
             sentences.push(format!(
-                "No complete replica of {partitions} is left, and no file shows how many messages \
-                 are gone there"
+                "No complete replica of {partitions} is left, so the number of messages lost \
+                 there is unknown"
             ));
         }
         sentences.join(". ")
@@ -261,7 +271,7 @@ impl Group<'_> {
             let others: Vec<i32> =
                 complete.filter(|id| entry.replicas.iter().all(|it| it.broker != *id)).collect();
             if others.is_empty() || self.fault == ReplicaFault::Diverged {
-                return "the disks still have".to_owned();
+                return "are still on disk".to_owned();
             }
             ids.extend(others);
         }
@@ -278,28 +288,44 @@ impl Group<'_> {
         let can_erase = self.replicas().any(|replica| replica.recovery == ReplicaRecovery::AtRisk);
         match self.fault {
             ReplicaFault::MissingSegments => {
-                "does not notice: while this replica leads, consumers skip those messages"
+                "Kafka would not notice. While this replica is the leader, consumers would skip \
+                 those messages."
             }
             ReplicaFault::Corrupt => {
-                "cuts the log there after an unclean shutdown; otherwise consumers fail at that \
-                 batch"
+                "After an unclean shutdown, Kafka would truncate the log at that batch. \
+                 Otherwise, consumers would fail when they reach it."
             }
-            ReplicaFault::WrongEpoch => "replicates no batch whose epoch is above the leader's",
-            ReplicaFault::WrongLogStart => "deletes all segments of such a replica at start",
-            ReplicaFault::Misplaced => "does not notice, and can serve those messages instead",
-            ReplicaFault::StaleTimeIndex => "deletes those segments at its next retention check",
-            ReplicaFault::Diverged => "truncates them as soon as this replica follows the leader",
-            ReplicaFault::NoTopicId => "renames the directory to -stray, and begins an empty one",
+            ReplicaFault::WrongEpoch => {
+                "Kafka does not replicate a batch whose epoch is higher than the leader's."
+            }
+            ReplicaFault::WrongLogStart => {
+                "On startup, Kafka would delete all segments of such a replica."
+            }
+            ReplicaFault::Misplaced => {
+                "Kafka would not notice, and could serve the wrong messages."
+            }
+            ReplicaFault::StaleTimeIndex => {
+                "Kafka would delete those segments at its next retention check."
+            }
+            ReplicaFault::Diverged => {
+                "Kafka would truncate these messages as soon as this replica follows the leader."
+            }
+            ReplicaFault::NoTopicId => {
+                "Kafka would rename the directory to *-stray and create an empty one."
+            }
             _ if self.replicas().all(|replica| replica.blocks_consumers) => {
-                "trusts the log after a clean shutdown, and appends after the invalid bytes"
+                "After a clean shutdown, Kafka would trust the log and append after the invalid \
+                 bytes."
             }
             _ if can_erase => {
-                "can elect such a replica after a cold start, and the others then truncate to \
-                 match it"
+                "After a cold start, such a replica could become the leader, and the others would \
+                 truncate their logs to match it."
             }
-            ReplicaFault::NoDisk | ReplicaFault::NoDirectory => "recreates missing replicas empty",
+            ReplicaFault::NoDisk | ReplicaFault::NoDirectory => {
+                "Kafka would recreate missing replicas as empty logs."
+            }
             ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => {
-                "silently opens the log as it is"
+                "Kafka would open the log as it is, without a warning."
             }
         }
     }
@@ -307,21 +333,23 @@ impl Group<'_> {
     /// What only a person can do. The plan has the repairs that these files allow.
     fn fixes(&self) -> Vec<Fix> {
         let fix = match self.harm {
-            Harm::None => Fix::new("find out how the files were lost; Kafka needs no help"),
-            Harm::PossibleLoss(Doubt::OthersMayRun) => {
-                Fix::new("start no broker yet, and run `kraftlens audit` on all of them together")
-                    .when("if the other brokers are down too")
+            Harm::None => {
+                Fix::new("find out how the files were lost. Kafka will recover on its own")
             }
+            Harm::PossibleLoss(Doubt::OthersMayRun) => Fix::new(
+                "run `kraftlens audit` on all brokers together before starting any of them",
+            )
+            .when("if the other brokers are down too"),
             Harm::PossibleLoss(Doubt::CopiedWhileRunning | Doubt::LeftOutOfCopy) => {
-                Fix::new("restore the missing files before the broker starts")
-                    .when("if these are the disks themselves")
+                Fix::new("restore the missing files before starting the broker")
+                    .when("if these are the original log directories")
             }
             Harm::PossibleLoss(Doubt::MayBeCompacted) => {
                 Fix::new("run this again with --server-properties")
             }
             Harm::PossibleLoss(Doubt::OnlyEpochDamaged) => {
                 Fix::new("replace these replicas while the broker is stopped")
-                    .when("if another broker has an intact one")
+                    .when("if another broker has an intact replica")
             }
             Harm::Loss => self.fix_for_loss(),
         };
@@ -331,21 +359,20 @@ impl Group<'_> {
     fn fix_for_loss(&self) -> Fix {
         match self.fault {
             ReplicaFault::NoDisk | ReplicaFault::OutdatedDisk => {
-                Fix::new("mount it before the broker starts")
+                Fix::new("mount it before starting the broker")
                     .when("if the original disk still exists")
             }
             ReplicaFault::NoTopicId => {
                 Fix::new("copy partition.metadata from another directory of the same topic")
             }
             ReplicaFault::WrongLogStart => Fix::new(
-                "set these entries of log-start-offset-checkpoint to 0 before the broker starts",
+                "set these entries in log-start-offset-checkpoint to 0 before starting the broker",
             ),
             ReplicaFault::StaleTimeIndex => Fix::new(
-                "move the .index and .timeindex files of these replicas away; Kafka rebuilds them",
+                "move the .index and .timeindex files of these replicas elsewhere. Kafka will \
+                 rebuild them",
             ),
-            ReplicaFault::Diverged => {
-                Fix::new("save a copy of these replicas before the broker starts")
-            }
+            ReplicaFault::Diverged => Fix::new("back up these replicas before starting the broker"),
             _ => Fix::new("restore these replicas while the broker is stopped")
                 .when("if a backup or another broker has the messages"),
         }

@@ -57,7 +57,7 @@ pub(crate) fn open_unless_damaged_bundle(
     else {
         return Ok(files);
     };
-    let message = format!("{}; copy or pack the bundle again", damage.summary);
+    let message = format!("{}; copy or create the bundle again", damage.summary);
     Err(Error::new(ErrorKind::Io(io::Error::other(message)), damage.location))
 }
 
@@ -102,8 +102,10 @@ impl Manifest {
     /// or added.
     pub(crate) fn load_and_verify_files(files: &Storage, path: &Path) -> Result<Self, String> {
         if files.is_missing(path) {
-            return Err("the bundle is cut short: its manifest is missing; copy or pack it again"
-                .to_owned());
+            return Err(
+                "the bundle is truncated and its manifest is missing; copy or create it again"
+                    .to_owned(),
+            );
         }
         let unchecked =
             |error| format!("the bundle cannot be checked against its manifest: {error}");

@@ -66,21 +66,21 @@ impl IncompleteState {
         let mut help = match log.schemas().supplied() {
             _ if unapplied.first_records.iter().any(is_named) => {
                 format!(
-                    "The given schemas describe {them}, but this version of kraftlens does not \
-                     know what they do"
+                    "The supplied schemas describe {them}, but this version of kraftlens does not \
+                     know how to apply {them}"
                 )
             }
-            [] => format!("To read {them}, add --schema with the kafka-metadata jar of that Kafka"),
+            [] => format!("To read {them}, pass that release's kafka-metadata jar with --schema"),
             _ => format!(
-                "The given schemas do not describe {them}: use the jar of the Kafka that wrote \
-                 {them}"
+                "The supplied schemas do not describe {them}. Use the jar of the release that \
+                 wrote {them}"
             ),
         };
         if all_read {
             help.push_str(", or add --assume-compatible");
         }
         let summary = vec![
-            format!("This is not the state of the cluster: {count} could not be applied."),
+            format!("The cluster state is incomplete: {count} could not be applied."),
             format!("{changes}; {last} was written{level}."),
             help + ".",
         ];

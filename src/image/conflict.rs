@@ -101,9 +101,9 @@ impl Conflict {
             defect = defect.conflicts_with(record_location(log, record), description);
         }
         let default = if is_applied {
-            "the controller stops at this record; brokers apply it"
+            "A controller would stop at this record. Brokers would apply it."
         } else {
-            "the controller stops at this record; brokers skip it"
+            "A controller would stop at this record. Brokers would skip it."
         };
         if defect.kafka_behavior.is_some() { defect } else { defect.kafka_behavior(default) }
     }

@@ -135,8 +135,7 @@ impl<'a> DecodedRecord<'a> {
 
     /// Returns a defect if any part of the record was not understood.
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
-        let record =
-            |frame: &Frame<'_>| format!("{} of version {}", self.type_name(), frame.version);
+        let record = |frame: &Frame<'_>| format!("{} version {}", self.type_name(), frame.version);
         let (code, message) = match self {
             Self::Builtin(_) | Self::CustomSchema(..) | Self::CustomSchemaNewType(_) => {
                 let tags = self.unknown_tag_count();
@@ -165,7 +164,7 @@ impl<'a> DecodedRecord<'a> {
                 let bytes = counted(decoded.leftover.len(), "byte", "bytes");
                 (
                     Code::LeftoverBytes,
-                    format!("{record} with {bytes} after its end, according to --schema"),
+                    format!("{record} has {bytes} left over, according to --schema"),
                 )
             }
         };
@@ -202,15 +201,15 @@ pub(crate) fn type_name(api_key: i16) -> &'static str {
 /// Builds the defect for unknown tagged fields. `name` is the record type's name.
 pub(crate) fn unknown_tags_defect(location: Location, name: &str, tags: u32) -> Defect {
     let tags = counted(tags, "tagged field", "tagged fields");
-    let message = format!("{name} with {tags} that no known release writes");
+    let message = format!("{name} has {tags} that no known release writes");
     Defect::new(Code::UnknownTag, location, message)
-        .kafka_behavior("ignores them, and drops them from the next snapshot")
+        .kafka_behavior("Kafka would ignore unknown tags, and drop them from the next snapshot.")
 }
 
 /// What Kafka does with a record that it cannot decode.
 // Kafka: the Raft client decodes all records, whoever they are for.
-const KAFKA_STOPS_EVERY_NODE: &str =
-    "no node starts with this record in its log, and a running node stops when it fetches it";
+const KAFKA_STOPS_EVERY_NODE: &str = "No node would start with this record in its log, and a \
+    running node would stop when it fetches it.";
 
 /// Builds the defect for a record that cannot be decoded.
 pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> Defect {
@@ -220,9 +219,8 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
     };
     let defect = match error {
         ParseError::Frame(FrameError::Kafka28Preview) => {
-            let message = "\
-                record of the 2.8 preview format, which Kafka cannot upgrade and no later release \
-                reads";
+            let message = "a record uses the 2.8 preview format, which no later release can read \
+                or upgrade";
             Defect::new(Code::PreviewFrame, location, message)
                 .expected_found("frame version 1", "frame version 0")
         }
@@ -231,12 +229,14 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             CursorError { position: 0, kind: CursorErrorKind::UnexpectedEnd { left: 0, .. } },
         )) => {
             // Kafka: RecordsIterator throws before the value is decoded.
-            let defect = Defect::new(Code::BadValueFrame, location, "a record without a value");
-            return stops(defect, "its Raft reader stops at this record");
+            let defect = Defect::new(Code::BadValueFrame, location, "a record has no value");
+            return stops(defect, "Kafka's Raft reader would stop at this record.");
         }
-        ParseError::Frame(error) => {
-            Defect::new(Code::BadValueFrame, location, format!("record value: {error}"))
-        }
+        ParseError::Frame(error) => Defect::new(
+            Code::BadValueFrame,
+            location,
+            format!("a record has an invalid value: {error}"),
+        ),
         &ParseError::UnknownType(Frame { api_key, version, .. }) => {
             let retired =
                 describe_retired_type(api_key).map_or_else(String::new, |text| format!(": {text}"));
@@ -256,7 +256,8 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             // structs only.
             if !has_untagged_struct_list(api_key) {
                 return defect.kafka_behavior(
-                    "reads it as the highest version it knows; a controller stops if that fails",
+                    "Kafka would read it as the highest version it knows. If that fails, a \
+                     controller would stop.",
                 );
             }
             defect
@@ -264,15 +265,16 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
         ParseError::MalformedBody(Frame { api_key, version, .. }, error) => {
             let name = type_name(*api_key);
             let position = error.position;
-            let message =
-                format!("{name} of version {version}: {error}, at byte {position} of its value");
+            let message = format!(
+                "cannot decode {name} version {version}: {error}, at byte {position} of its value"
+            );
             let defect = Defect::new(Code::BadRecord, location, message);
             // Kafka: the generated readers ignore the size of a known tag and read the value by its
             // type.
             if let CursorErrorKind::TagSizeMismatch { size, used, .. } = error.kind {
                 return defect
                     .expected_found(counted(used, "byte", "bytes"), counted(size, "byte", "bytes"))
-                    .kafka_behavior("ignores this size and uses the field's own type");
+                    .kafka_behavior("Kafka would ignore this size and use the field's own type.");
             }
             defect
         }
@@ -283,7 +285,7 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             let layout =
                 layout.as_deref().unwrap_or("a different layout with the same version number");
             let message =
-                format!("{name} of version {} with {bytes} after its end: {layout}", frame.version);
+                format!("{name} version {} has {bytes} left over: {layout}", frame.version);
             Defect::new(Code::LeftoverBytes, location, message)
                 .expected_found("0 bytes left", format!("{bytes} left"))
         }
@@ -297,10 +299,10 @@ pub(super) fn retired_acl_record_defect(location: Location) -> Defect {
     let mut defect = Defect::new(
         Code::UnknownRecordType,
         location,
-        format!("record of type 6 version 0: {description}"),
+        format!("a record has type 6, version 0: {description}"),
     )
     .kafka_behavior(
-        "up to 3.4 it has no effect; a controller of 3.5 and later stops at this record",
+        "It has no effect up to Kafka 3.4. A controller on 3.5 or later would stop at this record.",
     );
     defect.loads_if_record_skipped = Some(true);
     defect

@@ -7,9 +7,9 @@ use crate::record::{FeatureLevelRecord, Frame, Text};
 /// Describes a record type that 3.5 and later do not know.
 pub(crate) fn describe_retired_type(api_key: i16) -> Option<&'static str> {
     Some(match api_key {
-        6 => "AccessControlRecord, which 3.5 and later do not know",
+        6 => "AccessControlRecord, which was removed in 3.5",
         13 => "a type that no release ever wrote",
-        16 => "RemoveFeatureLevelRecord of 3.0 to 3.2, withdrawn in 3.3",
+        16 => "RemoveFeatureLevelRecord, used in 3.0 to 3.2 and removed in 3.3",
         _ => return None,
     })
 }

@@ -33,7 +33,7 @@ impl<'a> PlanContainer<'a> {
     /// Why the bytes are not an intact plan.
     pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, &'static str> {
         if !bytes.starts_with(format!("{PLAN_MAGIC}{VERSION} ").as_bytes()) {
-            return Err("this is not a recovery plan of this version of kraftlens");
+            return Err("this recovery plan was not written by this version of kraftlens");
         }
 
         let parts: Vec<_> = bytes.splitn(3, |byte| *byte == b'\n').collect();

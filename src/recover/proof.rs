@@ -95,7 +95,7 @@ fn repaired_cluster(metadata: &Node, repair: &Repair<'_>) -> Cluster {
 fn check_starts(cluster: &Cluster, outcome: &Outcome) -> Result<(), Refusal> {
     for (node, start) in cluster.nodes.iter().zip(&outcome.nodes) {
         if let Some(event) = start.metadata.events.first() {
-            return Err(refuse(format!("Kafka {}", event.description)));
+            return Err(refuse(event.description.trim_end_matches('.').to_owned()));
         }
         if let Some(obstacle) = start.obstacles.iter().find(|obstacle| is_certain(obstacle)) {
             return Err(refuse(format!(

@@ -218,7 +218,7 @@ fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     let path = path.to_owned();
     // If no writer appears, the thread blocks until the process exits.
     std::thread::spawn(move || sender.send(File::open(path)));
-    let message = "a pipe that nobody writes to";
+    let message = "nothing is writing to this pipe";
     receiver
         .recv_timeout(PIPE_OPEN_TIMEOUT)
         .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, message))?

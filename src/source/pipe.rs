@@ -25,7 +25,7 @@ impl PipeReader {
         let mut file = open_with_pipe_timeout(path)?;
         if io::IsTerminal::is_terminal(&file) {
             return Err(io::Error::other(
-                "it is a terminal: pipe a tar of a log directory into it, or give a path",
+                "it is a terminal; pipe in a tar of a log directory, or pass a path",
             ));
         }
         let (sender, chunks) = mpsc::sync_channel(4);

@@ -37,18 +37,18 @@ impl PermissionDenied {
     pub(crate) fn advice(&self) -> String {
         let Some((owner, mode)) = &self.owner_and_mode else { return Self::ADVICE.to_owned() };
         if mode & 0o400 == 0 {
-            return "run kraftlens as root: not even the owner may read it".to_owned();
+            return "run kraftlens as root, because not even the owner can read it".to_owned();
         }
         let group = if mode & 0o040 == 0 { "" } else { ", or as a member of the file's group" };
         format!(
-            "run kraftlens as {owner}{group}; a copy that you make yourself would miss this file"
+            "run kraftlens as {owner}{group}. A copy made as your own user would be missing this \
+             file"
         )
     }
 
     /// What to do about it, if the owner is unknown.
-    pub(crate) const ADVICE: &str = "\
-        run kraftlens as the user that Kafka runs as, or on a copy made by that user: a copy that \
-        you make yourself would miss this file";
+    pub(crate) const ADVICE: &str = "run kraftlens as the Kafka user, or on a copy made by that \
+        user. A copy made as your own user would be missing this file";
 }
 
 impl fmt::Display for PermissionDenied {

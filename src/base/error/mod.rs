@@ -80,7 +80,7 @@ pub enum ErrorKind {
         hint: String,
     },
     /// No metadata directory was found.
-    #[error("no metadata log or snapshot here or in any subdirectory")]
+    #[error("no metadata log or snapshot found here or in any subdirectory")]
     NoMetadata,
     /// Several metadata directories are available and the command takes one.
     #[error("found {} metadata directories; choose one", .dirs.len())]
@@ -111,7 +111,7 @@ pub enum ErrorKind {
     #[error("the log changed after it was read")]
     LogReplaced,
     /// Files were deleted or renamed during every attempt to read the directory.
-    #[error("the directory keeps changing while it is read: copy it first")]
+    #[error("the directory keeps changing while it is being read; copy it first")]
     DirKeepsChanging,
 }
 

@@ -92,11 +92,11 @@ codes! {
     CrcMismatch = "crc-mismatch", Error;
     /// Fewer bytes remain than the last batch declares.
     TruncatedBatch = "cut-batch", Warning;
-    /// Zero bytes up to the end of the file.
+    /// The file ends in zero bytes.
     ZeroTail = "zero-tail", Warning;
     /// Bytes that are not the start of a batch.
     NotABatch = "not-a-batch", Error;
-    /// A magic other than 2.
+    /// A batch whose magic byte is not 2.
     UnsupportedMagic = "unsupported-magic", Error;
     /// A batch whose records cannot be decompressed.
     BadCompression = "bad-compression", Error;
@@ -104,9 +104,9 @@ codes! {
     BatchTooLarge = "batch-too-large", Error;
     /// A record whose frame (lengths, deltas, headers) does not fit its batch.
     BadRecordFrame = "bad-record-frame", Error;
-    /// Fewer or more records in a batch than its header counts.
+    /// Fewer or more records in a batch than its header declares.
     RecordCountMismatch = "record-count-mismatch", Error;
-    /// A record with a key, headers or a timestamp delta, which Kafka's Raft reader refuses.
+    /// A record with a key, headers or a timestamp delta, which Kafka's Raft reader rejects.
     UnexpectedRecordForm = "unexpected-record-form", Warning;
     /// Offsets that are missing between two batches.
     OffsetGap = "offset-gap", Error;
@@ -122,7 +122,7 @@ codes! {
     NoFooter = "no-footer", Error;
     /// A snapshot that does not begin with its header.
     NoHeader = "no-header", Error;
-    /// A segment was opened by itself, and does not begin at 0.
+    /// A segment that was opened on its own and does not begin at offset 0.
     LoneSegment = "history-missing", Warning;
     /// The log starts above 0 and no snapshot covers its start.
     NoBaseSnapshot = "state-before-unknown", Error;
@@ -140,9 +140,9 @@ codes! {
     MissingLogEnd = "missing-end", Error;
     /// A snapshot that is ahead of the log.
     SnapshotAhead = "snapshot-ahead", Info;
-    /// A segment or snapshot of the directory that the operating system refuses to open.
+    /// A segment or snapshot that cannot be opened.
     UnreadableFile = "unreadable-file", Error;
-    /// A file that you have no permission to read, although Kafka may have.
+    /// A file that you do not have permission to read, although Kafka might.
     NotPermitted = "not-permitted", Warning;
     /// An epoch that does not begin with a leader change record, or has two of them.
     LeaderChangeMismatch = "leader-change-mismatch", Warning;
@@ -158,13 +158,13 @@ codes! {
     [Record]
     /// A value whose frame is not version 1.
     BadValueFrame = "bad-frame", Error;
-    /// A frame of the 2.8 preview.
+    /// A record in the Kafka 2.8 preview format.
     PreviewFrame = "preview-frame", Error;
     /// A record type that no known release has.
     UnknownRecordType = "unknown-record-type", Warning;
-    /// A version above the highest known of a known record type.
+    /// A known record type with a version newer than any known one.
     UnknownRecordVersion = "unknown-record-version", Warning;
-    /// A record body that does not decode.
+    /// A record body that cannot be decoded.
     BadRecord = "bad-record", Error;
     /// Bytes left over after a record body.
     LeftoverBytes = "leftover-bytes", Warning;
@@ -172,15 +172,15 @@ codes! {
     UnknownTag = "unknown-tag", Info;
     /// A string that is not UTF-8.
     BadUtf8 = "bad-utf8", Warning;
-    /// A record of a type that does not belong in this place.
+    /// A record of a type that does not belong here.
     MisplacedRecord = "misplaced-record", Warning;
-    /// A control record of an unknown type, or one that does not decode.
+    /// A control record of an unknown type, or one that cannot be decoded.
     BadControlRecord = "bad-control-record", Error;
 
     [Image]
     /// A record for a topic that does not exist.
     UnknownTopic = "unknown-topic", Error;
-    /// A change of a partition that does not exist.
+    /// A change to a partition that does not exist.
     UnknownPartition = "unknown-partition", Error;
     /// A record for a broker that is not registered.
     UnknownBroker = "unknown-broker", Error;
@@ -192,9 +192,9 @@ codes! {
     BrokerEpochMismatch = "broker-epoch-mismatch", Error;
     /// Two topics with the same name.
     DuplicateTopicName = "duplicate-topic-name", Error;
-    /// A topic is created with the id of an existing one.
+    /// A topic is created with the ID of an existing one.
     DuplicateTopicId = "duplicate-topic-id", Error;
-    /// A field with a value that Kafka refuses.
+    /// A field with a value that Kafka rejects.
     InvalidValue = "invalid-value", Error;
     /// A partition with different numbers of replicas and directories.
     DirectoryCountMismatch = "directory-count-mismatch", Error;
@@ -208,7 +208,7 @@ codes! {
     RemovesAbsentObject = "removes-nothing", Error;
     /// A decommissioned controller that is a live voter.
     DecommissionedVoter = "decommissioned-voter", Error;
-    /// No record of a metadata.version.
+    /// The metadata.version is not recorded.
     NoMetadataVersion = "no-metadata-version", Warning;
     /// A record of a version that the finalized metadata.version does not write yet.
     PrematureRecordVersion = "version-ahead-of-level", Warning;
@@ -219,7 +219,7 @@ codes! {
     UnrepresentableState = "unwritable-state", Error;
     /// A record in a version that no release reads yet: their controllers stop at it.
     DraftVersion = "draft-version", Info;
-    /// A log directory id that two brokers have registered: a controller stops at the second.
+    /// A log directory ID that two brokers have registered: a controller stops at the second.
     SharedDirectoryId = "shared-directory", Error;
 
     [LogDirs]
@@ -249,9 +249,9 @@ codes! {
     OrphanDirectory = "orphan-directory", Warning;
     /// The directory of a partition that has its replicas on other brokers.
     NotAReplica = "not-a-replica", Warning;
-    /// The directory of a partition without its topic id.
+    /// The directory of a partition without its topic ID.
     NoTopicId = "no-topic-id", Warning;
-    /// The directory of a partition with the name of one topic and the id of another.
+    /// The directory of a partition with the name of one topic and the ID of another.
     MisnamedDirectory = "misnamed-directory", Warning;
     /// A replica in a different directory than the metadata says.
     WrongLogDir = "wrong-directory", Info;
@@ -259,12 +259,12 @@ codes! {
     StrayDirectory = "stray-directory", Info;
     /// A replica without a directory, or without its newest messages.
     MissingReplica = "missing-replica", Warning;
-    /// A replica that lacks segments before the end of its log, which neither retention nor
+    /// A replica that is missing segments before the end of its log, which neither retention nor
     /// compaction explains.
     MissingSegments = "missing-segments", Warning;
-    /// A replica with invalid bytes in the place of committed messages.
+    /// A replica with invalid bytes in place of committed messages.
     CorruptReplica = "corrupt-replica", Warning;
-    /// Log directories without any segment, of the metadata or of a topic.
+    /// Log directories without any segments, either for the metadata or for topics.
     NoSegments = "no-segments", Error;
     /// A log directory from before the last run of its broker.
     OutdatedDisk = "outdated-disk", Warning;
@@ -274,7 +274,7 @@ codes! {
     DivergedReplica = "diverged-replica", Error;
     /// A log directory on a file system without free space.
     DiskFull = "disk-full", Error;
-    /// A directory or link that could not be read.
+    /// A directory or symlink that could not be read.
     UnreadableDirectory = "unread-directory", Warning;
 
     /// Partition directories that have seen leader epochs which the metadata lacks.
@@ -285,9 +285,9 @@ codes! {
     OldLastRecord = "old-last-record", Error;
     /// The log directory of a broker in ZooKeeper mode.
     ZookeeperDirectory = "zookeeper-directory", Info;
-    /// A file or directory that Kafka's user may not use.
+    /// A file or directory that the Kafka user cannot access.
     WrongOwner = "wrong-owner", Error;
-    /// A file or directory of Kafka's user whose mode keeps that user out.
+    /// A file or directory whose mode denies access to its owner, the Kafka user.
     WrongMode = "wrong-mode", Error;
 
     [Quorum]
@@ -295,15 +295,15 @@ codes! {
     PartlyAppliedPlan = "partly-applied-plan", Error;
     /// Two groups of nodes that each continued with their own log.
     SplitBrain = "split-brain", Error;
-    /// Voters that were formatted again and began a new log, while other nodes have the old one.
+    /// Voters that were reformatted and began a new log, while other nodes have the old one.
     ReformattedVoter = "reformatted-voter", Error;
-    /// A voter's disk that was restored to an earlier state, and continued from there.
+    /// A voter that was restored to an earlier state and continued from there.
     RolledBackVoter = "node-reset", Warning;
     /// The end of a log that the other nodes replaced, and that was probably never committed.
     UncommittedTail = "uncommitted-tail", Info;
     /// Logs that differ, but lead to the same state.
     HarmlessFork = "harmless-fork", Info;
-    /// Logs that were copied one after the other from a running quorum.
+    /// Logs that were copied one after another from a running quorum.
     CopiedWhileRunning = "copied-while-running", Info;
     /// Logs that have no offset in common.
     DisjointLogs = "unconnected-logs", Info;
@@ -321,9 +321,9 @@ codes! {
     StandaloneVoter = "standalone-voter", Error;
     /// Voters that were started, but have never had a leader.
     NeverElected = "never-elected", Warning;
-    /// Nodes of one cluster with different cluster ids.
+    /// Nodes of one cluster with different cluster IDs.
     ClusterIdMismatch = "cluster-id-mismatch", Error;
-    /// Two disks with the same node id.
+    /// Two log directories with the same node ID.
     DuplicateNodeId = "duplicate-node-id", Error;
     /// A node with a metadata log in two of its log directories.
     TwoMetadataLogs = "two-metadata-logs", Error;

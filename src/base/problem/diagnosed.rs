@@ -15,7 +15,7 @@ use std::ops::{Deref, DerefMut};
 pub struct Problem {
     /// What is wrong, and where.
     pub defect: Defect,
-    /// Further facts for people, each with a label.
+    /// Further facts, as `(label, text)`. Each text is a complete sentence without its label.
     pub labeled_facts: Vec<(String, String)>,
     /// The affected objects.
     pub affected: Option<AffectedObjects>,
@@ -55,7 +55,7 @@ impl Problem {
         Self { defect: self.defect.kafka_behavior(behavior), ..self }
     }
 
-    /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
+    /// Sets what Kafka would do on startup, as a value and in complete sentences.
     pub(crate) fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
         Self { defect: self.defect.startup_effect(effect, behavior), ..self }
     }

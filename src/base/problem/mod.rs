@@ -91,7 +91,7 @@ pub struct Defect {
     pub lost: Option<DataLoss>,
     /// Batches at or after this location that are readable but not applied.
     pub salvageable_batches: Vec<SalvageableBatch>,
-    /// A description of what Kafka does about it at startup.
+    /// What Kafka would do about it, in one or more complete sentences.
     pub kafka_behavior: Option<String>,
     /// What it does to the start of a node. Readers set it where they know; a diagnosis completes
     /// it.
@@ -179,7 +179,7 @@ impl Defect {
     /// unaffected.
     pub(crate) fn permission_denied(path: &Path, denied: &PermissionDenied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let message = format!("{name} is not read: {denied}");
+        let message = format!("cannot read {name}: {denied}");
         Self::new(Code::NotPermitted, Location::file(path), message)
     }
 
@@ -227,7 +227,7 @@ impl Defect {
         Self { kafka_behavior: Some(behavior.into()), ..self }
     }
 
-    /// Sets what Kafka does at a start, as a value and as a phrase that completes "Kafka ...".
+    /// Sets what Kafka would do on startup, as a value and in complete sentences.
     pub(crate) fn startup_effect(self, effect: StartupEffect, behavior: impl Into<String>) -> Self {
         Self { startup_effect: Some(effect), ..self.kafka_behavior(behavior) }
     }

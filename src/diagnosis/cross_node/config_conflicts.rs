@@ -66,8 +66,8 @@ fn check_controller_protocol(
         summary: format!(
             "node {id} connects with {used}, but controller {controller} expects {offered}"
         ),
-        effect: "they cannot talk to each other",
-        fix: "give the controller listener the same security protocol on every node",
+        effect: "they would not be able to connect to each other",
+        fix: "use the same security protocol for the controller listener on every node",
     })
 }
 
@@ -109,7 +109,7 @@ fn check_heartbeat(
             "broker {broker} sends a heartbeat every {interval} ms, but controller {controller} \
              waits only {timeout} ms"
         ),
-        effect: "the broker is fenced again and again",
+        effect: "the broker would be fenced repeatedly",
         fix: "set broker.heartbeat.interval.ms to at most half of the controllers' \
               broker.session.timeout.ms",
     })
@@ -129,9 +129,10 @@ fn check_default_log_dir(
     }
     Some(Conflict {
         key: "log.dirs",
-        summary: format!("node {id} has no log.dirs, although node {other} has"),
-        effect: "it looks for its data in /tmp/kafka-logs",
-        fix: "set log.dirs to the directories with the node's data, and do not format",
+        summary: format!("node {id} does not set log.dirs, although node {other} does"),
+        effect: "Kafka would look for the node's data in /tmp/kafka-logs",
+        fix: "set log.dirs to the directories that hold the node's data, and do not format \
+              anything",
     })
 }
 
@@ -189,7 +190,7 @@ fn check_shared_address(image: &Image, addresses: &[BrokerAddress]) -> Option<Co
             "brokers {} and {} both advertise {}:{}",
             one.broker, other.broker, one.host, one.port
         ),
-        effect: "followers and clients reach only one of them",
+        effect: "followers and clients would reach only one of them",
         fix: "give each broker its own address in advertised.listeners",
     })
 }
@@ -207,7 +208,7 @@ fn check_loopback(addresses: &[BrokerAddress]) -> Option<Conflict> {
             "broker {} advertises {} to brokers on other hosts",
             local.broker, local.host
         ),
-        effect: "they cannot replicate from it",
-        fix: "put an address that the other brokers can reach into advertised.listeners",
+        effect: "the other brokers would not be able to replicate from it",
+        fix: "set advertised.listeners to an address that the other brokers can reach",
     })
 }

@@ -9,8 +9,8 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect};
-use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
-use crate::diagnosis::node_files::metadata_files::at_risk_objects_fact;
+use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence};
+use crate::diagnosis::node_files::metadata_files::{at_risk_objects_fact, list_admin_changes};
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{
     Cluster, Fork, ForkKind, NodeIndex, RunState, compare_snapshots, normalize_cluster_id, overlap,
@@ -63,7 +63,7 @@ fn singular_or_plural<'a>(nodes: &[NodeIndex], one: &'a str, many: &'a str) -> &
 fn check_partly_applied_plan(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let report = |(plan, nodes): (&str, Vec<NodeIndex>)| {
         let summary =
-            format!("recovery plan {plan} is not applied on {}", cluster.node_names(&nodes));
+            format!("recovery plan {plan} has not been applied on {}", cluster.node_names(&nodes));
         quorum_cause(cluster, &nodes, Problem::without_location(Code::PartlyAppliedPlan, summary))
     };
     cluster.partly_applied_recovery().map(report).into_iter().collect()
@@ -72,10 +72,11 @@ fn check_partly_applied_plan(QuorumElection { cluster, .. }: &QuorumElection<'_>
 fn check_damaged_headers(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let report = |(&node, location): (&NodeIndex, &Location)| {
         let summary = format!(
-            "a batch on {} has a damaged offset or epoch, which no CRC covers",
+            "a metadata batch on {} has a damaged offset or epoch",
             cluster.node_name(node)
         );
-        let kafka = "may take this log for the newest, and then truncates the intact ones";
+        let kafka = "The CRC does not cover these fields. Kafka could mistake this log for the \
+                     newest one, and truncate the intact logs.";
         let problem =
             Problem::new(Code::BatchHeadersDiffer, location.clone(), summary).kafka_behavior(kafka);
         Cause::new(problem, Scope::Quorum, [node])
@@ -109,22 +110,24 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
         let mut problem = match fork.kind {
             ForkKind::SplitBrain if fork.has_equal_states => {
                 let summary = format!(
-                    "the log of {names} differs from that of {winning_names} from offset {} on, \
-                     but both have the same state",
+                    "the log of {names} differs from that of {winning_names} starting at offset {}",
                     fork.offset
                 );
                 Problem::without_location(Code::HarmlessFork, summary)
                     .severity(Severity::Warning)
-                    .kafka_behavior("lets the states drift apart while each side has a leader")
+                    .kafka_behavior(
+                        "Both logs still produce the same state, but they would drift apart as \
+                         long as each side has its own leader.",
+                    )
             }
             ForkKind::SplitBrain => {
                 let how = match fork.last_common {
-                    Some(last) => format!("each continued alone after offset {last}{time}"),
-                    None => "began different logs for one quorum".to_owned(),
+                    Some(last) => format!("diverged after offset {last}{time}"),
+                    None => "began separate logs for the same quorum".to_owned(),
                 };
                 let action = format!(
-                    "to keep the log of {names}, move __cluster_metadata-0 out of the log \
-                     directory on {winning_names}, and run `kraftlens audit` again"
+                    "move __cluster_metadata-0 out of the log directory on {winning_names} and \
+                     run `kraftlens audit` again, to keep the log of {names}"
                 );
                 Problem::without_location(
                     Code::SplitBrain,
@@ -135,13 +138,13 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
             ForkKind::Reformatted => {
                 let were = singular_or_plural(&other, "was", "were");
                 let summary = format!(
-                    "{names} {were} formatted again and lost the metadata, which is still on \
+                    "{names} {were} reformatted and lost the metadata, which is still on \
                      {winning_names}"
                 );
-                let kafka = "lets each broker truncate its own log to match, and rename its \
-                     partitions to -stray";
-                let fix = Fix::new("put these files on a persistent disk")
-                    .when("if a controller has temporary storage");
+                let kafka = "Each broker would truncate its own metadata log to match, and rename \
+                             its partitions to *-stray.";
+                let fix = Fix::new("move these files to a persistent volume")
+                    .when("if a controller uses ephemeral storage");
                 Problem::without_location(Code::ReformattedVoter, summary)
                     .kafka_behavior(kafka)
                     .fix(fix)
@@ -149,35 +152,37 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
             ForkKind::DiskRolledBack => {
                 let last = fork.offset.plus(-1);
                 let summary = format!(
-                    "this node was reset to offset {last}: {winning_names} is the current copy, \
-                     not {names}"
+                    "this node was rolled back to offset {last}, so the current copy is \
+                     {winning_names}, not {names}"
                 );
                 Problem::without_location(Code::RolledBackVoter, summary)
             }
             ForkKind::UncommittedTail => {
                 let summary = format!(
-                    "the log of {names} ends, from offset {} on, in records that were probably \
-                     never committed",
+                    "the log of {names} ends in records that were probably never committed, \
+                     starting at offset {}",
                     fork.offset
                 );
                 Problem::without_location(Code::UncommittedTail, summary)
-                    .kafka_behavior("truncates them when the node starts")
+                    .kafka_behavior("On startup, Kafka would truncate them.")
             }
         };
         problem
             .labeled_facts
-            .extend(fork.reasons.iter().map(|reason| ("because".to_owned(), reason.clone())));
+            .extend(fork.reasons.iter().map(|reason| ("because".to_owned(), to_sentence(reason))));
 
         if fork.kind != ForkKind::UncommittedTail {
             for (nodes, rest) in [(&winning, &other), (&other, &winning)] {
-                let objects = at_risk_objects_fact(
+                let objects = list_admin_changes(
                     &cluster.nodes[nodes[0]],
                     fork.offset,
                     Some(cluster.nodes[rest[0]].state()),
                 );
-                let detail = objects
-                    .map(|(_, text)| (format!("changed on {}", cluster.node_names(nodes)), text));
-                problem.labeled_facts.extend(detail);
+                if let Some(objects) = objects {
+                    let names = cluster.node_names(nodes);
+                    let text = format!("The log of {names} has changes to {objects}.");
+                    problem.labeled_facts.push((format!("changed on {names}"), text));
+                }
             }
         }
         Some(quorum_cause(cluster, &other, problem))
@@ -198,10 +203,10 @@ fn check_standalone_voters(
     };
     let report = |node| {
         let summary = format!(
-            "{} was formatted as the only voter, but the cluster has others",
+            "{} was formatted as a standalone voter, but the cluster has other voters",
             cluster.node_name(node)
         );
-        let kafka = "lets it elect itself with an empty log, and other nodes may follow it";
+        let kafka = "It would elect itself with an empty log, and other nodes could follow it.";
         quorum_cause(
             cluster,
             &[node],
@@ -229,26 +234,24 @@ fn check_cluster_id_mismatches(QuorumElection { cluster, .. }: &QuorumElection<'
             "the cluster.id is {id} on {names}, but {cluster_id} on {}",
             cluster.node_names(&with_id)
         );
-        let mut fix =
-            "mount the right disks; if these are right, write the cluster.id of the running \
-             nodes into every meta.properties"
-                .to_owned();
+        let mut fix = "mount the correct volumes. If these are the correct ones, write the \
+            running nodes' cluster.id into every meta.properties"
+            .to_owned();
         if normalize_cluster_id(id) == Some(cluster_id) {
             summary = format!(
-                "the cluster.id is written as {id} on {names}, which to Kafka is another id"
+                "the cluster.id is spelled {id} on {names}, which Kafka treats as a different ID"
             );
-            fix = "write the cluster.id in the same way in every meta.properties, as the running \
-                 nodes have it"
+            fix = "spell the cluster.id in every meta.properties exactly as the running nodes do"
                 .to_owned();
         } else if cluster.nodes.iter().all(|node| node.is_blank()) {
             fix = format!(
-                "write cluster.id={cluster_id} into every meta.properties; no record exists yet, \
-                 so nothing is lost"
+                "write cluster.id={cluster_id} into every meta.properties. There are no records \
+                 yet, so nothing will be lost"
             );
         }
         let problem = Problem::without_location(Code::ClusterIdMismatch, summary)
             .expected_found(format!("cluster.id={cluster_id}"), format!("cluster.id={id}"))
-            .kafka_behavior("refuses all votes and fetches between them");
+            .kafka_behavior("Kafka would reject all vote and fetch requests between them.");
         quorum_cause(cluster, &nodes, problem.fix(Fix::new(fix)))
     };
     by_id.into_iter().map(report).collect()
@@ -276,11 +279,11 @@ fn check_repeated_node_ids(
             let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
             let missing = join_with_noun("voter", &absent);
             let summary = format!(
-                "both {} claim to be node {id}, and {missing} is not here",
+                "both {} claim to be node {id}, and {missing} is missing",
                 join_and(&labels)
             );
-            let fix = "keep one of them off, and look for the missing disk: a clone lacks its \
-                 records and partitions";
+            let fix = "keep one of them stopped, and look for the missing node's data. A clone \
+                       does not have its records or partitions";
             let problem = Problem::without_location(Code::DuplicateNodeId, summary)
                 .severity(Severity::Warning);
             return (is_as_long && absent.len() == 1 && voting == voters.ids.len())
@@ -292,7 +295,7 @@ fn check_repeated_node_ids(
             || disks.contains(&own_dir) && disks.contains(&other_dir)
         {
             let summary = format!(
-                "node {id} has two metadata directories, and that in {} is the newer one",
+                "node {id} has two metadata directories, and the newer one is in {}",
                 labels[1]
             );
             let fix = Fix::new(format!(
@@ -301,15 +304,18 @@ fn check_repeated_node_ids(
             ));
             let problem = Problem::without_location(Code::TwoMetadataLogs, summary).startup_effect(
                 StartupEffect::Refuses,
-                "refuses to start with a metadata log outside metadata.log.dir",
+                "Kafka would refuse to start while there is a metadata log outside \
+                 metadata.log.dir.",
             );
             return Some(quorum_cause(cluster, &[older], problem.fix(fix)));
         }
-        let summary =
-            format!("{} are different disks, but both claim to be node {id}", join_and(&labels));
+        let summary = format!(
+            "{} are different log directories, but both claim to be node {id}",
+            join_and(&labels)
+        );
         let fix = Fix::new(
-            "find out whose disk each is, and correct node.id in the meta.properties of the \
-             wrong one",
+            "find out which node each log directory belongs to, and correct node.id in the \
+             meta.properties that is wrong",
         );
         let problem = Problem::without_location(Code::DuplicateNodeId, summary).fix(fix);
         is_as_long.then(|| quorum_cause(cluster, &[older, newer], problem))
@@ -345,13 +351,14 @@ fn check_voter_list_mismatches(
         )
     };
     let each: Vec<String> = lists.iter().map(describe).collect();
-    let summary = format!("the nodes do not agree on who votes: {}", each.join(", but "));
+    let summary = format!("the nodes disagree on the list of voters: {}", each.join(", but "));
     let nodes: Vec<NodeIndex> = lists.into_values().flatten().collect();
-    let fix = "stop all controllers, and give every node the same controller.quorum.voters. Delete \
-         quorum-state where it has another list, and nothing else. Then run `kraftlens audit` \
-         again";
-    let problem = Problem::without_location(Code::VoterListsDiffer, summary)
-        .kafka_behavior("can have two leaders at once, because each list has its own majority");
+    let fix = "stop all controllers, and set the same controller.quorum.voters on every node. \
+               Wherever quorum-state has a different list, delete that file and nothing else. \
+               Then run `kraftlens audit` again";
+    let problem = Problem::without_location(Code::VoterListsDiffer, summary).kafka_behavior(
+        "Kafka could elect two leaders at once, because each list has its own majority.",
+    );
     vec![quorum_cause(cluster, &nodes, problem.fix(Fix::new(fix).needing_outage()))]
 }
 
@@ -386,31 +393,32 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
                 .node_indexes()
                 .filter(|node| is_holder(node) && cluster.agrees_with_best(*node)),
         );
-        vote = singular_or_plural(&holders, ", which has no vote", ", which have no vote");
+        vote = singular_or_plural(&holders, " (not a voter)", " (not voters)");
     }
     let last = startups[source].recovered_log_end.1.plus(-1);
     let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
     let fault = if nodes.iter().all(|&node| cluster.nodes[node].is_blank()) {
-        singular_or_plural(&nodes, "has an empty disk", "have empty disks").to_owned()
+        singular_or_plural(&nodes, "has an empty log directory", "have empty log directories")
+            .to_owned()
     } else {
         let missing = OffsetSet::from(from..last.plus(1)).describe();
         format!("{} {missing}", singular_or_plural(&nodes, "lacks", "lack"))
     };
     let summary = format!(
-        "{} {fault}, and can elect a leader without the metadata that is only on {}{vote}",
+        "{} {fault} and could elect a leader without the metadata that is only on {}{vote}",
         cluster.controller_names(&nodes),
         cluster.node_names(&holders)
     );
     let kafka = format!(
-        "lets {} elect a leader without these records, which are then lost",
+        "If {} elected a leader without these records, the records would be lost.",
         cluster.node_names(&nodes)
     );
     let mut problem = Problem::without_location(Code::RecordsAtRisk, summary).kafka_behavior(kafka);
-    problem.labeled_facts.extend(at_risk_objects_fact(&cluster.nodes[source], from, None));
+    problem.labeled_facts.extend(at_risk_objects_fact(&cluster.nodes[source], from));
     problem.lost = Some(DataLoss::from_offsets(from..last.plus(1)));
     if nodes.iter().all(|&node| may_be_earlier_copy(cluster, node)) {
-        let remark =
-            "they were copied one after the other while Kafka ran; bundles would show that";
+        let remark = "This is harmless if the nodes were copied one after another while Kafka was \
+            running. Bundles would show whether they were.";
         problem.labeled_facts.push(("harmless if".to_owned(), remark.to_owned()));
     }
     vec![quorum_cause(cluster, &nodes, problem)]
@@ -441,21 +449,23 @@ fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
         |&node: &NodeIndex| cluster.nodes[node].is_blank() && !cluster.nodes[node].uses_zookeeper();
     let has_newcomer = !voting.is_empty() && current.iter().any(is_new);
     let votes = format!(
-        "{} of the {} that a leader needs",
+        "{} of the {} needed to elect a leader",
         voting.len(),
         counted(voters.majority(), "vote", "votes")
     );
     let summary = if lost.is_empty() {
         format!("these nodes have only {votes}")
     } else if lost.iter().all(|&node| cluster.nodes[node].is_blank()) {
-        let disks = singular_or_plural(&lost, "has an empty disk", "have empty disks");
+        let disks =
+            singular_or_plural(&lost, "has an empty log directory", "have empty log directories");
         format!("{} {disks}, which leaves {votes}", cluster.controller_names(&lost))
     } else if lost.iter().all(|&node| cluster.nodes[node].meta_properties().is_none()) {
         let have = singular_or_plural(&lost, "has", "have");
         format!("{} {have} no meta.properties, which leaves {votes}", cluster.node_names(&lost))
     } else {
-        let disks = singular_or_plural(&lost, "the disk that it has", "the disks that they have");
-        format!("{} cannot vote with {disks} now, which leaves {votes}", cluster.node_names(&lost))
+        let disks =
+            singular_or_plural(&lost, "its current log directory", "their current log directories");
+        format!("{} cannot vote with {disks}, which leaves {votes}", cluster.node_names(&lost))
     };
     let severity = if has_newcomer || !lost.is_empty() { Severity::Error } else { Severity::Info };
     let nodes = if lost.is_empty() { current } else { lost };
@@ -479,11 +489,11 @@ fn check_empty_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     let summary = format!(
         "{} {} no metadata log",
         cluster.node_names(&nodes),
-        singular_or_plural(&nodes, "is a voter, but has", "are voters, but have")
+        singular_or_plural(&nodes, "is a voter but has", "are voters but have")
     );
     let is_needed = election.voters.ids.len() - nodes.len() < election.voters.majority();
-    let kafka =
-        "lets an empty voter vote for any candidate, also for one that lacks committed records";
+    let kafka = "An empty voter would vote for any candidate, even one that is missing committed \
+                 records.";
     let severity = if !is_needed && cluster.absent_voters().is_empty() {
         Severity::Warning
     } else {
@@ -516,11 +526,11 @@ fn check_forgotten_elections(election: &QuorumElection<'_>) -> Vec<Cause> {
         }
 
         let summary = format!(
-            "{} was the last leader, but its quorum-state is missing or older than that election",
+            "{} was the last leader, but its quorum-state is missing or predates that election",
             cluster.node_name(index)
         );
         let problem = Problem::without_location(Code::ForgottenElection, summary)
-            .kafka_behavior("can stop this node when another voter names it as the leader")
+            .kafka_behavior("The node could stop when another voter names it as the leader.")
             .severity(severity);
         causes.push(quorum_cause(cluster, &[index], problem));
     }
@@ -545,13 +555,11 @@ fn check_never_elected(election: &QuorumElection<'_>) -> Vec<Cause> {
     {
         return Vec::new();
     }
-    let summary = format!(
-        "{} were started, but none of them has ever seen a leader",
-        cluster.node_names(&nodes)
-    );
+    let summary =
+        format!("{} were started but have never elected a leader", cluster.node_names(&nodes));
     let fix = Fix::new(
-        "check the addresses, certificates and authentication between the controllers; do not \
-         format",
+        "check the addresses, certificates and authentication settings between the controllers. \
+         Do not reformat them",
     );
     vec![quorum_cause(
         cluster,
@@ -571,8 +579,13 @@ fn check_differing_snapshots(QuorumElection { cluster, .. }: &QuorumElection<'_>
         );
         let mut problem =
             Problem::new(Code::SnapshotsDisagree, Location::file(Arc::clone(path)), summary)
-                .kafka_behavior("does not notice, and nodes that load them disagree permanently");
-        problem.labeled_facts.push(("differs".to_owned(), join_and(&mismatch.first_object_paths)));
+                .kafka_behavior(
+                    "Kafka would not notice, and the nodes that load these snapshots would stay \
+                     inconsistent permanently.",
+                );
+        let objects =
+            format!("The differences include {}.", join_and(&mismatch.first_object_paths));
+        problem.labeled_facts.push(("differs".to_owned(), objects));
         Cause::new(problem, Scope::Quorum, [*one, *other])
     });
     mismatches.collect()
@@ -593,7 +606,11 @@ fn check_stuck_followers(election: &QuorumElection<'_>) -> Vec<Cause> {
             cluster.node_name(leader)
         );
         let problem = Problem::without_location(Code::LogEndsInsideBatch, summary);
-        quorum_cause(cluster, &[node], problem.kafka_behavior("stops it at its first fetch"))
+        quorum_cause(
+            cluster,
+            &[node],
+            problem.kafka_behavior("The node would stop on its first fetch."),
+        )
     };
     cluster.one_copy_per_node().into_iter().filter(is_stuck).map(report).collect()
 }
@@ -626,11 +643,11 @@ fn check_voters_without_meta_properties(election: &QuorumElection<'_>) -> Vec<Ca
             .get(voter)
             .map_or_else(String::new, |id| format!(", directory.id={id}"));
         let summary = format!(
-            "there is no meta.properties in {}, and a node cannot start without it",
+            "{} has no meta.properties, so its node cannot start",
             cluster.path_label(node)
         );
         let fix = format!(
-            "if this is the disk of voter {voter}, recreate the file with version=1, \
+            "if this log directory belongs to voter {voter}, recreate the file with version=1, \
              node.id={voter}{directory} and cluster.id={}",
             cluster.id()?
         );
@@ -644,7 +661,7 @@ fn check_voters_without_meta_properties(election: &QuorumElection<'_>) -> Vec<Ca
 fn check_log_overlaps(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause> {
     let unconnected = cluster.non_overlapping_pairs.iter().map(|&(one, other)| {
         let summary = format!(
-            "the logs of {} have no offset in common, and cannot be compared",
+            "the logs of {} cannot be compared because they have no offsets in common",
             cluster.node_names(&[one, other])
         );
         quorum_cause(cluster, &[other], Problem::without_location(Code::DisjointLogs, summary))
@@ -655,8 +672,8 @@ fn check_log_overlaps(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Ve
         let shared = overlap(&cluster.best_node().log, &cluster.nodes[node].log);
         let offset = shared.first_harmless_difference?;
         let summary = format!(
-            "{} differ at offset {offset}, but not in their state: an epoch had two leaders when \
-             the voters were changed",
+            "{} differ at offset {offset} but have the same state (an epoch had two leaders \
+             during a voter change)",
             cluster.node_names(&[cluster.best_node_index, node])
         );
         Some(quorum_cause(cluster, &[node], Problem::without_location(Code::HarmlessFork, summary)))

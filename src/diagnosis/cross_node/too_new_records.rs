@@ -1,7 +1,7 @@
 //! Compares records that are ahead of metadata.version with the releases that the nodes run.
 
 use crate::base::problem::{Code, Defect, Fix, Problem, Severity};
-use crate::base::text::join_with_noun;
+use crate::base::text::{join_with_noun, to_sentence};
 use crate::diagnosis::Cause;
 use crate::evidence::Cluster;
 use crate::kafka::levels::{self, METADATA_VERSION};
@@ -35,8 +35,9 @@ pub(in crate::diagnosis) fn check_against_releases(
         if node.id().is_none_or(|id| nodes.contains(&id.0))
             && defects.any(|defect| defect.needed_level == Some(level))
         {
-            start.release_caveat =
-                Some(format!("stops at a record, unless it is patched or at least {needed}"));
+            start.release_caveat = Some(format!(
+                "Kafka would stop at a record unless it is patched, or is {needed} or later."
+            ));
         }
     }
 
@@ -83,12 +84,15 @@ fn describe(defect: &Defect, nodes: &[i32], needed: Release) -> Problem {
     let verb = if nodes.len() == 1 { "runs" } else { "run" };
 
     let mut problem = Problem::without_advice(defect.clone());
-    problem.summary =
-        format!("the log has a record of Kafka {needed}, but {names} {verb} an older release");
-    problem.labeled_facts.push(("record".to_owned(), defect.summary.clone()));
+    problem.summary = format!(
+        "the log contains a record from Kafka {needed}, but {names} {verb} an older release"
+    );
+    problem.labeled_facts.push(("record".to_owned(), to_sentence(&defect.summary)));
     problem
         .severity(Severity::Warning)
-        .kafka_behavior("stops at this record, and again at each start, unless it is patched")
+        .kafka_behavior(
+            "Unless it is patched, Kafka would stop at this record, and again on every restart.",
+        )
         .fix(Fix::new(format!(
             "upgrade {names} to Kafka {needed} or later, or make sure that every node has the \
              patch that wrote the record"

@@ -55,14 +55,18 @@ pub(in crate::diagnosis) fn check_voter_addresses(
         });
         let summary = wrong.next()?;
         let (severity, kafka) = if wrong.count() + 1 == entries.len() {
-            (Severity::Error, "never reaches the quorum from this node, and gives up")
+            (
+                Severity::Error,
+                "This node would never reach the quorum, and would eventually shut down.",
+            )
         } else if is_dynamic {
             // Any one address leads to the others.
             return None;
         } else {
             (
                 Severity::Warning,
-                "loses contact with the quorum whenever that controller is the leader",
+                "This node would lose contact with the quorum whenever that controller is the \
+                 leader.",
             )
         };
         let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);

@@ -15,12 +15,13 @@ impl From<Defect> for Problem {
 }
 
 fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> String {
-    const MOVE_AWAY: &str = "move it away before the node starts";
+    const MOVE_AWAY: &str = "move it elsewhere before starting the node";
     match detail {
         DefectSpecialCase::LogDroppedForSnapshot => {
             let last = defect.lost_offsets().map(|(_, last)| last);
-            let inspect = last
-                .map_or_else(String::new, |last| format!("look at the records with --at {last}; "));
+            let inspect = last.map_or_else(String::new, |last| {
+                format!("inspect the records with --at {last}. Then, ")
+            });
             format!(
                 "{inspect}unless the node has just fetched this snapshot from the leader, \
                  {MOVE_AWAY}"
@@ -28,27 +29,26 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> String {
         }
         DefectSpecialCase::RenamedSnapshot => {
             format!(
-                "unless the clocks of the controllers differ by that much, it was renamed: \
-                 {MOVE_AWAY}"
+                "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
             )
         }
-        DefectSpecialCase::AffectsOnlyPastState => {
-            "choose a later time or offset: the files do not have the full state at this one"
-                .to_owned()
-        }
+        DefectSpecialCase::AffectsOnlyPastState => "choose a later time or offset. The files do \
+            not contain the full state at this point"
+            .to_owned(),
         DefectSpecialCase::MayBeInDeletedSnapshot(name) => {
-            format!("{name} may have it: in a copy of the directory remove .deleted from its name")
+            format!(
+                "copy the directory and remove .deleted from the name of {name}, which may \
+                 contain the missing state"
+            )
         }
         DefectSpecialCase::InUnusedSnapshot => {
-            "check the disk for errors; the state is not affected".to_owned()
+            "check the disk for errors. The state is not affected".to_owned()
         }
-        DefectSpecialCase::QuorumStateVotersDiffer => {
-            "compare controller.quorum.voters of all nodes: with two lists two leaders are possible"
-                .to_owned()
-        }
+        DefectSpecialCase::QuorumStateVotersDiffer => "compare controller.quorum.voters on all \
+            nodes. Two different lists can lead to two leaders"
+            .to_owned(),
         DefectSpecialCase::SnapshotLacksController => {
-            "restart each of these controllers that still exists, before the next upgrade"
-                .to_owned()
+            "before the next upgrade, restart any of these controllers that still exist".to_owned()
         }
     }
 }
@@ -58,31 +58,31 @@ fn advise_on_code(defect: &Defect) -> Option<&'static str> {
         defect.location.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
     Some(match defect.code {
         Code::NotPermitted => PermissionDenied::ADVICE,
-        Code::BadArchive => "copy the files again: the originals may be complete",
+        Code::BadArchive => "copy the files again. The originals may be complete",
         Code::BadSideFile | Code::NoMetaProperties
             if is_meta_properties || defect.code == Code::NoMetaProperties =>
         {
-            "recreate meta.properties with version=1, this node's node.id, the cluster.id of \
+            "recreate meta.properties with version=1, this node's node.id, the cluster.id from \
              another node, and the directory.id from its registration or the voter set"
         }
         Code::ZeroTail if defect.severity == Severity::Error => {
-            "look for an intact copy, on another node or in a backup, before this node starts"
+            "look for an intact copy on another node or in a backup before starting this node"
         }
-        Code::ZeroTail => "leave the file as it is: Kafka removes the zeros when it starts",
+        Code::ZeroTail => "leave the file as it is. Kafka removes the zeros on startup",
         Code::NoMetadataVersion if defect.severity == Severity::Error => {
-            "look for a copy that has the record; going through Kafka 3.9 does not help"
+            "look for a copy that contains the record. Upgrading through Kafka 3.9 will not help"
         }
         Code::DecommissionedVoter => {
-            "do not raise any feature; restart the controller, so that it registers again, or \
+            "do not upgrade any feature. Restart the controller so that it registers again, or \
              remove it from the quorum with kafka-metadata-quorum.sh"
         }
         Code::SharedDirectoryId => {
-            "one of the two runs on a copy of the other's disk: stop it, and format its disk \
-             again so that it gets new ids"
+            "find out which of the two runs on a copy of the other's log directory. Stop it, and \
+             reformat that directory so that it gets new IDs"
         }
         Code::UnrepresentableState => {
-            "look for an older copy, and check it before you start from it; no Kafka tool can \
-             change the level while no controller runs"
+            "look for an older copy, and check it before starting from it. No Kafka tool can \
+             change the level without a running controller"
         }
         _ => return None,
     })

@@ -18,7 +18,7 @@ pub(crate) fn report_denied_paths(cluster: &Cluster, causes: &mut Vec<Cause>) {
     }
     let Some((path, denied)) = paths.pop_first() else { return };
 
-    let mut summary = format!("this user cannot read {}: {denied}", path.display());
+    let mut summary = format!("cannot read {}: {denied}", path.display());
     if !paths.is_empty() {
         let others = counted(Thousands(paths.len() as u64), "more path", "more paths");
         summary += &format!(", and {others}");

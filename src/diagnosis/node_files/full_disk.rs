@@ -18,9 +18,9 @@ const MAX_NAMED_FILES: usize = 3;
 /// What takes less than this part of the used space does not fill a disk.
 const NOTABLE_FRACTION: u64 = 20;
 
-const INODE_ADVICE: &str = "enlarge the volume, or move small files off it that are not Kafka's; \
-    `du --inodes` finds them. If they are segments, raise segment.bytes and segment.ms once the \
-    node runs. Delete nothing in __cluster_metadata-0";
+const INODE_ADVICE: &str = "expand the volume, or move small files that are not Kafka's off it \
+    (`du --inodes` finds them). If the small files are segments, raise segment.bytes and \
+    segment.ms once the node is running. Do not delete anything in __cluster_metadata-0";
 
 /// The space that some partition directories take.
 #[derive(Default)]
@@ -83,46 +83,55 @@ pub(super) fn explain_full_disk(
     let notable_bytes = volume.used_bytes / NOTABLE_FRACTION;
     let mut known_bytes = total.bytes.saturating_add(leftovers.bytes);
     for (bytes, name) in find_large_files(full, notable_bytes) {
-        facts.push((format!("file {name}"), format!("{:#}", ByteSize(bytes))));
+        let text = format!("The file {name} uses {:#}.", ByteSize(bytes));
+        facts.push((format!("file {name}"), text));
         known_bytes = known_bytes.saturating_add(bytes);
     }
     if leftovers.bytes > 0 {
-        let text = format!("{}, such as .deleted and .cleaned segments", leftovers.describe());
+        let text = format!(
+            "Leftover files, such as .deleted and .cleaned segments, use {}.",
+            leftovers.describe()
+        );
         facts.push(("leftover files".to_owned(), text));
     }
 
     let largest = sorted_by_key(by_topic, |(_, usage)| Reverse(usage.bytes));
     for (topic, usage) in largest.iter().take(MAX_NAMED_TOPICS) {
-        facts.push((format!("topic {topic}"), describe_topic(topic, usage, node, image)));
+        let text = format!("Topic {topic} uses {}.", describe_topic(topic, usage, node, image));
+        facts.push((format!("topic {topic}"), text));
     }
     if strays.replica_count > 0 {
-        let text = format!("{}, to which no retention applies", strays.describe());
+        let text = format!(
+            "The *-stray directories use {}. Retention does not apply to them.",
+            strays.describe()
+        );
         facts.push(("-stray directories".to_owned(), text));
     }
     if total.replica_count > 0 {
-        facts.push(("all topics".to_owned(), total.describe()));
+        let text = format!("In total, topics use {}.", total.describe());
+        facts.push(("all topics".to_owned(), text));
     }
     let mut disks = node.log_dirs.iter();
     if disks.any(|disk| disk.metadata_dir.is_some() && disk.volume == full.volume) {
         let size = ByteSize(log_and_snapshots_size(&node.log));
-        facts.push(("the metadata".to_owned(), format!("{size:#} in all")));
+        facts.push(("the metadata".to_owned(), format!("The metadata uses {size:#}.")));
         known_bytes = known_bytes.saturating_add(size.0);
     }
     let rest = ByteSize(volume.used_bytes.saturating_sub(known_bytes));
     if rest.0 > notable_bytes {
-        let text = format!("{rest:#} in other files on the volume; `du -x` finds them");
+        let text = format!("Other files on the volume use {rest:#}. To find them, run `du -x`.");
         facts.push(("the rest".to_owned(), text));
     }
 
     problem.fixes.push(Fix::new(
-        "enlarge the volume, or move files off it that are not Kafka's; delete nothing in \
+        "expand the volume, or move files that are not Kafka's off it. Do not delete anything in \
          __cluster_metadata-0",
     ));
     if !largest.is_empty() && total.bytes >= notable_bytes {
         let path = full.path.to_string_lossy();
         let list = ["kraftlens", "list", &path, "replicas", "--sort=-size"];
-        let action = "once the node runs, lower retention.ms or retention.bytes of the largest \
-                      topics; this lists all replicas by size";
+        let action = "once the node is running, lower retention.ms or retention.bytes for the \
+            largest topics. To list all replicas by size, run this command";
         problem.fixes.push(Fix::new(action).command(Command::needing_no_cluster(list)));
     }
 }
@@ -166,9 +175,10 @@ fn describe_topic(topic: &str, usage: &Usage, node: &Node, image: Option<&Image>
     }
 
     if usage.unreplicated_count == usage.replica_count {
-        parts.push("no other broker has a copy".to_owned());
+        parts.push("no other broker has a replica".to_owned());
     } else if usage.unreplicated_count > 0 {
-        parts.push(format!("no other broker has a copy of {} of them", usage.unreplicated_count));
+        parts
+            .push(format!("no other broker has a replica of {} of them", usage.unreplicated_count));
     }
     parts.join("; ")
 }

@@ -23,7 +23,7 @@ fn meta_properties_problem(code: Code, dir: &LogDir, summary: impl Into<String>)
 /// Notes a `meta.properties` that does not show the directory id, although Kafka starts with it.
 pub(super) fn check_directory_id(dir: &LogDir, image: Option<&Image>) -> Option<Problem> {
     if let Err(MetaPropertiesError::Unreadable(reason)) = &dir.meta_properties {
-        let summary = format!("meta.properties was not read: {reason}");
+        let summary = format!("cannot read meta.properties: {reason}");
         return Some(meta_properties_problem(Code::UnreadableDirectory, dir, summary));
     }
 
@@ -34,7 +34,7 @@ pub(super) fn check_directory_id(dir: &LogDir, image: Option<&Image>) -> Option<
     }
     let problem =
         meta_properties_problem(Code::NoDirectoryId, dir, "the log directory has no directory.id");
-    Some(problem.kafka_behavior("gives it one at start, from 3.7 on"))
+    Some(problem.kafka_behavior("Kafka 3.7 and later would add one on startup."))
 }
 
 /// Compares the log directories of a node with its registrations and the voters.
@@ -59,10 +59,11 @@ pub(super) fn check_registration(
         problems.push_all(check_is_registered(image, dir, id, start));
     }
     for (directory, _) in start.disks.iter().filter(|(_, presence)| *presence == Presence::Gone) {
-        let summary = format!("the log directory with the directory.id {directory} is gone");
+        let summary = format!("the log directory with directory.id {directory} is missing");
         problems.push(Problem::without_location(Code::MissingLogDir, summary).kafka_behavior(
-            "keeps its replicas offline while the failed directory is in log.dirs; once it is \
-             removed from log.dirs, recreates them in the others",
+            "Kafka would keep its replicas offline as long as the failed directory is in \
+             log.dirs. Once it is removed from log.dirs, Kafka would recreate them in the other \
+             directories.",
         ));
     }
 }
@@ -100,13 +101,12 @@ fn check_node_id(image: &Image, node: &Node, id: NodeId) -> Option<Problem> {
     let known = brokers.keys().chain(image.cluster().controllers().keys());
     let known = join_and(known.sorted().dedup());
     let expected = if known.is_empty() { "none".to_owned() } else { format!("one of {known}") };
-    let summary =
-        format!("node.id {id} belongs to no registered broker or controller, and to no voter");
+    let summary = format!("node.id {id} does not match any registered broker, controller or voter");
     let problem = meta_properties_problem(Code::UnregisteredNode, node.log_dirs.first()?, summary)
         .expected_found(expected, format!("node.id {id}"))
         .kafka_behavior(
-            "refuses to start if server.properties has a different node.id; otherwise registers \
-             it as a new node",
+            "Kafka would refuse to start if server.properties has a different node.id. Otherwise, \
+             it would register as a new node.",
         );
 
     // A new node has yet to register. Formatting from 3.7 on writes a directory.id.
@@ -136,7 +136,7 @@ fn check_is_registered(
             format!("one of {}", registered.iter().join(", ")),
             format!("directory.id {directory}"),
         )
-        .kafka_behavior("registers it at the next start of the broker");
+        .kafka_behavior("The broker would register it on its next startup.");
 
     // While a registered disk may be fine elsewhere, this one may just have been added.
     let may_be_added = start.disks.iter().any(|(_, presence)| *presence == Presence::NotGiven);

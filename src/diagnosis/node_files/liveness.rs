@@ -17,8 +17,8 @@ pub struct MaxAge {
     pub now: Timestamp,
 }
 
-const CHECK_BACKUP_JOB: &str = "check the job that makes the copies";
-const CHECK_QUORUM: &str = "check that the quorum has a leader, and that this node reaches it";
+const CHECK_BACKUP_JOB: &str = "check the backup job";
+const CHECK_QUORUM: &str = "check that the quorum has a leader and that this node can reach it";
 
 impl MaxAge {
     /// An error for each node whose newest copy is too old.
@@ -55,20 +55,21 @@ impl MaxAge {
     }
 
     fn check_copy(self, id: Option<NodeId>, path: &Path, last: Option<Timestamp>) -> Option<Cause> {
-        let name = id.map_or_else(|| "this copy".to_owned(), |id| format!("node {id}"));
+        let name = id.map_or_else(|| "this node's metadata".to_owned(), |id| format!("node {id}"));
         let summary = match last.map(|last| self.now.millis_since(last)) {
             Some(age) if age <= self.millis => return None,
             Some(age) => format!(
-                "the last record of {name} is {} old, and --max-age allows {}",
+                "the last record of {name} is {} old, but --max-age allows only {}",
                 HumanDuration::in_seconds(age),
                 HumanDuration(self.millis)
             ),
-            None => format!("{name} has no record with a time, and --max-age needs one"),
+            None => format!("{name} has no timestamped record to check against --max-age"),
         };
 
         let mut problem = Problem::new(Code::OldLastRecord, Location::file(path), summary);
         if let Some(last) = last {
-            problem.labeled_facts.push(("written".to_owned(), HumanTime(last).to_string()));
+            let written = format!("The last record was written at {}.", HumanTime(last));
+            problem.labeled_facts.push(("written".to_owned(), written));
         }
         Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, []) })
     }
@@ -80,11 +81,12 @@ fn fixes_for_old_log(cluster: &Cluster, index: NodeIndex) -> Vec<Fix> {
         return vec![Fix::new(CHECK_QUORUM)];
     }
 
-    let check_node = Fix::new("check whether Kafka runs on this node, and why it stopped");
+    let check_node =
+        Fix::new("check whether Kafka is running on this node, and if not, why it stopped");
     if node.log.storage().archive().is_some() {
-        vec![Fix::new(CHECK_BACKUP_JOB), check_node.when("if this copy is new")]
+        vec![Fix::new(CHECK_BACKUP_JOB), check_node.when("if this copy was made recently")]
     } else {
-        vec![check_node, Fix::new(CHECK_BACKUP_JOB).when("if this is a copy")]
+        vec![check_node, Fix::new(CHECK_BACKUP_JOB).when("if this is a backup")]
     }
 }
 
@@ -94,8 +96,7 @@ pub(crate) fn note_cut_off_nodes(cluster: &Cluster) -> Option<Cause> {
     nodes.retain(|&index| is_cut_off(&cluster.nodes[index]));
     let first = &cluster.nodes[*nodes.first()?];
 
-    let summary =
-        format!("no metadata has reached {} for over a minute", cluster.node_names(&nodes));
+    let summary = format!("{} received no metadata for over a minute", cluster.node_names(&nodes));
     let problem = Problem::new(Code::OldLastRecord, Location::file(first.path()), summary)
         .severity(Severity::Info)
         .fix(Fix::new(CHECK_QUORUM));
@@ -125,8 +126,8 @@ pub(crate) fn note_copy_order(cluster: &Cluster) -> Option<Cause> {
     let (_, end) = newest.log_end();
     let records = counted(end.0.saturating_sub(shortest.0), "more record", "more records");
     let summary = format!("{name} was copied last, and has up to {records}");
-    let fix = Fix::new(format!("{name} should be among the first voters to come back"))
-        .when("if the nodes are dead");
+    let fix = Fix::new(format!("include {name} among the first voters that you start"))
+        .when("if the nodes are down");
     let problem = Problem::new(Code::CopiedWhileRunning, Location::file(newest.path()), summary);
     Some(Cause::new(problem.fix(fix), Scope::Quorum, [cluster.best_node_index]))
 }

@@ -5,7 +5,7 @@ use crate::base::problem::{
     Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect,
 };
 use crate::base::sort::sort_by_key;
-use crate::base::text::join_and;
+use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
@@ -69,11 +69,11 @@ pub(crate) fn check_files(
     if let Some(missing) = node.log.find_record_loss_defect()
         && has_only_empty_files(&node.log)
     {
-        let summary =
-            "every file in the metadata directory is empty, so nothing can be restored from this \
-             copy"
-                .to_owned();
-        let fix = Fix::new("find another copy; do not repair these files");
+        let summary = "every file in the metadata directory is empty".to_owned();
+        let fix = Fix::new(
+            "find another copy. Nothing can be restored from these files, so do not try to repair \
+             them",
+        );
         let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
         return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
     }
@@ -110,20 +110,20 @@ pub(crate) fn apply_startup_effects(
         else {
             continue;
         };
-        let mut problem = all
-            .remove(index)
-            .severity(Severity::Error)
-            .startup_effect(event.effect, &event.description);
-        // Such a summary only names the record, which is too little for the first line.
-        if problem.summary.starts_with("a change of")
+        let behavior = match &event.local_description {
+            Some(local) if all[index].location == event.location => local,
+            _ => &event.description,
+        };
+        let mut problem =
+            all.remove(index).severity(Severity::Error).startup_effect(event.effect, behavior);
+        // A topic ID means nothing to a reader, so the first line names the offset instead.
+        if problem.code == Code::UnknownTopic
             && let Some(offset) = problem.location.offset
         {
-            let mut effect = format!("is {}", problem.summary);
-            if problem.code == Code::UnknownTopic {
-                problem.labeled_facts.push(("it is".to_owned(), problem.summary.clone()));
-                effect = "changes a topic that does not exist".to_owned();
-            }
-            problem.summary = format!("the record at offset {offset} {effect}");
+            let record = to_sentence(&problem.summary);
+            problem.labeled_facts.push(("it is".to_owned(), record));
+            problem.summary =
+                format!("the record at offset {offset} refers to a topic that does not exist");
         }
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
         // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.
@@ -136,7 +136,10 @@ pub(crate) fn apply_startup_effects(
         if let Some(path) =
             used.filter(|path| problem.code == Code::NoFooter && is_unfinished(path))
         {
-            let keep = format!("{}: it has more of the state than the newer one", file_name(path));
+            let keep = format!(
+                "Keep {}, which is more complete than the newer snapshot.",
+                file_name(path)
+            );
             problem.labeled_facts.push(("keep".to_owned(), keep));
         }
         for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
@@ -158,30 +161,32 @@ pub(crate) fn apply_startup_effects(
         let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)
             && problem.severity == Severity::Error;
         if is_truncated && let Some((from, _)) = problem.lost_offsets() {
-            problem.labeled_facts.extend(at_risk_objects_fact(
-                &election.cluster.nodes[node],
-                from,
-                None,
-            ));
+            problem.labeled_facts.extend(at_risk_objects_fact(&election.cluster.nodes[node], from));
         }
     }
     sort_by_key(&mut first, |problem| problem.code != Code::BadArchive);
     first
 }
 
-/// A detail row with what administrators set in a node's records from an offset on.
-pub(crate) fn at_risk_objects_fact(
+/// A note on what administrators changed in a node's records from an offset on.
+pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset) -> Option<(String, String)> {
+    let objects = list_admin_changes(node, from, None)?;
+    Some(("at risk".to_owned(), format!("You could lose changes to {objects}.")))
+}
+
+/// Lists the objects that administrators changed from an offset on, or `None` if there are none.
+pub(crate) fn list_admin_changes(
     node: &Node,
     from: Offset,
     other: Option<&State>,
-) -> Option<(String, String)> {
+) -> Option<String> {
     // The id of an ACL means nothing to a reader.
     let all = admin_changes_since(node, from, other).into_iter().rev();
     let (acls, mut objects): (Vec<_>, Vec<_>) = all.partition(|name| name.starts_with("acl:"));
     if !acls.is_empty() {
         objects.push(crate::base::text::counted(acls.len(), "ACL", "ACLs"));
     }
-    (!objects.is_empty()).then(|| ("at risk".to_owned(), join_and(objects)))
+    (!objects.is_empty()).then(|| join_and(objects))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.
@@ -228,13 +233,15 @@ fn downgrade_if_refetchable(problem: &mut Problem, election: &QuorumElection<'_>
     {
         problem.severity = problem.severity.min(Severity::Warning);
         problem.kafka_behavior =
-            Some("fetches the missing records from the leader again".to_owned());
+            Some("Kafka would fetch the missing records from the leader again.".to_owned());
     } else if !is_truncated
         && (is_observer || cluster.absent_voters().iter().any(|id| Some(*id) != damaged.id()))
     {
         let alone = problem.kafka_behavior.take();
         problem.kafka_behavior = alone.map(|alone| {
-            format!("fetches the records again if the leader has them; otherwise it {alone}")
+            format!(
+                "Kafka would fetch the records again if the leader has them. Otherwise, {alone}"
+            )
         });
     }
 }

@@ -49,7 +49,8 @@ pub(super) fn report_interrupted_applies(cluster: &Cluster, causes: &mut Vec<Cau
         });
 
         let summary = "`kraftlens apply` was interrupted";
-        let advice = "run `kraftlens apply` again, with or without --undo; change no file by hand";
+        let advice = "run `kraftlens apply` again, with or without --undo. Do not change any \
+            files manually";
         let problem = Problem::new(Code::PartlyAppliedPlan, Location::file(dir), summary);
         causes.insert(0, Cause::new(problem.fix(Fix::new(advice)), Scope::Node, [index]));
     }
@@ -116,24 +117,24 @@ fn is_reported_with_metadata(node: &Node, defect: &Defect) -> bool {
 }
 
 fn describe_data_ahead(ahead: &DataAhead) -> Problem {
-    let summary = "the metadata is older than the partitions on the disks, as after restoring \
-         it from a backup";
+    let summary =
+        "the metadata is older than the partition data, as if it was restored from a backup";
     let problem = Problem::new(Code::MetadataBehindData, Location::file(&*ahead.path), summary)
         .kafka_behavior(
-            "starts without a warning, strays all newer topics, and may refuse or silently drop \
-             new messages",
+            "Kafka would start without a warning and rename the partitions of all newer topics to \
+             *-stray. It could also reject or silently drop new messages.",
         )
-        .fix(Fix::new("copy them again").when("if the nodes were copied while they ran"));
+        .fix(Fix::new("copy them again").when("if the nodes were copied while running"));
 
     let count = counted(ahead.count, "partition is", "partitions are");
     match ahead.unknown {
         UnknownNumber::LeaderEpoch { found, current } => problem.expected_found(
-            format!("leader epoch {current} at most"),
+            format!("leader epoch {current} or lower"),
             format!("leader epoch {found}; {count} newer than the metadata"),
         ),
         UnknownNumber::ProducerId { found, next } => problem.expected_found(
-            format!("producer ids below {next}"),
-            format!("producer id {found}; {count} newer than the metadata"),
+            format!("producer IDs below {next}"),
+            format!("producer ID {found}; {count} newer than the metadata"),
         ),
     }
 }
@@ -158,17 +159,21 @@ fn check_message_times(cluster: &Cluster, node: &Node) -> Option<Problem> {
     }
 
     let summary = format!(
-        "{} has a message from {}, long after the metadata ends. Either the metadata is from a \
-         backup, or a producer sets timestamps in the future",
+        "{} has a message from {}, long after the metadata ends",
         dir.name,
         HumanTime(newest)
     );
     let location = Location::file(disk.path.join(&*dir.name));
-    let fix = Fix::new("look for a newer copy, or run `kraftlens recover`, before any node starts")
-        .when("if the metadata is from a backup");
+    let fix =
+        Fix::new("look for a newer copy, or run `kraftlens recover`, before starting any node")
+            .when("if the metadata is from a backup");
     let problem = Problem::new(Code::MetadataBehindData, location, summary)
         .severity(Severity::Warning)
-        .kafka_behavior("starts without the later changes, and applies the old retention")
+        .kafka_behavior(
+            "Either the metadata is from a backup, or a producer uses future timestamps. If it is \
+             from a backup, Kafka would start without the later changes and apply the old \
+             retention settings.",
+        )
         .fix(fix);
     Some(problem)
 }
@@ -176,15 +181,14 @@ fn check_message_times(cluster: &Cluster, node: &Node) -> Option<Problem> {
 /// Reports partitions of which no metadata is here.
 fn check_orphaned_partitions(node: &Node) -> Option<Problem> {
     let location = Location::file(node.path());
-    let strays = "starts an empty cluster if it is the only controller, and treats all partitions \
-         as strays, which 3.4 deletes";
+    let strays = "If this is the only controller, Kafka would start an empty cluster and treat \
+        all partitions as strays. Kafka 3.4 deletes strays.";
     let zookeeper_fix = Fix::new(
-        "switch it back to ZooKeeper mode (Kafka 3.9 at most), then migrate; do not delete \
-         meta.properties or format",
+        "switch it back to ZooKeeper mode (Kafka 3.9 or earlier), then migrate. Do not delete \
+         meta.properties or format the directory",
     );
     if node.uses_zookeeper() {
-        let summary =
-            "this is the log directory of a broker in ZooKeeper mode: its topics are in ZooKeeper";
+        let summary = "this log directory belongs to a broker in ZooKeeper mode";
         let problem = Problem::new(Code::ZookeeperDirectory, location, summary);
         return Some(if node.has_kraft_config() {
             problem.severity(Severity::Error).kafka_behavior(strays).fix(zookeeper_fix)
@@ -197,12 +201,12 @@ fn check_orphaned_partitions(node: &Node) -> Option<Problem> {
         .flat_map(|dir| &dir.partitions)
         .find(|partition_dir| partition_dir.suffix.is_none())?;
     let find = "look for __cluster_metadata-0 in metadata.log.dir and the other log.dirs, and \
-         give that directory too";
+                pass that directory too";
     let restore = Fix::new("restore its old meta.properties, and switch it back to ZooKeeper mode");
     let mut problem = Problem::new(
         Code::MissingLogEnd,
         location,
-        "this log directory has partitions, but no metadata log",
+        "this log directory has partitions but no metadata log",
     )
     .kafka_behavior(strays);
 
@@ -242,20 +246,23 @@ fn check_deleted_topic_data(node: &Node, metadata: &StateWithDeletedTopics) -> O
     let deleted = node.log_dirs.iter().flat_map(|dir| &dir.partitions).filter(is_deleted);
     let topics: Vec<&str> = deleted.map(PartitionDir::topic).sorted().dedup().collect();
     let summary = format!(
-        "the messages of the deleted {} are still in -delete directories",
+        "the messages of the deleted {} are still in *-delete directories",
         join_with_noun("topic", &topics)
     );
     let problem = Problem::new(Code::DeletedTopicData, Location::file(node.path()), summary);
     let action = if node.is_running() {
-        "save a copy of the -delete directories at once"
+        "back up the *-delete directories immediately"
     } else {
-        "save a copy of the -delete directories before a broker starts; `kraftlens recover \
-         --undelete` brings the topic back"
+        "back up the *-delete directories before starting any broker. `kraftlens recover \
+         --undelete` can restore the topic"
     };
-    let fix = Fix::new(action).when("if that was a mistake");
+    let fix = Fix::new(action).when("if the deletion was a mistake");
     (!topics.is_empty()).then(|| {
         problem
-            .kafka_behavior("deletes them permanently, a minute after the deletion or a start")
+            .kafka_behavior(
+                "Kafka would remove them permanently one minute after the deletion or after \
+                 startup.",
+            )
             .fix(fix)
     })
 }

@@ -30,17 +30,21 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node, image: Option<&Ima
             let disk = node.log_dirs.iter().find(|disk| path.starts_with(&disk.path));
             let dir = disk.map_or(path, |disk| &disk.path).to_string_lossy();
             let chmod = Command::needing_no_cluster(["chmod", "-R", "u+rwX", &dir]);
-            problem.fix(Fix::new("let the owner read and write the log directory").command(chmod))
+            problem.fix(
+                Fix::new("give the owner read and write access to the log directory")
+                    .command(chmod),
+            )
         }
         (Code::BadSideFile, Some(_)) => problem.fix(Fix::new(
-            "restore the file from another partition of the same topic; without it Kafka treats \
-             the partition as a stray",
+            "restore the file from another partition of the same topic. Without it, Kafka would \
+             treat the partition as a stray",
         )),
         (Code::BadSideFile, _) if path.ends_with("leader-epoch-checkpoint") => problem
             .fix(Fix::new("move each malformed leader-epoch-checkpoint out of the log directory")),
         (Code::BadSideFile, _) if path.ends_with("meta.properties") => defect.clone().into(),
         (Code::MissingReplica, _) => problem.fix(Fix::new(
-            "mount the disk that the link points to; if this is a copy, copy the link's target",
+            "mount the volume that the symlink points to. If this is a copy, include the \
+             symlink's target",
         )),
         (Code::DuplicateDirectory, Some(dir)) => problem.fix(fix_for_duplicate(node, dir)),
         _ => problem,
@@ -49,9 +53,9 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node, image: Option<&Ima
 
 fn fixes_for_blank_disk(disk: &Path, node: &Node, image: Option<&Image>) -> Vec<Fix> {
     let mount = Fix::new("mount it, and do not format the empty mount point")
-        .when("if its disk is not mounted");
+        .when("if its volume is not mounted");
     let audit_first = Fix::new(
-        "audit it together with the other nodes before you format it: empty voters can elect a \
+        "audit it together with the other nodes before formatting it. Empty voters can elect a \
          leader with an empty log",
     );
     let format = format_fix(disk, node, image);
@@ -76,7 +80,7 @@ fn format_fix(disk: &Path, node: &Node, image: Option<&Image>) -> Fix {
     let command = format_command(node, image);
     let mut action = format!("format {}", disk.display());
     if command.is_none() {
-        action += " with kafka-storage.sh, with the cluster.id and the option --ignore-formatted";
+        action += " with kafka-storage.sh, passing the cluster ID and --ignore-formatted";
     }
     Fix { node_to_format: node.id(), ..Fix::new(action).command(command) }
 }
@@ -111,11 +115,11 @@ fn fix_for_duplicate(node: &Node, dir: &PartitionDir) -> Fix {
             disk.path.join(name).display()
         ),
         None => format!(
-            "compare the copies of {name} with kafka-dump-log, since each may have messages that \
-             the others lack, and keep one"
+            "compare the directories of {name} with kafka-dump-log and keep one (each may have \
+             messages that the others lack)"
         ),
     };
-    Fix::new(choice + "; move the rest out of the log directories, and delete nothing")
+    Fix::new(choice + ". Move the rest out of the log directories, but do not delete anything")
 }
 
 /// Of a node's disks with the partition of `dir`, one whose segment ends cover those of the others.

@@ -11,8 +11,8 @@ use crate::log::Origin;
 use crate::predict::partition_dirs::{DirClass, DirClassification, DirClassifications};
 use std::collections::HashSet;
 
-const STRAY_BEHAVIOR: &str = "renames it to -stray at start and does not serve it (releases before \
-                              3.7 may delete it): copy it first if its data matters";
+const STRAY_BEHAVIOR: &str = "On startup, Kafka would rename it to *-stray and stop serving it \
+    (releases before 3.7 may delete it). If you need the data, back it up first.";
 
 /// Reports every partition directory that is not as expected, and does not stop the broker.
 pub(super) fn check_partition_dirs<'a>(
@@ -47,30 +47,30 @@ fn check_partition_dir(
                 .kafka_behavior(STRAY_BEHAVIOR)
         }
         (DirClass::NoTopicId, _, Some(id)) => {
-            let summary = format!(
-                "{name} has no partition.metadata; judging by its name, its topic id is probably \
-                 {id}"
-            );
+            let summary =
+                format!("{name} has no partition.metadata (its topic ID is probably {id})");
             Problem::without_location(Code::NoTopicId, summary).kafka_behavior(STRAY_BEHAVIOR).fix(
                 Fix::new(format!(
                     "to keep its data, copy partition.metadata from another replica of this topic \
-                 (id {id}) before the broker starts"
+                     (ID {id}) before starting the broker"
                 )),
             )
         }
         (_, TopicIdFile::Unreadable(reason), _) => Problem::without_location(
             Code::UnreadableDirectory,
-            format!("{name} was not read: {reason}"),
+            format!("cannot read {name}: {reason}"),
         ),
         (DirClass::WrongLogDir, _, Some(assigned)) => Problem::without_location(
             Code::WrongLogDir,
-            format!("the metadata has {name} in another directory"),
+            format!("the metadata assigns {name} to a different log directory"),
         )
         .expected_found(
             format!("directory {assigned}"),
             format!("directory {}", log_dir.directory_id()?),
         )
-        .kafka_behavior("opens it here, and reports the directory to the controller"),
+        .kafka_behavior(
+            "Kafka would load it from here and report the new directory to the controller.",
+        ),
         _ => return None,
     })
 }
@@ -79,15 +79,16 @@ fn check_partition_dir(
 /// it may be all that remains after a start on the wrong metadata.
 fn check_stray_dir(dir: &PartitionDir, metadata: Option<&StateWithDeletedTopics>) -> Problem {
     let summary =
-        format!("a broker renamed partition {} of topic {} to -stray", dir.partition, dir.topic());
+        format!("a broker renamed partition {} of topic {} to *-stray", dir.partition, dir.topic());
     let is_unknown = metadata.is_some_and(|metadata| metadata.has_no_trace_of(dir));
     let problem = if is_unknown && dir.may_have_messages() {
-        let summary = summary + ", and the metadata has neither that partition nor its deletion";
+        let summary =
+            summary + ", and the metadata has no record of that partition or its deletion";
         Problem::without_location(Code::StrayDirectory, summary).severity(Severity::Warning)
     } else {
         Problem::without_location(Code::StrayDirectory, summary)
     };
-    problem.kafka_behavior("does not serve it, and never deletes it")
+    problem.kafka_behavior("Kafka does not serve it, and never deletes it.")
 }
 
 /// The problem of a directory that is none of the replicas which the metadata assigns to its
@@ -108,10 +109,10 @@ fn check_non_replica_dir(
             let owner = image.topics().by_id(id)?.name();
             let problem = Problem::without_location(
                 Code::MisnamedDirectory,
-                format!("{name} has the topic id of topic {owner}"),
+                format!("{name} has the topic ID of topic {owner}"),
             );
-            let kafka =
-                "opens it under the name of the directory, and does not find it for its topic";
+            let kafka = "Kafka would load it under the directory's name, so its real topic would \
+                         not find it.";
             return Some(
                 problem
                     .expected_found(format!("{owner}-{partition}"), &**name)
@@ -128,20 +129,20 @@ fn check_non_replica_dir(
                     )
                 }
                 None if metadata.has_full_history => {
-                    "a topic that this cluster never had".to_owned()
+                    "a topic that never existed in this cluster".to_owned()
                 }
-                None => "an older topic, deleted before the log begins".to_owned(),
+                None => "an older topic, deleted before the start of the log".to_owned(),
             };
             let created = describe_origin(image.log().origin(current.record()).as_ref());
             let summary = format!(
-                "the data in {name} belongs to {older}; the topic that has the name now was \
+                "the data in {name} belongs to {older}, not to the current topic of that name, \
                  created {created}"
             );
             Problem::without_location(Code::RecreatedTopic, summary)
-                .expected_found(format!("topic id {}", current.id()), format!("topic id {id}"))
+                .expected_found(format!("topic ID {}", current.id()), format!("topic ID {id}"))
                 .conflicts_with(
                     record_location(image.log(), current.record()),
-                    "the topic that has the name now",
+                    "the current topic of that name",
                 )
         }
         // The broker has not had the chance to clean up after a deletion that somebody asked for.
@@ -154,17 +155,17 @@ fn check_non_replica_dir(
         (DirClass::UnknownTopic, None) => {
             let (topic, why) = if metadata.has_full_history {
                 (
-                    "a topic that this cluster never had",
-                    "is from another cluster, or newer than this copy",
+                    "a topic that never existed in this cluster",
+                    "is from another cluster, or newer than this metadata",
                 )
             } else {
-                let why = "was deleted in records that are not here, or is newer than this copy, \
-                     or from another cluster";
+                let why = "was deleted before the start of the log, is newer than this metadata, \
+                           or is from another cluster";
                 ("an unknown topic", why)
             };
             Problem::without_location(
                 Code::OrphanDirectory,
-                format!("{name} belongs to {topic} (id {id}): it {why}"),
+                format!("{name} belongs to {topic} (ID {id}), which {why}"),
             )
         }
         (DirClass::UnknownPartition, _) => Problem::without_location(
@@ -175,7 +176,7 @@ fn check_non_replica_dir(
             let view = image.partition_view(image.topics().by_id(id)?.partition(partition)?);
             Problem::without_location(
                 Code::NotAReplica,
-                format!("broker {broker} has no replica of {name}"),
+                format!("broker {broker} is not a replica of {name}"),
             )
             .expected_found(
                 format!("replicas {}", join_and(view.replicas.iter())),
@@ -194,7 +195,7 @@ fn check_non_replica_dir(
 
 fn describe_origin(origin: Option<&Origin>) -> String {
     match origin {
-        Some(origin) if origin.in_snapshot => format!("at offset {} or before", origin.offset),
+        Some(origin) if origin.in_snapshot => format!("at or before offset {}", origin.offset),
         Some(origin) => format!("at offset {} ({})", origin.offset, Rfc3339(origin.time)),
         None => "at an unknown offset".to_owned(),
     }
@@ -221,19 +222,24 @@ pub(super) fn check_foreign_metadata(
     if topics < 2 || metadata.missing_records_error().is_some() {
         return None;
     }
-    let known =
-        if metadata.state.image().topics().is_empty() { "no topic at all" } else { "other topics" };
+    let known = if metadata.state.image().topics().is_empty() {
+        "no topics at all"
+    } else {
+        "other topics"
+    };
     let summary = format!(
-        "none of the {} partition directories of broker {}, of {} topics, is known to this \
-         metadata, which has {known}: it belongs to a different or newly formatted cluster",
+        "none of the {} partition directories of broker {} ({} topics) is in this metadata, which \
+         has {known}",
         Thousands(ids.len() as u64),
         node.id()?,
         Thousands(topics as u64)
     );
-    let kafka = "renames all of them to -stray at start and does not serve them (releases before \
-         3.7 may delete them)";
-    let fix = "Do not start this broker. Find the metadata that its data belongs to: the \
-         controllers were formatted again, or the broker points at the wrong controllers.";
+    let kafka = "The metadata belongs to a different or newly formatted cluster. On startup, \
+                 Kafka would rename all these directories to *-stray and stop serving them \
+                 (releases before 3.7 may delete them).";
+    let fix = "do not start this broker. Find the metadata that matches its data: either the \
+               controllers were reformatted, or the broker is configured with the wrong \
+               controllers";
     Some(
         Problem::new(Code::ForeignMetadata, Location::file(node.path()), summary)
             .kafka_behavior(kafka)

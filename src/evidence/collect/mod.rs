@@ -206,7 +206,8 @@ impl Collector<'_> {
         );
         if let Some(first) = logs.get(MAX_NODES) {
             let message = format!(
-                "more than {MAX_NODES} copies of the metadata; give a subdirectory to see the rest"
+                "found more than {MAX_NODES} copies of the metadata; pass a subdirectory to see \
+                 the rest"
             );
             self.evidence.read_errors.push(Error::io(io::Error::other(message), first));
             logs.truncate(MAX_NODES);
@@ -247,7 +248,8 @@ impl Collector<'_> {
     /// Among copies of the metadata, a plan would pass for the newest one, and hide every loss.
     fn ignore_recovery_plans(&mut self, nodes: &mut Vec<Node>) {
         for plan in nodes.iter().filter(|node| node.log.is_recovery_plan()) {
-            let message = "a recovery plan is not a copy of a node; give it alone to review it";
+            let message = "a recovery plan cannot be read together with nodes; pass it on its own \
+                to review it";
             let error = Error::io(io::Error::other(message), plan.path());
             self.evidence.non_kafka_path_errors.push(error);
         }

@@ -176,7 +176,7 @@ pub(crate) fn find_fork(
     {
         let last = end.plus(-1);
         fork.reasons.push(format!(
-            "the older side has a snapshot up to offset {last}, and snapshots have only \
+            "the older side has a snapshot up to offset {last}, and snapshots contain only \
              committed records"
         ));
     }
@@ -186,7 +186,7 @@ pub(crate) fn find_fork(
         let (_, epoch) = difference.right;
         fork.kind = ForkKind::UncommittedTail;
         fork.reasons.push(format!(
-            "nothing proves that offsets {offset} to {last} of epoch {epoch} were committed"
+            "there is no evidence that offsets {offset}-{last} of epoch {epoch} were committed"
         ));
     }
     Some(fork)
@@ -200,8 +200,8 @@ fn prove_two_leaders(difference: &RecordDifference) -> Option<String> {
         return None;
     }
     Some(format!(
-        "both records at offset {offset} have epoch {epoch}, but an epoch has one leader; Kafka \
-         compares only epochs, so a restart does not fix it"
+        "both records at offset {offset} have epoch {epoch}, but an epoch can have only one \
+         leader. Kafka compares only epochs, so a restart will not fix this"
     ))
 }
 
@@ -224,7 +224,7 @@ fn prove_minority(node: &Node, offset: Offset) -> Option<String> {
         return None;
     }
     let votes = describe_votes(leader);
-    Some(format!("{votes}, which is not a majority of the earlier voters {}", join_and(voters)))
+    Some(format!("{votes}, which is not a majority of the previous voters ({})", join_and(voters)))
 }
 
 fn describe_votes(leader: &EpochLeader) -> String {

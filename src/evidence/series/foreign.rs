@@ -59,8 +59,8 @@ impl Series {
 }
 
 pub(super) fn foreign_snapshot_error(snapshot: Location) -> Error {
-    let message =
-        "this snapshot and the one before it are of different clusters; move one of them away";
+    let message = "this snapshot and the previous one are from different clusters; move one of \
+        them elsewhere";
     Error::new(ErrorKind::Usage(message.to_owned()), snapshot)
 }
 

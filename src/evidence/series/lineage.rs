@@ -117,11 +117,13 @@ impl Lineage {
             return Relation::Ancestor;
         }
         if older.period.ends_long_after(&newer.period) {
-            let reason = "its log is shorter than that of an earlier copy, so it began again";
+            let reason = "its log is shorter than that of an earlier copy, so the log must have \
+                been reset";
             return Relation::Unrelated(reason.to_owned());
         }
         if committed_end > newer.period.end().offset.plus(1) && newer.period.is_intact {
-            let reason = "its log is longer than that of a later copy, which began again";
+            let reason =
+                "its log is longer than that of a later copy, whose log must have been reset";
             return Relation::Unrelated(reason.to_owned());
         }
         let seam = newer.period.latest.first.offset;
@@ -130,7 +132,7 @@ impl Lineage {
         }
         let have_ids = older.period.cluster_id.is_some() && newer.period.cluster_id.is_some();
         if !have_ids && are_different_clusters(older.state().image(), newer.state().image()) {
-            return Relation::Unrelated("it is of another cluster".to_owned());
+            return Relation::Unrelated("it is from another cluster".to_owned());
         }
         Relation::Ancestor
     }

@@ -169,8 +169,8 @@ impl Catalog {
         for series in self.series.iter().filter(|series| !std::ptr::eq(*series, main)) {
             for copy in &series.copies {
                 let reason = match &copy.period.cluster_id {
-                    Some(id) => format!("it is of another cluster, {id}"),
-                    None => "nothing shows that it is of this cluster".to_owned(),
+                    Some(id) => format!("it is from another cluster ({id})"),
+                    None => "there is no evidence that it is from this cluster".to_owned(),
                 };
                 notes.push(describe_left_out(&copy.path, &reason));
             }
@@ -266,7 +266,7 @@ impl Series {
             }
         }
         for copy in copies.extract_if(.., |copy| !copy.has_offsets()) {
-            let reason = "only the name that Kafka gave a snapshot has its offset";
+            let reason = "the snapshot was renamed, and only its original name gives its offset";
             reader.leave_out(&copy.path, reason.to_owned());
         }
 

@@ -105,7 +105,9 @@ impl Series {
     fn resolve(&self, log: &Log, at: Moment) -> Result<Offset> {
         let first = log.available_offsets().first().copied();
         let first = first.map(|range| StatePoint::new(range.first, range.first_time));
-        let Some(first) = first else { return Err(self.unavailable(at, "no copy has a state")) };
+        let Some(first) = first else {
+            return Err(self.unavailable(at, "none of the copies contains a usable state"));
+        };
         if first.is_after(at) {
             let reason = format!(
                 "the earliest available state is at offset {}, {}",
@@ -118,8 +120,10 @@ impl Series {
         let offset = log.last_offset_at(at).unwrap_or(first.offset);
         for gap in log.bridged_gaps() {
             if (gap.first_offset..gap.last_offset).contains(&offset) {
-                let reason =
-                    format!("no copy has offsets {} to {}", gap.first_offset, gap.last_offset);
+                let reason = format!(
+                    "none of the copies contains offsets {}-{}",
+                    gap.first_offset, gap.last_offset
+                );
                 return Err(self.unavailable(at, &reason));
             }
         }

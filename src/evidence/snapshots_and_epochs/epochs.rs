@@ -61,7 +61,7 @@ impl EpochTracker {
         let leader = read_new_leader(batch);
         let mismatch = |message| {
             Defect::new(Code::LeaderChangeMismatch, batch.location(), message)
-                .kafka_behavior("does not look for it at start")
+                .kafka_behavior("Kafka does not check this on startup.")
         };
         match (leader, self.leader) {
             // Kafka: up to 3.5 the first leader could write its bootstrap records first
@@ -81,7 +81,7 @@ impl EpochTracker {
                 if is_same_epoch && (before.is_some() || self.epoch_starts.len() > 1) =>
             {
                 defects.push(mismatch(format!(
-                    "a leader change inside epoch {epoch}, which has begun already"
+                    "there is a leader change in the middle of epoch {epoch}"
                 )));
             }
             _ => {}
@@ -116,8 +116,8 @@ impl EpochTracker {
             // Kafka: deleting old snapshots truncates the entries before the oldest remaining one.
             if actual != epoch || (base != offset && offset != first) {
                 wrong.push(format!(
-                    "epoch {epoch} from offset {offset}, but the log has epoch {actual} there, \
-                     in a batch from {base}"
+                    "epoch {epoch} starts at offset {offset}, but the log has epoch {actual} \
+                     there (in the batch at offset {base})"
                 ));
             }
         }
@@ -129,7 +129,7 @@ impl EpochTracker {
         let (later, skipped): (Vec<&(Epoch, Offset)>, Vec<_>) =
             unlisted.partition(|(epoch, _)| Some(*epoch) > last);
         wrong.extend(skipped.iter().map(|&&(epoch, offset)| {
-            format!("no epoch {epoch} from offset {offset}, but the log has it")
+            format!("there is no epoch {epoch} at offset {offset}, but the log has one")
         }));
         let defect = |message: String| {
             Defect::new(Code::SideFileMismatch, Location::file(file.path.clone()), message)
@@ -141,8 +141,8 @@ impl EpochTracker {
                 format!(" ({} more like it)", wrong.len() - 1)
             };
             defects.push(
-                defect(format!("leader-epoch-checkpoint says: {first}{more}"))
-                    .kafka_behavior("keeps the entries"),
+                defect(format!("leader-epoch-checkpoint says that {first}{more}"))
+                    .kafka_behavior("Kafka would keep these entries."),
             );
         }
         if !later.is_empty() {
@@ -151,11 +151,11 @@ impl EpochTracker {
             } else {
                 format!("the last {} epochs", later.len())
             };
-            let message = format!("leader-epoch-checkpoint does not have {last} of the log yet");
+            let message = format!("leader-epoch-checkpoint does not include {last} of the log yet");
             defects.push(
                 defect(message)
                     .severity(Severity::Info)
-                    .kafka_behavior("adds what is missing at start"),
+                    .kafka_behavior("On startup, Kafka would add the missing entries."),
             );
         }
     }
@@ -175,7 +175,7 @@ impl EpochTracker {
             defects.push(
                 defect(message)
                     .expected_found(format!("at least {epoch}"), file.leader_epoch)
-                    .kafka_behavior("takes the epoch of the log, and forgets the vote"),
+                    .kafka_behavior("Kafka would use the log's epoch and discard the vote."),
             );
         }
         if let Some(leader) = image.quorum().leader_of(file.leader_epoch) {
@@ -192,7 +192,9 @@ impl EpochTracker {
                             location.clone(),
                             format!("leader change to {}", leader.leader),
                         )
-                        .kafka_behavior("does not compare them: one epoch then has two leaders"),
+                        .kafka_behavior(
+                            "Kafka does not compare them, so one epoch would have two leaders.",
+                        ),
                 );
             }
             let sorted = |ids: &[NodeId]| ids.iter().copied().collect::<BTreeSet<_>>();
@@ -201,14 +203,15 @@ impl EpochTracker {
                 && sorted(voters) != sorted(&leader.voters)
             {
                 let message = format!(
-                    "quorum-state lists different voters than the leader of epoch {} had",
+                    "the voters in quorum-state differ from those recorded by the leader of epoch \
+                     {}",
                     leader.epoch
                 );
                 defects.push(
                     defect(message)
                         .expected_found(leader.voters.iter().join(", "), voters.iter().join(", "))
-                        .conflicts_with(location, "the leader change with its voters")
-                        .kafka_behavior("uses controller.quorum.voters of each node")
+                        .conflicts_with(location, "the leader change that lists the voters")
+                        .kafka_behavior("Kafka would use each node's own controller.quorum.voters.")
                         .special_case(DefectSpecialCase::QuorumStateVotersDiffer),
                 );
             }
@@ -219,8 +222,8 @@ impl EpochTracker {
             && kraft == 0
         {
             let message = format!(
-                "quorum-state has a vote for {} with directory id {id}, which only dynamic \
-                 quorums use, but the log says that kraft.version is 0",
+                "quorum-state has a vote for {} with directory ID {id}, which requires a dynamic \
+                 quorum, but kraft.version is 0",
                 file.voted_id
             );
             defects.push(defect(message).severity(Severity::Info));

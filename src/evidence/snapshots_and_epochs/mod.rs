@@ -35,7 +35,7 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
         defects.push(Defect::new(
             Code::EmptyLog,
             file.location(),
-            "no record in any file: no controller has led yet",
+            "there are no records, because no controller has been leader yet",
         ));
     }
     defects
@@ -119,7 +119,7 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
         defect.startup_effect = None;
-        defect.kafka_behavior = Some("does not load this file".to_owned());
+        defect.kafka_behavior = Some("Kafka would not load this file.".to_owned());
         defect.special_case = Some(crate::base::problem::DefectSpecialCase::InUnusedSnapshot);
     });
     defects

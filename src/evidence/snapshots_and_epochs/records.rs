@@ -84,7 +84,7 @@ fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defec
                 report_misplaced(
                     batch,
                     record,
-                    &format!("{name} in a snapshot; Kafka writes none there"),
+                    &format!("the snapshot contains a {name}, which Kafka never writes there"),
                     defects,
                 );
             }
@@ -114,21 +114,21 @@ fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut De
     if !parsed.leftover.is_empty() {
         let kind = parsed.type_id;
         let count = parsed.leftover.len();
-        let message = format!("a control record of type {kind} with {count} bytes after its end");
+        let message = format!("a control record of type {kind} has {count} trailing bytes");
         defects.push(
             Defect::new(Code::LeftoverBytes, location(), message)
                 .expected_found("0", count.to_string())
-                .kafka_behavior("ignores them"),
+                .kafka_behavior("Kafka would ignore them."),
         );
     }
     strings.report("control record", location, defects);
     let kind = parsed.type_id;
     let snapshot = matches!(kind, SnapshotHeaderRecord::TYPE | SnapshotFooterRecord::TYPE);
     if !batch.in_snapshot() && snapshot {
-        report_misplaced(batch, record, "a snapshot header or footer in the log", defects);
+        report_misplaced(batch, record, "the log contains a snapshot header or footer", defects);
     }
     if batch.in_snapshot() && kind == LeaderChangeMessage::TYPE {
-        report_misplaced(batch, record, "a leader change in a snapshot", defects);
+        report_misplaced(batch, record, "the snapshot contains a leader change", defects);
     }
 }
 
@@ -157,10 +157,11 @@ impl SpanSink for InvalidUtf8Finder {
 impl InvalidUtf8Finder {
     fn report(&self, name: &str, location: impl Fn() -> Location, defects: &mut Defects) {
         if let Some(position) = self.0 {
-            let message =
-                format!("{name} with a string that is not UTF-8, at byte {position} of its value");
+            let message = format!(
+                "{name} contains a string that is not valid UTF-8, at byte {position} of its value"
+            );
             defects.push(Defect::new(Code::BadUtf8, location(), message).kafka_behavior(
-                "reads it with replacement characters, and keeps them in later snapshots",
+                "Kafka would substitute replacement characters, and keep them in later snapshots.",
             ));
         }
     }

@@ -58,19 +58,19 @@ fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String>
     };
     match &difference.id {
         Id::Partition(..) if !has_elr && only(&["elr", "lastKnownElr"]) => {
-            Some("Kafka's writer leaves ELR out while the feature is off".into())
+            Some("Kafka omits the ELR from snapshots while the feature is disabled".into())
         }
-        Id::Partition(..) if only(&["directories"]) => below(17, "directories of replicas"),
-        Id::Broker(_) if only(&["logDirs"]) => below(17, "log directories of brokers"),
+        Id::Partition(..) if only(&["directories"]) => below(17, "replica directory assignments"),
+        Id::Broker(_) if only(&["logDirs"]) => below(17, "broker log directories"),
         Id::Broker(_) if only(&["cordonedLogDirs"]) => below(30, "cordoned directories"),
         Id::Broker(_) if only(&["isMigratingZkBroker"]) => {
-            below(8, "that a broker migrates from ZooKeeper")
+            below(8, "a broker's ZooKeeper migration flag")
         }
         Id::Config(resource, key)
             if is_removed
                 && !configs::survives_kafka_replay(ConfigResourceType(resource.kind), key) =>
         {
-            Some("Kafka 4.2 and later drop keys that they do not know when they load a log".into())
+            Some("Kafka 4.2 and later drop unknown keys when they load a log".into())
         }
         _ if is_removed => {
             let first = image.records().min_metadata_version(difference.before_record?)?;
@@ -85,12 +85,12 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display();
     let object = difference.object_description();
     let summary = match difference.action {
-        Action::Added => format!("{name} has {object}, which the log does not have"),
-        Action::Removed => format!("{name} lacks {object}, which the log has"),
+        Action::Added => format!("{name} contains {object}, which is not in the log"),
+        Action::Removed => format!("{name} is missing {object}, which is in the log"),
         Action::Recreated | Action::IdChanged => {
-            format!("{name} has another id for {object} than the log")
+            format!("{name} and the log have different IDs for {object}")
         }
-        Action::Changed => format!("{name} has another value for {object} than the log"),
+        Action::Changed => format!("{name} and the log have different values for {object}"),
     };
     let cause = explain_if_expected(replayed.image(), difference);
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
@@ -109,7 +109,7 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         difference.before_record.and_then(|record| replayed.image().log().origin(record))
     {
         let other = Location::new(&origin.file, origin.position, origin.offset);
-        defect = defect.conflicts_with(other, "the record of the log that last set it");
+        defect = defect.conflicts_with(other, "the log record that last set it");
     }
     let is_volatile = difference.action == Action::Changed
         && difference.fields.iter().all(|field| field.is_volatile);
@@ -118,20 +118,21 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         Id::Controller(_) if difference.action == Action::Removed => defect
             .severity(Severity::Warning)
             .kafka_behavior(
-                "starts without the registration; each controller registers again when it starts",
+                "Kafka would start without the registration. Each controller registers again on \
+                 startup.",
             )
             .special_case(DefectSpecialCase::SnapshotLacksController),
         Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => defect
             .kafka_behavior(
-                "starts from the snapshot without a warning, and treats unknown partitions as \
-                 strays",
+                "Kafka would load the snapshot without a warning, and treat unknown partitions as \
+                 strays.",
             ),
         _ => {
             let values = defect.found.as_ref().zip(defect.expected.as_ref());
             let values =
                 values.map(|(found, expected)| format!(", with {found} instead of {expected}"));
             defect.kafka_behavior(format!(
-                "starts from the snapshot without a warning{}",
+                "Kafka would load the snapshot without a warning{}.",
                 values.unwrap_or_default()
             ))
         }

@@ -18,15 +18,19 @@ pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut D
             let is_last = batch.index + 1 == file.batch_indexes.end
                 && index + 1 == i64::from(batch.header.record_count);
             let message = match record.control_type() {
-                Some(SnapshotHeaderRecord::TYPE) if !is_first => "a header inside the snapshot",
+                Some(SnapshotHeaderRecord::TYPE) if !is_first => {
+                    "there is a header in the middle of the snapshot"
+                }
                 Some(SnapshotFooterRecord::TYPE) if !is_last => {
-                    "a footer before the end of the snapshot"
+                    "there is a footer before the end of the snapshot"
                 }
                 _ => continue,
             };
             let defect =
                 Defect::new(Code::MisplacedRecord, batch.record_location(&record), message);
-            defects.push(defect.kafka_behavior("continues, and applies what follows"));
+            defects.push(
+                defect.kafka_behavior("Kafka would continue and apply the records after it."),
+            );
         }
     }
 }
@@ -59,7 +63,10 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
             Defect::new(Code::SnapshotIdMismatch, file.location(), message)
                 .expected_found(found, epoch)
                 .conflicts_with(batch.location(), format!("a batch of epoch {found}"))
-                .kafka_behavior("does not compare them; the newest name wins"),
+                .kafka_behavior(
+                    "Kafka does not compare them, and would load the snapshot with the newest \
+                     name.",
+                ),
         );
     }
     let is_on_boundary = batch.header.next_offset() == snapshot_end;
@@ -79,7 +86,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
                 .severity(Severity::Warning)
                 .expected_found(time.0, header.0)
                 .conflicts_with(batch.location(), "the batch that holds its last offset")
-                .kafka_behavior("does not compare them"),
+                .kafka_behavior("Kafka does not compare them."),
         );
     }
     // The snapshot in use was already checked when the log was opened.
@@ -88,7 +95,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         let from = batch.header.base_offset;
         let to = batch.header.last_offset();
         let message = format!(
-            "the snapshot ends at {snapshot_end}, inside the batch of offsets {from} to {to}"
+            "the snapshot ends at offset {snapshot_end}, inside the batch with offsets {from}-{to}"
         );
         defects.push(
             Defect::new(Code::SnapshotInsideBatch, file.location(), message)

@@ -99,7 +99,8 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
                 && defect.loads_if_record_skipped.is_some()
             {
                 defect.kafka_behavior = Some(format!(
-                    "never reaches it: it stops loading the snapshot earlier, at {stop}"
+                    "Kafka would never reach it, because it would stop loading the snapshot \
+                     earlier, at {stop}."
                 ));
                 defect.loads_if_record_skipped = None;
             }
@@ -122,7 +123,7 @@ fn mark_unreachable(defects: &mut Defects, log: &Log) {
         };
         if is_after_truncation && !is_in_snapshot(log, position) {
             defect.kafka_behavior = Some(format!(
-                "never reaches it: it truncates the log earlier, at {}",
+                "Kafka would never reach it, because it would truncate the log earlier, at {}.",
                 with_file_name_only(&cut.location)
             ));
             defect.loads_if_record_skipped = None;
@@ -294,7 +295,7 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
         let cause = match exact {
             Some((_, location, type_name)) => Some((
                 location.clone(),
-                format!("the {type_name} that it needs is in a batch that is ignored"),
+                format!("the {type_name} that it needs is in an ignored batch"),
             )),
             None => {
                 let before = skipped.partition_point(|range| range.position < position);
@@ -408,9 +409,5 @@ fn record_at<'a>(log: &'a Log, location: &Location) -> Option<MetadataRecord<'a>
 }
 
 fn describe_offsets(first: Offset, last: Offset) -> String {
-    if first == last {
-        format!("of offset {first}")
-    } else {
-        format!("of offsets {first} to {last}")
-    }
+    if first == last { format!("at offset {first}") } else { format!("at offsets {first}-{last}") }
 }

@@ -56,10 +56,11 @@ fn open_transaction_defect(image: &Image, open: &Transaction) -> Defect {
         .metadata_version()
         .is_none_or(|(level, _)| level >= levels::METADATA_TRANSACTIONS)
     {
-        return defect.kafka_behavior("the next controller aborts it when it becomes active");
+        return defect.kafka_behavior("The next active controller would abort it.");
     }
     defect.severity(Severity::Error).kafka_behavior(
-        "a controller stops when it becomes active: metadata.version is too low for transactions",
+        "A controller would stop on becoming active, because metadata.version is too low for \
+         transactions.",
     )
 }
 
@@ -80,18 +81,19 @@ fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
     } else if in_transaction {
         "metadata.version is not recorded outside the transaction that never ended"
     } else if is_recent {
-        "the record of metadata.version is missing, although a recent Kafka wrote this log"
+        "the metadata.version record is missing, although a recent release wrote this log"
     } else {
-        "metadata.version is not recorded, as in logs that 3.0 to 3.2 wrote"
+        "metadata.version is not recorded, as in logs written by Kafka 3.0 to 3.2"
     };
     let defect = Defect::new(Code::NoMetadataVersion, Location::default(), message);
     if is_recent {
         defect
             .severity(Severity::Error)
-            .kafka_behavior("a controller of 4.x stops on it: unknown metadata version")
+            .kafka_behavior("A 4.x controller would stop, because the metadata version is unknown.")
     } else {
         defect.kafka_behavior(
-            "3.x assumes 3.0-IV1 (1); a controller of 4.x stops on it: unknown metadata version",
+            "Kafka 3.x would assume 3.0-IV1 (1). A 4.x controller would stop, because the \
+             metadata version is unknown.",
         )
     }
 }
@@ -127,7 +129,7 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
                 record_location(log, record),
                 format!("broker {owner} with the same directory"),
             )
-            .kafka_behavior("a controller stops at this record; brokers apply it");
+            .kafka_behavior("A controller would stop at this record. Brokers would apply it.");
             defect.loads_if_record_skipped = Some(true);
             defects.push(defect);
         }
@@ -146,9 +148,11 @@ fn check_decommissioned_voters(log: &Log, image: &Image, defects: &mut Defects) 
             Defect::new(Code::DecommissionedVoter, record_location(log, decommission), message)
                 .conflicts_with(
                     record_location(log, set.record),
-                    format!("voters with {id} among them"),
+                    format!("the voter set that includes {id}"),
                 )
-                .kafka_behavior("a level may be finalized that this voter cannot read"),
+                .kafka_behavior(
+                    "Kafka could finalize a feature level that this voter cannot read.",
+                ),
         );
     }
 }

@@ -30,15 +30,15 @@ pub(crate) fn check(log: &Log, image: &Image, defects: &mut Defects) {
     let kinds: Vec<_> = lost.iter().map(|(description, _)| *description).collect();
     let kinds = join_and(&kinds);
     let message = format!(
-        "the state has {kinds}, which metadata.version {} cannot express",
+        "the state contains {kinds}, which metadata.version {} does not support",
         MetadataVersionText(level)
     );
     defects.push(
         Defect::new(Code::UnrepresentableState, record_location(log, set), message)
             .conflicts_with(record_location(log, first), "the first such record")
             .kafka_behavior(
-                "no controller starts: it rewrites the state at that level while loading, and \
-                 fails because metadata would be lost",
+                "No controller would start. While loading, it rewrites the state at that level, \
+                 and fails because metadata would be lost.",
             ),
     );
 }
@@ -54,9 +54,9 @@ fn unsupported_broker(image: &Image, level: i16) -> FirstUnsupportedObject {
     views.find_map(|view| {
         let description =
             if level < levels::ZK_MIGRATION && view.registration.is_migrating_zk_broker.value() {
-                "brokers that migrate from ZooKeeper"
+                "brokers migrating from ZooKeeper"
             } else if level < levels::DIRECTORY_ASSIGNMENT && !view.log_dirs.is_empty() {
-                "log directories of brokers"
+                "broker log directories"
             } else if view.cordoned_dirs.is_some() {
                 "cordoned log directories"
             } else {

@@ -78,7 +78,7 @@ impl ReplayContext<'_> {
             }
             defect.severity = defect.severity.min(Severity::Warning);
             defect.summary.push_str(&format!(
-                "; it may be older than offset {start}, and that history is missing"
+                " (it may date from before offset {start}, and that history is missing)"
             ));
         }
         self.observer.on_conflict(handle, &defect, applied);

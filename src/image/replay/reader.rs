@@ -172,16 +172,16 @@ impl<'a> ReplayContext<'a> {
                 let reason = match control {
                     ControlRecord::Unknown { .. } => "which no release writes",
                     ControlRecord::Abort { .. } | ControlRecord::Commit { .. } => {
-                        "the end of a producer's transaction, which metadata never has"
+                        "which ends a producer transaction and never occurs in metadata"
                     }
                     _ => return,
                 };
-                let message = format!("control record of type {kind}, {reason}");
+                let message = format!("a control record has type {kind}, {reason}");
                 let defect =
                     Defect::new(Code::BadControlRecord, self.record_location(record), message);
                 self.result
                     .record_defects
-                    .push(defect.kafka_behavior("its Raft reader stops here"));
+                    .push(defect.kafka_behavior("Kafka's Raft reader would stop here."));
             }
             Err(error) => {
                 let defect = Defect::new(
@@ -190,7 +190,7 @@ impl<'a> ReplayContext<'a> {
                     error.to_string(),
                 )
                 .lost(single_record_loss(record, in_snapshot))
-                .kafka_behavior("its Raft reader stops here");
+                .kafka_behavior("Kafka's Raft reader would stop here.");
                 self.report_defect(defect, replay);
             }
         }
@@ -284,14 +284,14 @@ impl<'a> ReplayContext<'a> {
             && self.result.reported_too_new_versions.insert((api_key, version, i16::MAX))
         {
             let message = format!(
-                "{} of version {version}, a draft that no release up to 4.4 reads",
+                "{} version {version} is a draft that no release up to 4.4 can read",
                 type_name(api_key)
             );
             let mut defect =
                 Defect::new(Code::DraftVersion, record_location(self.log, handle), message)
                     .kafka_behavior(
-                        "a controller of these releases stops at this record, and so does a broker \
-                     that cannot decode it",
+                        "A controller on any of these releases would stop at this record, and so \
+                         would a broker that cannot decode it.",
                     );
             defect.loads_if_record_skipped = Some(true);
             self.report_defect(defect, replay);
@@ -312,8 +312,8 @@ impl<'a> ReplayContext<'a> {
         let first_name = first.name;
         let first_level = first.level;
         let message = format!(
-            "{name} of version {version} at metadata.version {current}; \
-             levels below {first_level} ({first_name}) do not write it"
+            "{name} version {version} requires metadata.version {first_level} ({first_name}), but \
+             the cluster is at {current}"
         );
         let mut defect =
             Defect::new(Code::PrematureRecordVersion, record_location(self.log, handle), message)
@@ -322,7 +322,8 @@ impl<'a> ReplayContext<'a> {
                     level.to_string(),
                 )
                 .kafka_behavior(
-                    "a release that only knows the finalized level cannot read the record",
+                    "A release that supports only the finalized level would not be able to read \
+                     the record.",
                 );
         defect.needed_level = Some(first_level);
         self.report_defect(

@@ -108,7 +108,9 @@ impl ImageBuilder {
                             "a transaction begins while another is still open",
                         )
                         .conflicts_with(open.begin, "start of the open transaction")
-                        .kafka_behavior("a controller stops here; brokers skip this record"),
+                        .kafka_behavior(
+                            "A controller would stop at this record. Brokers would skip it.",
+                        ),
                     );
                     return;
                 }
@@ -251,7 +253,7 @@ impl ImageBuilder {
     ) {
         match record {
             R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => {
-                let message = "a transaction record in a snapshot, where it is not allowed";
+                let message = "the snapshot contains a transaction record, which is not allowed";
                 context.report_conflict(Conflict::new(Code::BadTransaction, handle, message));
             }
             _ => self.apply(handle, record, context),
@@ -276,12 +278,15 @@ impl ImageBuilder {
                 // Kafka: KRaftVersion.fromFeatureLevel.
                 if !(0..=1).contains(&level) {
                     let message =
-                        format!("kraft.version {level}, which no release up to 4.4 supports");
+                        format!("kraft.version {level} is not supported by any release up to 4.4");
                     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
                         .expected_found("0 or 1", level);
                     context.report_conflict(
                         conflict
-                            .kafka_behavior("refuses to start: unknown KRaft feature level")
+                            .kafka_behavior(
+                                "Kafka would refuse to start, because the KRaft feature level is \
+                                 unknown.",
+                            )
                             .mark_applied(),
                     );
                 }
@@ -292,13 +297,16 @@ impl ImageBuilder {
                 let retained = quorum.voters().map_or(0, |set| set.voters.len());
                 if retained < voters.voters.len() {
                     let message = format!(
-                        "a set of {} voters, of which the first {retained} are kept here",
+                        "the voter set has {} voters, of which kraftlens keeps only the first \
+                         {retained}",
                         voters.voters.len()
                     );
                     let conflict =
                         Conflict::new(Code::InvalidValue, handle, message).mark_applied();
                     context.report_conflict(
-                        conflict.kafka_behavior("has no such limit").mark_controller_continues(),
+                        conflict
+                            .kafka_behavior("Kafka has no such limit.")
+                            .mark_controller_continues(),
                     );
                 }
                 change
@@ -354,12 +362,15 @@ impl ImageBuilder {
         let transaction = &self.closed_transactions[aborted];
         let count = transaction.record_count;
         let message = format!(
-            "records follow an abort in one batch; its {count} aborted records are not applied here"
+            "a batch continues after an abort (kraftlens does not apply its {count} aborted \
+             records)"
         );
         context.report_conflict(
             Conflict::new(Code::RecordsAfterAbort, handle, message)
                 .conflicts_with(transaction.begin_record, "start of the aborted transaction")
-                .kafka_behavior("controllers revert the aborted records; brokers apply them")
+                .kafka_behavior(
+                    "Controllers would revert the aborted records, but brokers would apply them.",
+                )
                 .mark_applied()
                 .mark_controller_continues(),
         );

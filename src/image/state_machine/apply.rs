@@ -84,7 +84,7 @@ impl Image {
                     Conflict::new(
                         Code::UnknownAcl,
                         handle,
-                        format!("ACL {} is removed but does not exist", r.id),
+                        format!("a record removes ACL {}, which does not exist", r.id),
                     )
                 };
                 no_conflict(removed(self.acls.remove(&r.id).ok_or_else(absent)?))
@@ -122,10 +122,10 @@ fn check_producer_ids(before: (i64, RecordRef), after: (i64, RecordRef)) -> Opti
         Conflict::new(
             Code::InvalidValue,
             after.1,
-            "the next producer id does not increase, so ids are reused",
+            "the next producer ID does not increase, so IDs are reused",
         )
         .expected_found(format!("more than {}", before.0), after.0)
-        .conflicts_with(before.1, format!("the next producer id is {}", before.0))
+        .conflicts_with(before.1, format!("the next producer ID is {}", before.0))
         .mark_applied()
     })
 }
@@ -141,7 +141,7 @@ fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Re
         Conflict::new(
             Code::InvalidValue,
             handle,
-            "a principal of the delegation token has no colon",
+            "a delegation token has a principal without a colon",
         )
     };
     is_valid.then_some(()).ok_or_else(wrong)
@@ -149,6 +149,7 @@ fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Re
 
 // Kafka: the image tolerates an absent user; ScramControlManager stops at it.
 fn missing_credential_conflict(handle: RecordRef, user: &str) -> Conflict {
-    let summary = format!("the SCRAM credential of {} is removed but does not exist", Quoted(user));
+    let summary =
+        format!("a record removes the SCRAM credential of {}, which does not exist", Quoted(user));
     Conflict::new(Code::RemovesAbsentObject, handle, summary).mark_applied()
 }

@@ -203,7 +203,8 @@ impl Cluster {
         let before = self.brokers.remove(&id);
         let conflict = match &before {
             None => {
-                let message = format!("broker {id} is unregistered but was never registered");
+                let message =
+                    format!("a record unregisters broker {id}, which was never registered");
                 Some(Conflict::new(Code::RemovesAbsentObject, handle, message).mark_applied())
             }
             Some(broker) if broker.epoch != epoch => {
@@ -221,7 +222,7 @@ impl Cluster {
         epoch: i64,
     ) -> Result<Broker, Conflict> {
         let Some(broker) = self.brokers.get(&id) else {
-            let message = format!("broker {id} is changed but is not registered");
+            let message = format!("a record changes broker {id}, which is not registered");
             return Err(Conflict::new(Code::UnknownBroker, handle, message));
         };
         if broker.epoch != epoch {
@@ -261,7 +262,8 @@ impl Cluster {
     ) -> Result<Change, Conflict> {
         let mut broker = self.broker_with_epoch(handle, record.broker_id, record.broker_epoch)?;
         let invalid = |field: &str, expected: &str, found: i8| {
-            let message = format!("change of broker {}: {field} is unknown", record.broker_id);
+            let message =
+                format!("a change to broker {} has an unknown {field} value", record.broker_id);
             Conflict::new(Code::InvalidValue, handle, message).expected_found(expected, found)
         };
         match record.fenced.value() {
@@ -338,7 +340,8 @@ impl Cluster {
     ) -> (Change, Option<Conflict>) {
         let before = self.controllers.remove(&id);
         let conflict = before.is_none().then(|| {
-            let message = format!("controller {id} is unregistered but was never registered");
+            let message =
+                format!("a record unregisters controller {id}, which was never registered");
             Conflict::new(Code::RemovesAbsentObject, handle, message).mark_applied()
         });
         (Change::Controller { id, before, after: None }, conflict)
@@ -349,7 +352,8 @@ fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
     let id = broker.id;
     let registered = broker.epoch;
     let message = format!(
-        "record for broker {id} carries epoch {epoch}; the broker is registered with {registered}"
+        "a record for broker {id} has epoch {epoch}, but the broker is registered with epoch \
+         {registered}"
     );
     Conflict::new(Code::BrokerEpochMismatch, handle, message)
         .expected_found(broker.epoch, epoch)

@@ -66,10 +66,10 @@ impl Features {
         match &*name {
             // Kafka: FeaturesDelta skips it since 4.0; the control records are authoritative.
             KRAFT_VERSION => {
-                let message = "kraft.version as a feature level record, which has no effect";
+                let message = "a feature level record sets kraft.version, which has no effect";
                 let no_effect = Conflict::new(Code::InvalidValue, handle, message)
                     .severity(Severity::Info)
-                    .kafka_behavior("4.0 and later skip it; 3.9 stored it")
+                    .kafka_behavior("Kafka 4.0 and later would skip it. Kafka 3.9 stored it.")
                     .mark_controller_continues()
                     .mark_applied();
                 Ok((Change::None, check_level_supported(handle, &name, level).or(Some(no_effect))))
@@ -106,7 +106,8 @@ impl Features {
             )
             .expected_found("1 or more", level);
             if let Some((old, record)) = self.metadata_version {
-                conflict = conflict.conflicts_with(record, format!("level {old}, which stays"));
+                conflict = conflict
+                    .conflicts_with(record, format!("level {old}, which remains in effect"));
             }
             return Err(conflict);
         }
@@ -119,15 +120,16 @@ impl Features {
                     Conflict::new(Code::InvalidValue, handle, message)
                         .severity(Severity::Warning)
                         .kafka_behavior(
-                            "a release that does not know the level keeps the previous one, or \
-                             stops",
+                            "A release that does not know this level would keep the previous one, \
+                             or stop.",
                         ),
                 )
             }
             Some(_) if level < levels::MIN_LEVEL_FOR_4X => {
                 let version = MetadataVersionText(level);
-                let message =
-                    format!("metadata.version {version}, which 3.x reads but 4.0 and later do not");
+                let message = format!(
+                    "metadata.version {version} is supported by Kafka 3.x, but not by 4.0 or later"
+                );
                 Some(
                     Conflict::new(Code::UnsupportedLevel, handle, message)
                         .expected_found(
@@ -136,8 +138,8 @@ impl Features {
                         )
                         .severity(Severity::Info)
                         .kafka_behavior(
-                            "a controller of 4.0 or later stops at this record; raise the level \
-                             with 3.9 first",
+                            "A controller on 4.0 or later would stop at this record. Upgrade the \
+                             level on Kafka 3.9 first.",
                         ),
                 )
             }
@@ -163,15 +165,15 @@ fn check_level_supported(handle: RecordRef, name: &str, level: i16) -> Option<Co
     }
     let message = match known {
         Some(_) => {
-            format!("feature {name:?} at level {level}, which no release up to 4.4 supports")
+            format!("level {level} of feature {name:?} is not supported by any release up to 4.4")
         }
-        None => format!("feature {name:?}, which no release up to 4.4 knows, at level {level}"),
+        None => format!("feature {name:?} (level {level}) is unknown to every release up to 4.4"),
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
         .expected_found(format!("0 to {highest}"), level)
         .kafka_behavior(
-            "a controller stops at this record, unless its build supports the level; brokers \
-             apply it",
+            "A controller would stop at this record unless its build supports the level. Brokers \
+             would apply it.",
         )
         .mark_applied();
     Some(conflict)

@@ -546,7 +546,7 @@ fn classify_directories(listed: Option<Array<'_, Uuid>>, replica_count: usize) -
 
 #[cold]
 fn recovery_state_conflict(handle: RecordRef, state: i8) -> Conflict {
-    Conflict::new(Code::InvalidValue, handle, "unknown leader recovery state")
+    Conflict::new(Code::InvalidValue, handle, "a partition has an unknown leader recovery state")
         .expected_found("0 (recovered) or 1 (recovering)", state)
 }
 
@@ -555,7 +555,7 @@ fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usi
     Conflict::new(
         Code::DirectoryCountMismatch,
         handle,
-        format!("{replicas} replicas, but {directories} directories"),
+        format!("a partition has {replicas} replicas but {directories} directories"),
     )
     .expected_found(format!("{replicas} directories"), directories)
 }

@@ -79,9 +79,9 @@ fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Confl
     let same = *before.name == *name;
     let name = Quoted(name);
     let message = if same {
-        format!("topic {name} is created again under its id {id}, without the {partitions} it had")
+        format!("topic {name} is recreated with the same ID {id}, losing its {partitions}")
     } else {
-        format!("topic {name} takes the id {id} of {old}, without the {partitions} that one had")
+        format!("topic {name} reuses the ID {id} of {old}, losing that topic's {partitions}")
     };
     let conflict = Conflict::new(Code::DuplicateTopicId, handle, message)
         .conflicts_with(before.record, format!("topic {old}, with {partitions}"))
@@ -90,7 +90,9 @@ fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Confl
         return conflict;
     }
     conflict
-        .kafka_behavior("applies it silently, and the old name still points to the old topic")
+        .kafka_behavior(
+            "Kafka would apply it silently, and the old name would still point to the old topic.",
+        )
         .mark_controller_continues()
 }
 
@@ -315,12 +317,12 @@ impl Topics {
                     Code::DuplicateTopicName,
                     handle,
                     format!(
-                        "topic {name} is created with id {id}, but already exists with id {}",
+                        "topic {name} is created with ID {id}, but already exists with ID {}",
                         other.id
                     ),
                 )
-                .expected_found(format!("id {}", other.id), format!("id {id}"))
-                .conflicts_with(other.record, format!("topic {name} with id {}", other.id))
+                .expected_found(format!("ID {}", other.id), format!("ID {id}"))
+                .conflicts_with(other.record, format!("topic {name} with ID {}", other.id))
                 .mark_applied()
             });
         let duplicate_id =
@@ -353,7 +355,7 @@ impl Topics {
         record: &RemoveTopicRecord<'_>,
     ) -> Result<Arc<Topic>, Conflict> {
         self.take(record.topic_id)
-            .ok_or_else(|| unknown_topic_conflict(handle, "a removal", record.topic_id))
+            .ok_or_else(|| unknown_topic_conflict(handle, "removes", record.topic_id))
     }
 
     /// Sets all partitions (in ascending id order) of an empty topic and adds their counts. Returns
@@ -384,9 +386,10 @@ impl Topics {
         // Kafka: TopicDelta.apply fails for a topic without a name, and all that was read with it
         // is lost.
         let unknown = || {
-            let what = format!("partition {}", partition.id());
-            unknown_topic_conflict(partition.last_record(), &what, id)
-                .kafka_behavior("the controller stops at this record; brokers lose its whole batch")
+            let what = format!("creates partition {} of", partition.id());
+            unknown_topic_conflict(partition.last_record(), &what, id).kafka_behavior(
+                "A controller would stop at this record. Brokers would lose the entire batch.",
+            )
         };
         let slot = self.slot(id).ok_or_else(unknown)?;
         self.set_last_appended_topic(Some((id, slot)));
@@ -479,7 +482,7 @@ impl Topics {
             self.by_name.get(&*name).and_then(|&slot| self.topics.get_mut(slot)).ok_or_else(
                 || {
                     let message = format!(
-                        "the mirror of topic {} is set, but there is no such topic",
+                        "a record sets the mirror of topic {}, which does not exist",
                         Quoted(&name)
                     );
                     Conflict::new(Code::UnknownTopic, handle, message)
@@ -507,10 +510,8 @@ impl Topics {
         } else if let Some(slot) = self.by_name.get(&*name) {
             vec![*slot]
         } else {
-            let message = format!(
-                "the ELR of topic {} is cleared, but there is no such topic",
-                Quoted(&name)
-            );
+            let message =
+                format!("a record clears the ELR of topic {}, which does not exist", Quoted(&name));
             return Err(Conflict::new(Code::UnknownTopic, handle, message));
         };
         let mut cleared = Vec::new();
@@ -625,14 +626,14 @@ fn find_partition_mut<'t>(
     let Some(topic) = topic else {
         return Err(unknown_topic_conflict(
             handle,
-            &format!("a change of partition {id}"),
+            &format!("changes partition {id} of"),
             record.topic_id,
         ));
     };
     let count = topic.partitions.len();
     topic.find_index(id).ok().and_then(|index| topic.partitions.get_mut(index)).ok_or_else(|| {
         let message = format!(
-            "change of partition {id} of topic {}, which has no such partition",
+            "a record changes partition {id} of topic {}, which has no such partition",
             Quoted(&topic.name)
         );
         Conflict::new(Code::UnknownPartition, handle, message).conflicts_with(
@@ -653,7 +654,7 @@ fn unknown_topic_conflict(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
     Conflict::new(
         Code::UnknownTopic,
         handle,
-        format!("{what} of topic id {id}, which does not exist"),
+        format!("a record {what} topic ID {id}, which does not exist"),
     )
 }
 

@@ -114,7 +114,7 @@ impl DecompressionLimits {
                 (Code::BatchTooLarge, OVER_BUDGET_MESSAGE.to_owned())
             }
             Err(error @ DecompressError::TooLarge(limit)) if limit == self.max_batch_bytes => {
-                (Code::BatchTooLarge, format!("{error}; --max-batch SIZE allows more"))
+                (Code::BatchTooLarge, format!("{error}; raise the limit with --max-batch SIZE"))
             }
             Err(DecompressError::TooLarge(_)) => {
                 (Code::BatchTooLarge, OVER_BUDGET_MESSAGE.to_owned())

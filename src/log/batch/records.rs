@@ -128,11 +128,11 @@ impl fmt::Display for RecordError {
             }
             RecordErrorKind::TooFewRecords { declared } => {
                 let declared = counted(declared, "record", "records");
-                write!(f, "{declared} announced, {index} found")
+                write!(f, "{declared} declared, {index} found")
             }
             RecordErrorKind::BytesAfterRecords(n) => {
                 let n = counted(n, "byte", "bytes");
-                let all = counted(index, "announced record", "announced records");
+                let all = counted(index, "declared record", "declared records");
                 write!(f, "{n} after the last of {all}")
             }
             RecordErrorKind::NegativeCount(n) => write!(f, "record count {n}"),

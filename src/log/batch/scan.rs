@@ -42,7 +42,8 @@ pub(crate) struct ScannedFile {
     pub(crate) has_footer: bool,
 }
 
-const KAFKA_TRUNCATION_BEHAVIOR: &str = "truncates the segment here and deletes all later segments";
+const KAFKA_TRUNCATION_BEHAVIOR: &str =
+    "On startup, Kafka would truncate this segment and delete any later ones.";
 
 impl ScannedFile {
     /// Scans a buffer from position `from`. `previous` is the batch that ends there.
@@ -128,24 +129,19 @@ impl ScannedFile {
             entry.flags |= BatchEntry::UNSUPPORTED_MAGIC;
             let defect = defect(
                 Code::UnsupportedMagic,
-                format!("a batch of magic {magic}; metadata logs have 2"),
+                format!("a batch has magic {magic}, but metadata logs use magic 2"),
                 batch,
             );
-            let kafka =
-                if is_valid { "its Raft reader stops here" } else { KAFKA_TRUNCATION_BEHAVIOR };
+            let kafka = if is_valid {
+                "Kafka's Raft reader would stop here."
+            } else {
+                KAFKA_TRUNCATION_BEHAVIOR
+            };
             self.batch_defects.push(defect.expected_found(2, magic).kafka_behavior(kafka));
         } else if !is_valid {
-            let subject = if first == last {
-                format!("with offset {first}")
-            } else if first.plus(header.record_count.into()) == last.plus(1) {
-                format!("with offsets {first} to {last}")
-            } else {
-                // The header itself may be what is damaged.
-                format!("at offset {first}")
-            };
             let defect = defect(
                 Code::CrcMismatch,
-                format!("the batch {subject} is damaged: its CRC is wrong"),
+                format!("the metadata batch at offset {first} failed its CRC check"),
                 batch,
             );
             self.batch_defects.push(
@@ -164,12 +160,12 @@ impl ScannedFile {
                 Err((code, reason)) => {
                     entry.flags |= BatchEntry::DECOMPRESSION_FAILED;
                     let message =
-                        format!("the records of the batch ({}): {reason}", header.codec());
+                        format!("cannot decompress the batch ({}): {reason}", header.codec());
                     let is_our_limit = code == Code::BatchTooLarge;
                     let kafka = if is_our_limit {
-                        "has no such limit"
+                        "Kafka has no such limit."
                     } else {
-                        "its Raft reader stops at this batch"
+                        "Kafka's Raft reader would stop at this batch."
                     };
                     // A bad CRC is already reported.
                     if is_valid {
@@ -185,16 +181,17 @@ impl ScannedFile {
 
     fn report_over_budget(&mut self, offset: Offset, bytes: u64) {
         let message = format!(
-            "the last {bytes} bytes are not read: the archive exceeds the memory limit; unpack \
-             it and open the directory"
+            "the last {bytes} bytes were skipped because the archive exceeds the memory limit; \
+             unpack it and open the directory"
         );
         let defect = Defect::new(
             Code::BatchTooLarge,
             Location::new(&self.path, self.tail_start, offset),
             message,
         );
-        self.batch_defects
-            .push(defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("has no such limit"));
+        self.batch_defects.push(
+            defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("Kafka has no such limit."),
+        );
     }
 
     fn read_snapshot_time(&self) -> Option<Timestamp> {

@@ -43,7 +43,10 @@ pub(super) fn next_batch<'a>(
             return Err(Tail::Garbage("the magic is not 2"));
         }
         let header = BatchHeader::parse_any_magic(batch);
-        return Ok((header.map_err(|_| Tail::Garbage("its header does not fit its size"))?, batch));
+        return Ok((
+            header.map_err(|_| Tail::Garbage("its header does not match its size"))?,
+            batch,
+        ));
     }
     let expected = previous.filter(|entry| entry.is_valid_v2()).map(BatchEntry::next_offset);
     if magic != 2 || offset.0 < 0 || expected.is_some_and(|expected| expected != offset) {

@@ -84,7 +84,8 @@ pub(crate) fn check_continuity<'a>(
                     && file.entries.is_empty() =>
             {
                 defect.summary = format!(
-                    "the newest segment has only {} zero bytes, as after a crash",
+                    "the newest segment contains only {} zero bytes, which is typical after a \
+                     crash",
                     file.size
                 );
                 defects.push(defect.severity(Severity::Info));
@@ -107,8 +108,8 @@ pub(crate) fn check_continuity<'a>(
 /// What Kafka does with a batch that is before its segment's base offset or too far past it.
 // Kafka: LogSegment.recover throws there, and LogLoader splits a segment only when its last offset
 // is too great.
-pub(crate) const OFFSET_OVERFLOW_BEHAVIOR: &str =
-    "refuses to start: the offset is too far from those of its segment";
+pub(crate) const OFFSET_OVERFLOW_BEHAVIOR: &str = "Kafka would refuse to start, because the \
+    offset is too far from the rest of its segment.";
 
 impl<'a> ContinuityChecker<'a> {
     /// Maximum number of entries in `damaged_batch_offsets`.
@@ -157,7 +158,8 @@ impl<'a> ContinuityChecker<'a> {
             .expected_found(expected_offset, found);
         defects.push(if file.kind.can_index_offset(before.last_offset()) {
             defect.kafka_behavior(
-                "opens the log without an error, and reads these records at the wrong offsets",
+                "Kafka would open the log without an error, and read these records at the wrong \
+                 offsets.",
             )
         } else {
             defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
@@ -223,23 +225,25 @@ impl<'a> ContinuityChecker<'a> {
                 let missing = if last == next {
                     format!("offset {next} is missing")
                 } else {
-                    format!("offsets {next} to {last} are missing")
+                    format!("offsets {next}-{last} are missing")
                 };
                 let action = if fits_segment {
-                    "opens the log without an error"
+                    "open the log without an error"
                 } else {
-                    "begins a new segment here"
+                    "start a new segment here"
                 };
                 Defect::new(Code::OffsetGap, file.batch_location(entry), missing)
                     .lost(DataLoss::from_offsets(next..base))
-                    .kafka_behavior(format!("{action} and continues after the missing records"))
+                    .kafka_behavior(format!(
+                        "Kafka would {action} and continue after the missing records."
+                    ))
             }
             Ordering::Less => {
                 let message = format!("the batch begins at offset {base}, but {next} was expected");
                 let defect = Defect::new(Code::OffsetOverlap, file.batch_location(entry), message);
                 if fits_segment {
                     defect.kafka_behavior(
-                        "opens the log without an error and reads these offsets again",
+                        "Kafka would open the log without an error, and read these offsets twice.",
                     )
                 } else {
                     defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
@@ -274,18 +278,20 @@ impl<'a> ContinuityChecker<'a> {
         });
         let defect = match outlier {
             Some(((file, outlier), _)) => {
-                let message = format!("a batch of epoch {last} between others of epoch {epoch}");
-                let kafka_behavior =
-                    format!("opens the log without an error, and treats {last} as its last epoch");
+                let message =
+                    format!("a batch of epoch {last} lies between batches of epoch {epoch}");
+                let kafka_behavior = format!(
+                    "Kafka would open the log without an error, and treat {last} as its last epoch."
+                );
                 Defect::new(Code::EpochDecreases, file.batch_location(outlier), message)
                     .expected_found(epoch, last)
                     .kafka_behavior(kafka_behavior)
             }
             None => {
-                let message = format!("epoch {epoch} after epoch {last}");
+                let message = format!("epoch {epoch} follows the higher epoch {last}");
                 Defect::new(Code::EpochDecreases, file.batch_location(entry), message)
                     .expected_found(format!("at least {last}"), epoch)
-                    .kafka_behavior("opens the log without an error")
+                    .kafka_behavior("Kafka would open the log without an error.")
             }
         };
         defects.push(defect);

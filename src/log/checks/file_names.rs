@@ -43,7 +43,7 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
         let segment =
             if name.ends_with(".log") { read_base_and_correct_name(storage, path) } else { None };
         let defect = Defect::new(Code::MisnamedFile, Location::file(path), message)
-            .kafka_behavior("refuses to start");
+            .kafka_behavior("Kafka would refuse to start.");
         return Some(match segment {
             Some((_, correct_name)) => defect.suggest_rename(path, &correct_name),
             None => defect,
@@ -52,11 +52,12 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
     let is_live_file = name.ends_with(".log") || name.ends_with(".checkpoint");
     (is_live_file && name != correct_name && !storage.is_file(&path.with_file_name(&correct_name)))
         .then(|| {
-            let message =
-                format!("{name} should be named {correct_name}, so Kafka does not find it");
+            let message = format!("{name} should be named {correct_name}");
             Defect::new(Code::MisnamedFile, Location::file(path), message)
                 .severity(Severity::Warning)
-                .kafka_behavior("starts without its records")
+                .kafka_behavior(
+                    "Kafka would not find the file, and would start without its records.",
+                )
                 .suggest_rename(path, &correct_name)
         })
 }
@@ -102,7 +103,7 @@ fn check_dir_name(storage: &Storage, dir: &Path) -> Option<Defect> {
         "the metadata directory is named {}, but Kafka looks for {METADATA_DIR}",
         name.display()
     );
-    let kafka = "refuses to start as a broker, and as a controller begins an empty log";
+    let kafka = "A broker would refuse to start, and a controller would begin an empty log.";
     Some(
         Defect::new(Code::MisnamedFile, Location::file(dir), message)
             .kafka_behavior(kafka)
@@ -124,9 +125,10 @@ fn check_swap_files(paths: &[PathBuf], defects: &mut Defects) {
         with_suffix(".swap").filter(|(base, _)| cleaned.is_none_or(|(cleaned, _)| *base < cleaned))
     {
         let message = format!(
-            "a swap segment from offset {base} is pending, which only happens in data topics"
+            "there is a pending swap segment at offset {base}, which should only happen in data \
+             topics"
         );
-        let kafka = "swaps it in at start, and deletes the segments that it covers";
+        let kafka = "On startup, Kafka would swap it in and delete the segments that it covers.";
         let defect = Defect::new(Code::MisnamedFile, Location::file(&**path), message)
             .severity(Severity::Warning);
         defects.push(defect.startup_effect(StartupEffect::SwapsSegment, kafka));
@@ -159,18 +161,17 @@ pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Op
     };
     let shows_partitions =
         |sibling: &PathBuf| sibling.ends_with(BUNDLED_PARTITIONS_DIR) || is_partition(sibling);
-    let partitions = || {
-        storage.list(&log_dir).ok()?.iter().any(shows_partitions).then_some("partitions of topics")
-    };
+    let partitions =
+        || storage.list(&log_dir).ok()?.iter().any(shows_partitions).then_some("topic partitions");
     let found =
         LOG_DIR_MARKER_FILES.into_iter().find(|name| has(&log_dir, name)).or_else(partitions)?;
-    let message = format!("the log directory has no meta.properties, but it has {found}");
+    let message = format!("the log directory has {found} but no meta.properties");
     Some(
         Defect::new(
             Code::NoMetaProperties,
             Location::file(log_dir.join("meta.properties")),
             message,
         )
-        .kafka_behavior("refuses to start"),
+        .kafka_behavior("Kafka would refuse to start."),
     )
 }

@@ -40,16 +40,20 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let lacks_segments = segments.is_empty() || were_segments_emptied(log, end);
     let is_log_missing = end == Offset(0);
     let (missing, kafka) = if is_log_missing {
-        let kafka = "silently starts an empty cluster, and treats all topic partitions as strays";
-        ("the metadata log is gone".to_owned(), kafka.to_owned())
+        let kafka = "Kafka would silently start an empty cluster, and treat all topic partitions \
+                     as strays.";
+        ("the metadata log is missing".to_owned(), kafka.to_owned())
     } else if lacks_segments {
         (
-            "the segments of the log are gone".to_owned(),
-            format!("silently begins an empty log at offset {end}"),
+            "the metadata log segments are missing".to_owned(),
+            format!("Kafka would silently begin an empty log at offset {end}."),
         )
     } else {
-        let kafka = "silently opens what is there, and forgets that there was more";
-        (format!("the end of the log is missing: it ends before offset {end}"), kafka.to_owned())
+        let kafka = "Kafka would open the remaining log without noticing the loss.";
+        (
+            format!("the metadata log is missing its records from offset {end} onward"),
+            kafka.to_owned(),
+        )
     };
 
     // The leader of an epoch writes its first record where the epoch begins, as soon as it can.
@@ -73,17 +77,14 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         side_files.meta_properties.as_ref().is_some_and(|file| file.path.parent() == Some(dir));
     let (file, message) = match (former_end, index, startup_file) {
         (Some((former_end, file)), ..) => {
-            (file, format!("{missing}, but it went up to offset {} at least", former_end.plus(-1)))
+            (file, format!("{missing} (it had reached at least offset {})", former_end.plus(-1)))
         }
-        (_, Some((base, file)), _) => (
-            file,
-            format!("the segment that begins at offset {base} is missing, but its index is there"),
-        ),
+        (_, Some((base, file)), _) => {
+            (file, format!("the segment at offset {base} is missing, although its index exists"))
+        }
         _ if !lacks_segments => return None,
         (.., Some(file)) if is_log_missing => (file, missing),
-        (.., Some(file)) => {
-            (file, format!("{missing}: whether there was more after offset {end} is unknown"))
-        }
+        (.., Some(file)) => (file, format!("{missing} (it may have continued past offset {end})")),
         _ if log.snapshot().is_none() && !is_log_dir => {
             (dir, "the metadata directory is empty".to_owned())
         }

@@ -11,9 +11,9 @@ impl Batch<'_> {
     // Kafka: RecordsIterator, "Batch must contain at least one record".
     pub(crate) fn check_not_empty(&self) -> Option<Defect> {
         (self.header.record_count == 0 && self.bytes().len() == HEADER_SIZE).then(|| {
-            Defect::new(Code::RecordCountMismatch, self.location(), "a batch without records")
+            Defect::new(Code::RecordCountMismatch, self.location(), "a batch has no records")
                 .lost(DataLoss { record_count: Some(0), ..DataLoss::default() })
-                .kafka_behavior("its Raft reader stops at this batch")
+                .kafka_behavior("Kafka's Raft reader would stop at this batch.")
         })
     }
 
@@ -42,15 +42,15 @@ impl Batch<'_> {
         let defect = Defect::new(
             code,
             location,
-            format!("in the batch at byte {}: {error}", self.position()),
+            format!("the batch at byte {} is malformed: {error}", self.position()),
         );
         // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
         if matches!(error.kind, BytesAfterRecords(_)) && error.index > 0 {
-            return defect.kafka_behavior("reads only the declared number of records");
+            return defect.kafka_behavior("Kafka would read only the declared number of records.");
         }
         defect
             .lost(DataLoss { record_count, first_and_last_offset: None, bytes })
-            .kafka_behavior("its Raft reader stops at this batch")
+            .kafka_behavior("Kafka's Raft reader would stop at this batch.")
     }
 
     /// Checks each record's frame, and their count. Stops at one that does not parse: reading it
@@ -72,7 +72,7 @@ impl Batch<'_> {
             defects.push(
                 defect
                     .expected_found(index, delta)
-                    .kafka_behavior("counts the records and ignores the delta"),
+                    .kafka_behavior("Kafka would count the records and ignore the delta."),
             );
         }
         // Kafka: RecordsIterator. The decoder reports a data record without a value.
@@ -87,9 +87,9 @@ impl Batch<'_> {
         let defect = Defect::new(
             Code::UnexpectedRecordForm,
             self.record_location(record),
-            format!("a record with {form}"),
+            format!("a record has {form}"),
         );
-        defects.push(defect.kafka_behavior("its Raft reader stops here"));
+        defects.push(defect.kafka_behavior("Kafka's Raft reader would stop here."));
     }
 
     /// Checks that the header's offset range matches its record count. They differ only in
@@ -98,13 +98,11 @@ impl Batch<'_> {
         let count = self.header.record_count;
         let span = i64::from(self.header.last_offset_delta) + 1;
         if span != i64::from(count) {
-            let message = format!("{count} records declared for {span} offsets");
+            let message = format!("a batch declares {count} records but spans {span} offsets");
             let defect = Defect::new(Code::RecordCountMismatch, self.location(), message);
-            defects.push(
-                defect
-                    .expected_found(span, count)
-                    .kafka_behavior("opens the log without an error, and uses the header"),
-            );
+            defects.push(defect.expected_found(span, count).kafka_behavior(
+                "Kafka would open the log without an error, and trust the header.",
+            ));
         }
     }
 }

@@ -21,7 +21,9 @@ pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
         let defect = Defect::new(Code::SegmentNameMismatch, file.batch_location(first), message)
             .expected_found(base, first.base_offset);
         defects.push(if file.kind.can_index_offset(first.last_offset()) {
-            defect.kafka_behavior("opens the log without an error, and uses the name")
+            defect.kafka_behavior(
+                "Kafka would open the log without an error, and trust the file name.",
+            )
         } else {
             // Kafka: LogLoader.splitOverflowedSegment, which metadata logs do not allow.
             let is_taken =
@@ -52,26 +54,28 @@ pub(crate) fn check_empty_last_segment(
     let known_end = snapshot_end.map_or(end, |snapshot_end| snapshot_end.max(end));
     if base > known_end {
         let message = format!(
-            "records are missing (offsets {known_end} to {}): {name} is empty, but its name says \
-             that the log continues at {base}",
+            "offsets {known_end}-{} are missing before the empty segment {name}, which starts at \
+             offset {base}",
             base.plus(-1)
         );
         let defect = Defect::new(Code::OffsetGap, file.location(), message)
             .lost(DataLoss::from_offsets(known_end..base));
         return Some(defect.startup_effect(
             StartupEffect::Hangs,
-            "opens the log, then hangs waiting for the missing records",
+            "Kafka would open the log, then hang waiting for the missing records.",
         ));
     }
     (base < end && snapshot_end < Some(end)).then(|| {
         let offset = last.last_offset();
         let message = format!(
-            "{name} is empty and its name says that the log ends at {base}, but there are \
-             records up to {offset}"
+            "the empty segment {name} starts at offset {base}, but the log has records up to \
+             offset {offset}"
         );
         Defect::new(Code::OffsetOverlap, file.location(), message)
             .conflicts_with(last_file.batch_location(last), "last batch of the log")
-            .kafka_behavior(format!("reuses the offsets from {base} for new records"))
+            .kafka_behavior(format!(
+                "Kafka would reuse offsets from {base} onward for new records."
+            ))
     })
 }
 
@@ -90,20 +94,21 @@ pub(crate) fn check_log_start(
     };
     Some(if from > Offset(0) {
         let message = format!(
-            "offsets {from} to {} are missing between the snapshot and the log",
+            "offsets {from}-{} are missing between the snapshot and the log",
             start.plus(-1)
         );
         defect(Code::NoBaseSnapshot, message).kafka_behavior(
-            "ignores this snapshot and refuses to start: no snapshot covers the log's start",
+            "Kafka would ignore this snapshot and refuse to start, because no snapshot covers the \
+             start of the log.",
         )
     } else if is_dir_input {
         let message =
-            format!("state before offset {start} is unknown: no snapshot covers the log's start");
-        defect(Code::NoBaseSnapshot, message).kafka_behavior("refuses to start")
+            format!("no snapshot covers the metadata before offset {start}, where the log begins");
+        defect(Code::NoBaseSnapshot, message).kafka_behavior("Kafka would refuse to start.")
     } else {
         defect(
             Code::LoneSegment,
-            format!("history before offset {start} is missing: this is one segment of a log"),
+            format!("this is a single segment, so the history before offset {start} is missing"),
         )
     })
 }

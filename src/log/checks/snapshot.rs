@@ -32,7 +32,7 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     }
     // The footer is the last record, so it also counts as missing when the tail is unreadable.
     if !file.has_footer {
-        defects.push(no_footer_defect(file, ": it was not finished, or the copy is truncated"));
+        defects.push(no_footer_defect(file, " (it was never finished, or the copy is truncated)"));
     }
     check_offset_and_epochs(file, defects);
     let mut in_batches = Defects::default();
@@ -48,9 +48,9 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     {
         // This replaces the missing-offsets defect, which has the same cause.
         let gap = in_batches.stored().iter().find(|defect| defect.code == Code::OffsetGap);
-        let message = "the snapshot has a header and a footer, but no data between them";
+        let message = "the snapshot has a header and a footer but no data";
         let defect = Defect::new(Code::EmptySnapshot, file.location(), message)
-            .kafka_behavior("silently loads it as an empty state");
+            .kafka_behavior("Kafka would silently load it as an empty state.");
         return defects.push(Defect { lost: gap.and_then(|gap| gap.lost.clone()), ..defect });
     }
     defects.extend(in_batches);
@@ -60,7 +60,7 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
 pub(crate) fn no_footer_defect(file: &ScannedFile, summary_suffix: &str) -> Defect {
     let state = match file.tail {
         _ if file.size == 0 => "is empty (0 bytes)",
-        Tail::Zeros if file.entries.is_empty() => "holds only zero bytes",
+        Tail::Zeros if file.entries.is_empty() => "contains only zero bytes",
         Tail::Truncated if file.entries.is_empty() => "ends inside its first batch",
         _ => "has no footer",
     };
@@ -76,11 +76,13 @@ pub(crate) fn no_footer_defect(file: &ScannedFile, summary_suffix: &str) -> Defe
 fn describe_kafka_loading(file: &ScannedFile) -> &'static str {
     match file.tail {
         Tail::Zeros | Tail::Garbage(_) if !kafka_reads_as_eof(file.tail_bytes()) => {
-            "stops when it loads the snapshot"
+            "Kafka would fail while loading the snapshot."
         }
-        _ if file.entries.is_empty() => "stops when it loads the snapshot: its header is missing",
-        _ if file.last_contained_time.is_none() => "stops when it loads the snapshot",
-        _ => "loads what is there, and reports no error",
+        _ if file.entries.is_empty() => {
+            "Kafka would fail while loading the snapshot, because its header is missing."
+        }
+        _ if file.last_contained_time.is_none() => "Kafka would fail while loading the snapshot.",
+        _ => "Kafka would load the partial snapshot without reporting an error.",
     }
 }
 
@@ -105,7 +107,7 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.batch_location(first), message)
                 .expected_found(0, base)
-                .kafka_behavior("does not look at offsets in a snapshot"),
+                .kafka_behavior("Kafka ignores offsets in a snapshot."),
         );
     }
     let (FileKind::Snapshot { .. } | FileKind::Bootstrap, Some(named_epoch)) =
@@ -118,15 +120,15 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
     if let Some(first) = others.next() {
         let epoch = first.epoch;
         let mut message =
-            format!("a batch of epoch {epoch} in a snapshot whose name has epoch {named_epoch}");
+            format!("a batch has epoch {epoch}, but the snapshot's name has epoch {named_epoch}");
         let more = others.count();
         if more > 0 {
-            message.push_str(&format!(", and {more} more like it"));
+            message.push_str(&format!(" ({more} more like it)"));
         }
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.batch_location(first), message)
                 .expected_found(named_epoch, epoch)
-                .kafka_behavior("uses only the file name"),
+                .kafka_behavior("Kafka uses only the file name."),
         );
     }
 }
@@ -139,12 +141,12 @@ fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
         || tail_reads_as_eof && matches!(defect.code, Code::ZeroTail | Code::NotABatch);
     defect.startup_effect = ends_snapshot.then_some(StartupEffect::LoadsPartialSnapshot);
     let kafka_behavior = match defect.code {
-        _ if ends_snapshot => "silently treats this as the end of the snapshot",
+        _ if ends_snapshot => "Kafka would silently treat this as the end of the snapshot.",
         Code::CrcMismatch | Code::ZeroTail | Code::NotABatch | Code::UnsupportedMagic => {
-            "stops here when it loads the snapshot"
+            "Kafka would fail here while loading the snapshot."
         }
         Code::OffsetGap | Code::OffsetOverlap | Code::EpochDecreases => {
-            "does not look at offsets and epochs in a snapshot"
+            "Kafka ignores offsets and epochs in a snapshot."
         }
         _ => return,
     };
@@ -188,10 +190,10 @@ pub(crate) fn check_and_find_replay_start(
     if is_ahead {
         let difference = match end.cmp(&log_end) {
             Ordering::Greater => {
-                format!("; offsets {log_end} to {} are only in the snapshot", end.plus(-1))
+                format!("; offsets {log_end}-{} are only in the snapshot", end.plus(-1))
             }
             Ordering::Less => {
-                format!("; offsets {end} to {} of the log are not in the state", log_end.plus(-1))
+                format!("; offsets {end}-{} of the log are not in the state", log_end.plus(-1))
             }
             Ordering::Equal => String::new(),
         };
@@ -201,9 +203,9 @@ pub(crate) fn check_and_find_replay_start(
             end..log_end,
         )));
     } else if !snapshot.kind.is_bootstrap() && end > log_end {
-        let message =
-            compare("goes further than") + ", which has a later epoch: they have diverged";
-        let kafka = "starts with both, and its controller resigns whenever it becomes active";
+        let message = compare("has diverged from") + ", which is shorter but has a later epoch";
+        let kafka = "Kafka would start with both, and the controller would resign every time it \
+                     becomes active.";
         let defect = conflict(Defect::new(Code::SnapshotIdMismatch, snapshot.location(), message));
         defects.push(defect.startup_effect(StartupEffect::FailsAfterLoading, kafka));
     } else if let Some((file, entry)) =
@@ -211,12 +213,13 @@ pub(crate) fn check_and_find_replay_start(
     {
         let first = entry.base_offset;
         let last = entry.last_offset();
-        let message =
-            format!("the snapshot ends at {end}, inside the batch of offsets {first} to {last}");
-        let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
-        defects.push(
-            defect.kafka_behavior("replays whole batches, so it applies the first records twice"),
+        let message = format!(
+            "the snapshot ends at offset {end}, inside the batch with offsets {first}-{last}"
         );
+        let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
+        defects.push(defect.kafka_behavior(
+            "Kafka replays entire batches, so it would apply the first records twice.",
+        ));
     }
     defects.push_all(check_renamed_snapshot(snapshot, segments).map(conflict));
     if is_ahead { end.max(log_end) } else { end }
@@ -231,7 +234,7 @@ pub(crate) fn snapshot_ahead_defect(
 ) -> Defect {
     let defect =
         Defect::new(Code::SnapshotAhead, Location::file(path), message).kafka_behavior(format!(
-            "drops the whole log at start and begins a new segment at {}",
+            "On startup, Kafka would discard the entire log and start a new segment at offset {}.",
             dropped_offsets.start
         ));
     // This is briefly normal on a follower that has just fetched a snapshot.
@@ -257,8 +260,8 @@ fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> O
     let last = later.next().filter(|last| Some(last.epoch) <= snapshot.kind.epoch())?;
     let first = later.last().unwrap_or(last);
     let summary = format!(
-        "the snapshot's name says that it ends at offset {}, but its last record is from {}, \
-         older than offset {} of the log ({})",
+        "the snapshot is named for offset {}, but its last record ({}) is older than offset {} of \
+         the log ({})",
         end.plus(-1),
         Rfc3339(time),
         last.last_offset(),
@@ -270,6 +273,6 @@ fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> O
             first_and_last_offset: Some((first.base_offset, last.last_offset())),
             ..DataLoss::default()
         })
-        .kafka_behavior("uses the name, and drops the whole log at start");
+        .kafka_behavior("On startup, Kafka would trust the name and discard the entire log.");
     Some(defect.special_case(DefectSpecialCase::RenamedSnapshot))
 }

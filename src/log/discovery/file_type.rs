@@ -40,7 +40,7 @@ impl FileContent {
     /// A description, with an article.
     pub(crate) fn description(self) -> &'static str {
         match self {
-            Self::Segment => "a segment of a metadata log",
+            Self::Segment => "a metadata log segment",
             Self::Snapshot => "a metadata checkpoint",
             Self::Empty => "an empty file",
             Self::DataTopicLog => "the log of a data topic",
@@ -153,11 +153,11 @@ fn is_metadata_record(is_control: bool, record: &Record<'_>) -> bool {
 fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {
     use FileContent::{Archive, OtherKnownType};
     const SIGNATURES: &[(&[u8], FileContent)] = &[
-        (b"\x89PNG\r\n\x1a\n", OtherKnownType("a PNG picture")),
-        (b"\xff\xd8\xff", OtherKnownType("a JPEG picture")),
-        (b"GIF8", OtherKnownType("a GIF picture")),
+        (b"\x89PNG\r\n\x1a\n", OtherKnownType("a PNG image")),
+        (b"\xff\xd8\xff", OtherKnownType("a JPEG image")),
+        (b"GIF8", OtherKnownType("a GIF image")),
         (b"%PDF-", OtherKnownType("a PDF document")),
-        (b"\x7fELF", OtherKnownType("a program")),
+        (b"\x7fELF", OtherKnownType("an executable")),
         (b"SQLite format 3\0", OtherKnownType("an SQLite database")),
         (b"\x1f\x8b", Archive("a gzip archive")),
         (b"PK\x03\x04", Archive(ZIP_DESCRIPTION)),

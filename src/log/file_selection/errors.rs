@@ -33,7 +33,7 @@ pub(super) fn no_usable_files_error(
     let hint = if !first.is_snapshot()
         && matches!(sniff_content(storage, &first.path), Ok(FileContent::Snapshot))
     {
-        format!("it has the name of a segment: open {} by itself", first.path.display())
+        format!("it is named like a segment: open {} directly", first.path.display())
     } else {
         suggest_path_to_open(storage, dir, FileContent::Unknown)
     };
@@ -62,9 +62,9 @@ pub(super) fn no_metadata_dir_error(
     };
     let nested: Vec<_> = files.iter().filter(is_archive).collect();
     let hint = if !metadata_files.is_empty() {
-        format!("name one of the files in it: {}", list(metadata_files))
+        format!("pass one of the files in it: {}", list(metadata_files))
     } else if !nested.is_empty() {
-        format!("archives inside archives are not read: unpack {}", list(&nested))
+        format!("nested archives are not supported: unpack {}", list(&nested))
     } else {
         format!(
             "the archive must contain a metadata directory ({METADATA_DIR}), a segment or a \
@@ -90,7 +90,7 @@ fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) ->
         };
         let name = path.to_string_lossy();
         let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote(&name) };
-        return format!("decompress it on the way in: {tool} -dc {file} | kraftlens info -");
+        return format!("pipe it through a decompressor: {tool} -dc {file} | kraftlens info -");
     }
     if storage
         .archive()
@@ -110,7 +110,7 @@ fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) ->
     match nearby.find(|dir| dir != path && contains_metadata(storage, dir)) {
         Some(dir) => format!("open the metadata directory {}", dir.display()),
         None => format!(
-            "open a metadata directory ({METADATA_DIR}), a segment (.log) or a snapshot of it"
+            "open a metadata directory ({METADATA_DIR}), or one of its segments (.log) or snapshots"
         ),
     }
 }

@@ -149,9 +149,9 @@ impl LogLoader {
                 let reason = error.kind().to_string();
                 let is_our_limit = reason == OVER_LIMIT_REASON;
                 let kafka = if is_our_limit {
-                    "has no such limit"
+                    "Kafka has no such limit."
                 } else {
-                    "refuses to start when it cannot read the file either"
+                    "If Kafka cannot read the file either, it would refuse to start."
                 };
                 self.log
                     .defects
@@ -180,16 +180,18 @@ impl LogLoader {
                 .is_none_or(|kind| kind.can_index_offset(Offset(0)))
         };
         let defect = match content {
-            _ if wanted == FileContent::Snapshot => defect
-                .kafka_behavior("stops when it loads the snapshot, or reads it as an empty state"),
-            FileContent::Snapshot if fits_name() => defect
-                .kafka_behavior("opens it, and reads its records as the first offsets of the log"),
+            _ if wanted == FileContent::Snapshot => defect.kafka_behavior(
+                "Kafka would fail while loading the snapshot, or read it as an empty state.",
+            ),
+            FileContent::Snapshot if fits_name() => defect.kafka_behavior(
+                "Kafka would open it and read its records as the first offsets of the log.",
+            ),
             FileContent::Snapshot => {
                 defect.startup_effect(StartupEffect::Refuses, OFFSET_OVERFLOW_BEHAVIOR)
             }
             _ => defect.startup_effect(
                 StartupEffect::Truncates,
-                "truncates the whole segment at start and deletes all later segments",
+                "On startup, Kafka would truncate this entire segment and delete any later ones.",
             ),
         };
         let truncates_log = defect.startup_effect == Some(StartupEffect::Truncates);
@@ -236,7 +238,8 @@ impl LogLoader {
             .filter_map(|file| FileKind::from_finished_snapshot_path(&file.path)?.snapshot_end());
         if ends.any(|end| end >= start) {
             return defect.kafka_behavior(
-                "checks only file names, and loads what is there of the newest snapshot",
+                "Kafka checks only file names, and would load whatever the newest snapshot \
+                 contains.",
             );
         }
         defect

@@ -49,7 +49,7 @@ impl Log {
                 .find(|defect| defect.severity == Severity::Error)
             {
                 Some(damage) => error
-                    .with_hint(format!("{}; the log may be in what is missing", damage.summary)),
+                    .with_hint(format!("{}; the log may be in the missing part", damage.summary)),
                 None => error,
             }
         })

@@ -47,9 +47,9 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
         },
     };
     let location = Location { position: position.map(Position), ..Location::file(path) };
-    let message = format!("the snapshot {message}, and is ignored for a newer one");
+    let message = format!("an older snapshot {message}");
     let defect = Defect::new(code, location, message).severity(Severity::Warning);
-    Some(defect.kafka_behavior("loads the newer one"))
+    Some(defect.kafka_behavior("Kafka would ignore it and load the newer one."))
 }
 
 /// Whether the file ends with a snapshot footer that has a valid CRC.

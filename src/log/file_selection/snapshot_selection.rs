@@ -18,7 +18,7 @@ use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::{BaseSnapshot, FileKind, IgnoredFile, LogOptions, TrustMode};
 use std::path::{Path, PathBuf};
 
-const REASON_OLDER: &str = "older than the snapshot that is used";
+const REASON_OLDER: &str = "older than the snapshot in use";
 
 /// Selects the base snapshot for these segments.
 pub(super) fn select_snapshot(
@@ -57,7 +57,8 @@ pub(super) fn select_snapshot(
             probe_and_ignore(loader, path, REASON_OLDER);
         } else if trust == TrustMode::AsKafka && Some(end) < start {
             // Kafka: KafkaRaftLog.recoverSnapshots.
-            loader.ignore(path, "it ends before the log begins: Kafka deletes it at start");
+            loader
+                .ignore(path, "it ends before the log begins, so Kafka would delete it on startup");
         } else if last >= Some(end)
             && let Some(entry) =
                 segments.last().and_then(|file| file.applicable_entries().next_back())
@@ -68,8 +69,8 @@ pub(super) fn select_snapshot(
             // Kafka drops such a log at its next start; until then it can be inspected.
             let log_last = entry.last_offset();
             let message = format!(
-                "the snapshot has a later epoch than the log, whose offsets {end} to {log_last} \
-                 are not in it"
+                "the snapshot has a later epoch than the log, whose offsets {end}-{log_last} are \
+                 not in it"
             );
             loader.log.defects.push(snapshot_ahead_defect(path, message, end..entry.next_offset()));
             loader.ignore(
@@ -113,11 +114,11 @@ fn pick_damaged_or_fallback(
     let from = selected.as_ref().and_then(|file| file.kind.snapshot_end()).unwrap_or_default();
     let reason = if is_snapshot_rebuildable(segments, from, first) {
         let source = match &selected {
-            Some(intact) => format!("{} and the log after it, which have", file_name(&intact.path)),
-            None => "the log, which has".to_owned(),
+            Some(intact) => format!("{} and the log after it", file_name(&intact.path)),
+            None => "the log".to_owned(),
         };
         loader.log.snapshot_damage_note = Some(format!(
-            "{name} is damaged and not used; the state comes from {source} all of it"
+            "{name} is damaged and was not used; the complete state was read from {source}"
         ));
         "it is damaged, and the other files give the same state"
     } else {
@@ -165,7 +166,8 @@ fn fall_back_to_incomplete(
         if let Some(start) = start {
             let hint = match loader.deleted_snapshot_covering(start) {
                 Some(name) => format!(
-                    "{name} may have it: in a copy of the directory remove .deleted from its name"
+                    "{name} may contain it: copy the directory and remove .deleted from the \
+                     file's name"
                 ),
                 None => "another node may have a complete copy".to_owned(),
             };
@@ -180,7 +182,7 @@ fn fall_back_to_incomplete(
         }
     }
     for file in incomplete {
-        loader.ignore(&file.path, "no footer: it is not complete");
+        loader.ignore(&file.path, "it is incomplete (no footer)");
         let mut defect = no_footer_defect(&file, ", so kraftlens ignores it");
         // Kafka: FeaturesImage is written before all others, so the first data batch has the
         // metadata.version.
@@ -189,7 +191,8 @@ fn fall_back_to_incomplete(
             .iter()
             .any(|entry| entry.is_valid_v2() && !entry.has_flag(BatchEntry::CONTROL));
         if file.last_contained_time.is_some() && !has_data {
-            let kafka = "loads what is there, and 4.x then stops: it has no metadata.version";
+            let kafka = "Kafka would load the partial snapshot. Kafka 4.x would then stop, \
+                         because it has no metadata.version.";
             defect = defect.startup_effect(StartupEffect::FailsInSnapshot, kafka);
         }
         loader.log.defects.push(defect);

@@ -20,8 +20,8 @@ impl Truncation {
     pub(crate) fn describe_deletions(&self) -> String {
         match self.deleted_segment_count {
             0 => String::new(),
-            1 => " and deletes the later segment".to_owned(),
-            n => format!(" and deletes {n} later segments"),
+            1 => " and delete the later segment".to_owned(),
+            n => format!(" and delete {n} later segments"),
         }
     }
 }

@@ -105,7 +105,7 @@ pub(crate) fn tail_defect(
         Tail::Zeros if file.tail_start.0 == 0 => Defect::new(
             Code::ZeroTail,
             location,
-            format!("the file contains only zeros ({bytes}): its data is lost"),
+            format!("the file contains only zeros ({bytes} bytes), so its data is lost"),
         )
         .severity(Severity::Error),
         Tail::Zeros => {
@@ -117,7 +117,7 @@ pub(crate) fn tail_defect(
                 "an older segment"
             };
             let zeros = counted(bytes, "zero byte", "zero bytes");
-            let summary = format!("{subject} ends in {zeros}, as after a crash");
+            let summary = format!("{subject} ends in {zeros}, which is typical after a crash");
             Defect::new(Code::ZeroTail, location, summary)
         }
         Tail::Truncated => truncated_batch_defect(
@@ -132,10 +132,12 @@ pub(crate) fn tail_defect(
     defect.salvageable_batches =
         file.first_salvageable.iter().take(Defect::MAX_SALVAGEABLE_BATCHES).copied().collect();
     Some(if is_last_segment {
-        defect.kafka_behavior("truncates the segment here at start")
+        defect.kafka_behavior("On startup, Kafka would truncate this segment.")
     } else {
         defect
-            .kafka_behavior("truncates the segment here at start and deletes all later segments")
+            .kafka_behavior(
+                "On startup, Kafka would truncate this segment and delete all later ones.",
+            )
             .severity(Severity::Error)
     })
 }
@@ -160,28 +162,26 @@ fn truncated_batch_defect(
         .zip(last_offset_delta.filter(|delta| *delta >= 0))
         .map(|(base, delta)| (base, base.plus(delta.into())));
     let present = match size {
-        Some(size) => format!(
-            "{} of {} bytes are there",
-            rest.len(),
-            rest.len().max(total_length(size) as usize)
-        ),
-        None => counted(rest.len(), "byte of it is there", "bytes of it are there"),
+        Some(size) => {
+            format!("{} of {} bytes", rest.len(), rest.len().max(total_length(size) as usize))
+        }
+        None => counted(rest.len(), "byte", "bytes"),
     };
     let lost = match offsets {
         Some((first, last)) if first == last => format!(", offset {first} is lost"),
-        Some((first, last)) => format!(", offsets {first} to {last} are lost"),
+        Some((first, last)) => format!(", offsets {first}-{last} are lost"),
         None => String::new(),
     };
     let complete = match file.first_salvageable.first().map(|batch| batch.complete_record_count) {
         None => String::new(),
-        Some(1) => format!("; its first record is whole, and {applied}"),
-        Some(n) => format!("; its first {n} records are whole, and {applied}"),
+        Some(1) => format!("; its first record is intact ({applied})"),
+        Some(n) => format!("; its first {n} records are intact ({applied})"),
     };
     let normal = if may_grow { "; this is normal in a copy of a running node" } else { "" };
-    let summary = format!("the last batch is incomplete: {present}{lost}{complete}{normal}");
+    let summary = format!("the last batch is incomplete ({present}){lost}{complete}{normal}");
     let found = base
         .zip(epoch)
-        .map(|(base, epoch)| format!("the beginning of a batch of offset {base}, epoch {epoch}"));
+        .map(|(base, epoch)| format!("the start of a batch at offset {base}, epoch {epoch}"));
     let location = Location { offset: base.or(location.offset), ..location };
     let record_count = count.and_then(|count| u64::try_from(count).ok());
     let lost = DataLoss { record_count, first_and_last_offset: offsets, bytes: None };
@@ -191,26 +191,26 @@ fn truncated_batch_defect(
 /// Reports bytes that are no batch, and the intact batches after them.
 fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason: &str) -> Defect {
     let defect = |summary: String| Defect::new(Code::NotABatch, location.clone(), summary);
-    let in_tail = format!("in the {} bytes up to the end", file.tail_bytes().len());
+    let in_tail = format!("in the remaining {} bytes", file.tail_bytes().len());
     let Some((first, last)) = file.first_salvageable.first().zip(file.first_salvageable.last())
     else {
-        return defect(format!("no batch here ({reason}); nothing can be read {in_tail}"));
+        return defect(format!("no valid batch was found {in_tail} ({reason})"));
     };
     let batches = match file.salvageable_count {
-        1 => format!("a batch with a valid CRC, {applied}, is"),
-        n => format!("{n} batches with a valid CRC, {applied}, are"),
+        1 => format!("a batch with a valid CRC ({applied}) follows"),
+        n => format!("{n} batches with a valid CRC ({applied}) follow"),
     };
     let more =
         if file.salvageable_count > file.first_salvageable.len() as u64 { " and more" } else { "" };
     let next = first.first_and_last_offset.0;
     let end = last.first_and_last_offset.1;
     let found =
-        format!("{batches} at byte {} (offsets {next} to {end}{more}) {in_tail}", first.position);
+        format!("{batches} at byte {} (offsets {next}-{end}{more}) {in_tail}", first.position);
     let Some(expected) = location.offset.filter(|expected| next > *expected) else {
-        return defect(format!("no batch here ({reason}); {found}"));
+        return defect(format!("these bytes are not a batch ({reason}), but {found}"));
     };
     let summary = format!(
-        "offsets {expected} to {} are missing: no batch here ({reason}), but {found}",
+        "offsets {expected}-{} are missing: these bytes are not a batch ({reason}), but {found}",
         next.plus(-1)
     );
     defect(summary).lost(DataLoss::from_offsets(expected..next))

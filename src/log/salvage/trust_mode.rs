@@ -86,17 +86,17 @@ impl Log {
                 },
             ),
             TrustMode::AsKafka => {
-                Some(format!("as Kafka starts: {}", self.describe_kafka_startup()))
+                Some(format!("as Kafka would load it: {}", self.describe_kafka_startup()))
             }
         }
     }
 
     fn describe_kafka_startup(&self) -> String {
         let mut description = match &self.startup_truncation {
-            None => "it leaves the log intact".to_owned(),
+            None => "it would leave the log intact".to_owned(),
             Some(truncation) => {
                 format!(
-                    "it truncates the log at {}{}",
+                    "it would truncate the log at {}{}",
                     truncation.location,
                     truncation.describe_deletions()
                 )
@@ -104,13 +104,14 @@ impl Log {
         };
         let is_ahead = |(code, ..): (Code, _, _)| code == Code::SnapshotAhead;
         if self.defects.counts().any(is_ahead) {
-            description.push_str("; then it drops the log for the snapshot, which is ahead of it");
+            description
+                .push_str("; it would then discard the log, because the snapshot is ahead of it");
         }
         if let Some(snapshot) = self.snapshot()
             && let Some(bad) = self.file_batches(snapshot).find(|batch| !batch.may_be_applied())
         {
             description.push_str(&format!(
-                "; it stops at byte {} of the snapshot and does not come up",
+                "; it would stop at byte {} of the snapshot and fail to start",
                 bad.position()
             ));
         }

@@ -225,14 +225,16 @@ fn read_checked_partition_metadata(
     let file = load_or_report(storage, &path, defects, parse_partition_metadata)?;
     if file.topic_id != METADATA_TOPIC_ID {
         let message = format!(
-            "partition.metadata has the topic id {}, which is not the metadata topic's id",
+            "partition.metadata has topic ID {}, which is not the ID of the metadata topic",
             file.topic_id
         );
         defects.push(
             Defect::new(Code::SideFileMismatch, Location::file(path.as_path()), message)
                 .severity(Severity::Error)
                 .expected_found(METADATA_TOPIC_ID, file.topic_id)
-                .kafka_behavior("refuses to start: the topic id is not the one it expects"),
+                .kafka_behavior(
+                    "Kafka would refuse to start, because it expects a different topic ID.",
+                ),
         );
     }
     Some(file)
@@ -288,7 +290,8 @@ fn load_or_report<T>(
 // Kafka: FileQuorumStateStore, CheckpointFile, PartitionMetadataFile and MetaPropertiesEnsemble all
 // throw.
 fn bad_side_file_defect(path: &Path, message: String) -> Defect {
-    Defect::new(Code::BadSideFile, Location::file(path), message).kafka_behavior("refuses to start")
+    Defect::new(Code::BadSideFile, Location::file(path), message)
+        .kafka_behavior("Kafka would refuse to start.")
 }
 
 /// Validates `bootstrap.checkpoint`, which a node reads at every start regardless of its role and
@@ -297,7 +300,7 @@ fn bad_side_file_defect(path: &Path, message: String) -> Defect {
 // as EOF.
 fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
     if !bytes.is_empty() && bytes.iter().all(|byte| *byte == 0) {
-        return Err("it has nothing but zeros".into());
+        return Err("it contains only zeros".into());
     }
     let mut rest = bytes;
     let mut has_metadata_version = false;
@@ -342,7 +345,7 @@ pub(crate) const EMPTY_FILE_MESSAGE: &str = "it is empty (0 bytes)";
 fn reject_blank(bytes: &[u8]) -> ParseResult<()> {
     match bytes {
         [] => Err(EMPTY_FILE_MESSAGE.into()),
-        _ if bytes.iter().all(|byte| *byte == 0) => Err("it holds only zero bytes".into()),
+        _ if bytes.iter().all(|byte| *byte == 0) => Err("it contains only zero bytes".into()),
         _ => Ok(()),
     }
 }

@@ -14,10 +14,10 @@ fn open_with_flipped_bit(byte: usize, bit: u8) -> Log {
 fn wrong_base_offset_is_one_defect_without_loss() {
     // Offset 2 becomes 3, 0, and 2^40 + 2: the last byte, and one in the middle.
     for (byte, bit, offset, kafka) in [
-        (7, 1, 3, "opens the log"),
-        (7, 2, 0, "opens the log"),
-        (2, 1, (1 << 40) + 2, "refuses to start"),
-        (0, 128, i64::MIN + 2, "refuses to start"),
+        (7, 1, 3, "open the log"),
+        (7, 2, 0, "open the log"),
+        (2, 1, (1 << 40) + 2, "refuse to start"),
+        (0, 128, i64::MIN + 2, "refuse to start"),
     ] {
         let log = open_with_flipped_bit(byte, bit);
         let defect = only_defect(&log);
@@ -50,7 +50,7 @@ fn wrong_epoch_blames_outlier_batch() {
     assert_eq!(defect.code, Code::EpochDecreases);
     assert_eq!(defect.location.offset, Some(Offset(2)));
     assert_eq!(defect.found.as_deref(), Some("5"));
-    assert!(defect.kafka_behavior.unwrap().contains("treats 5"));
+    assert!(defect.kafka_behavior.unwrap().contains("treat 5"));
     // An epoch that spans several batches is considered real.
     let two = [batch(1, 5, &[NO_OP]), batch(2, 5, &[NO_OP]), batch(3, 1, &[NO_OP])];
     let falls = only_defect(&open_segment([batch(0, 1, &[NO_OP]), two.concat()].concat()));

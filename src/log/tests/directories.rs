@@ -28,9 +28,9 @@ fn newest_complete_snapshot_by_epoch_is_used() {
     let mut expected = [
         "being written when the node stopped",
         "it is not named like a segment or snapshot; open it directly",
-        "no footer: it is not complete",
-        "older than the snapshot that is used",
-        "older than the snapshot that is used",
+        "it is incomplete (no footer)",
+        "older than the snapshot in use",
+        "older than the snapshot in use",
         "to be deleted",
         "bootstrap records for the first leader, not cluster state",
     ];
@@ -189,7 +189,7 @@ fn non_metadata_files_are_described() {
         (offsets, "an offset index"),
         (times, "a time index"),
         (topic, "the log of a data topic"),
-        (b"\x89PNG\r\n\x1a\n....".to_vec(), "a PNG picture"),
+        (b"\x89PNG\r\n\x1a\n....".to_vec(), "a PNG image"),
         (b"PK\x03\x04........".to_vec(), "a zip archive without a metadata directory in it"),
         (b"0\n1\n1 0\n".to_vec(), "a leader-epoch-checkpoint file"),
         (b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ\n".to_vec(), "a partition.metadata file"),

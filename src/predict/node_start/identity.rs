@@ -73,11 +73,13 @@ fn check_replaced(node: &Node, cluster: &Cluster) -> Option<Defect> {
     }
 
     let summary = format!(
-        "the files are newer than those in {}, which server.properties names",
+        "these files are newer than those in {}, the directory in server.properties",
         configured.path().display()
     );
     let defect = Defect::new(Code::MisplacedLogDir, Location::file(node.path()), summary);
-    Some(defect.kafka_behavior("starts on the other directory, without what only this one has"))
+    Some(defect.kafka_behavior(
+        "Kafka would start from the other directory, without the data that is only in this one.",
+    ))
 }
 
 /// Finds a log directory that is inside the configured one, as after unpacking a backup there.
@@ -107,7 +109,10 @@ fn check_nesting(node: &Node, cluster: &Cluster) -> Option<Defect> {
         disk.path.display()
     );
     let defect = Defect::new(Code::MisplacedLogDir, Location::file(&*disk.path), summary);
-    Some(defect.startup_effect(StartupEffect::Refuses, "finds no meta.properties, and stops"))
+    Some(defect.startup_effect(
+        StartupEffect::Refuses,
+        "Kafka would find no meta.properties and fail to start.",
+    ))
 }
 
 fn check_formatted(dir: &LogDir) -> Option<Defect> {
@@ -119,10 +124,14 @@ fn check_formatted(dir: &LogDir) -> Option<Defect> {
             let summary = format!("meta.properties cannot be parsed: {reason}");
             let defect = Defect::new(Code::BadSideFile, identity_file(dir), summary)
                 .severity(Severity::Error)
-                .kafka_behavior("treats the log directory as failed, or refuses to start");
+                .kafka_behavior(
+                    "Kafka would mark the log directory as failed, or refuse to start.",
+                );
             // Checked with Kafka 4.4.0: it parses an empty file, and then misses the node id.
             if reason.contains(EMPTY_FILE_MESSAGE) {
-                return Some(defect.startup_effect(StartupEffect::Refuses, "refuses to start"));
+                return Some(
+                    defect.startup_effect(StartupEffect::Refuses, "Kafka would refuse to start."),
+                );
             }
             Some(defect)
         }
@@ -132,11 +141,12 @@ fn check_formatted(dir: &LogDir) -> Option<Defect> {
 fn unformatted(dir: &LogDir) -> Defect {
     let fault = if dir.exists { "has no meta.properties" } else { "does not exist" };
     let kafka = if !dir.exists {
-        "refuses to start; if a file is in its place, it keeps that disk's replicas offline"
+        "Kafka would refuse to start. If there is a file at that path, it would keep the \
+         directory's replicas offline instead."
     } else if dir.is_empty() {
-        "refuses to start until every log directory is formatted"
+        "Kafka would refuse to start until every log directory is formatted."
     } else {
-        "refuses to start"
+        "Kafka would refuse to start."
     };
     let summary = format!("log directory {} {fault}", dir.path.display());
     Defect::new(Code::NoMetaProperties, Location::file(&*dir.path), summary)
@@ -148,12 +158,12 @@ fn check_directory_id<'a>(dir: &'a LogDir, seen: &mut HashMap<Uuid, &'a LogDir>)
     if id.is_reserved() {
         let summary = format!("log directory {} has a reserved directory.id", dir.path.display());
         let found = format!("directory.id {id}");
-        return Some(mismatch(dir, summary).expected_found("a random id", found));
+        return Some(mismatch(dir, summary).expected_found("a random ID", found));
     }
 
     let other = seen.insert(id, dir)?;
     let summary =
-        format!("two log directories have the directory.id {id}: one began as a copy of the other");
+        format!("two log directories share directory.id {id}, so one was copied from the other");
     Some(mismatch(dir, summary).conflicts_with(identity_file(other), "the same directory.id"))
 }
 
@@ -168,8 +178,10 @@ fn check_cluster_id(dir: &LogDir, expected: &str) -> Option<Defect> {
 }
 
 fn mismatch(dir: &LogDir, summary: String) -> Defect {
-    Defect::new(Code::IdentityMismatch, identity_file(dir), summary)
-        .startup_effect(StartupEffect::Refuses, "refuses to start with these log directories")
+    Defect::new(Code::IdentityMismatch, identity_file(dir), summary).startup_effect(
+        StartupEffect::Refuses,
+        "Kafka would refuse to start with these log directories.",
+    )
 }
 
 fn identity_file(dir: &LogDir) -> Location {

@@ -91,7 +91,7 @@ fn check_partition_dir(
         // leftover one.
         TopicIdFile::BrokenLink if dir.suffix.is_none() => {
             disk.checkpoints.get(dir.topic(), dir.partition).reached()?;
-            let summary = format!("{name} is a link that leads to no directory");
+            let summary = format!("{name} is a symlink that does not point to a directory");
             Some(disk_failure(Code::MissingReplica, disk.path.join(name), summary))
         }
         _ if classification.class == DirClass::Duplicate => {
@@ -105,11 +105,11 @@ fn check_partition_dir(
 fn refusal(code: Code, path: PathBuf, summary: String) -> Defect {
     Defect::new(code, Location::file(path), summary)
         .severity(Severity::Error)
-        .startup_effect(StartupEffect::Refuses, "refuses to start while it is there")
+        .startup_effect(StartupEffect::Refuses, "Kafka would refuse to start while it is there.")
 }
 
 fn disk_failure(code: Code, path: PathBuf, summary: String) -> Defect {
-    Defect::new(code, Location::file(path), summary)
-        .severity(Severity::Error)
-        .kafka_behavior("treats the log directory as failed, which can stop the broker")
+    Defect::new(code, Location::file(path), summary).severity(Severity::Error).kafka_behavior(
+        "Kafka would mark the log directory as failed, which could stop the broker.",
+    )
 }

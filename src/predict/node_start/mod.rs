@@ -171,7 +171,7 @@ impl NodeStart {
                 Truncates | SwapsSegment | DropsLog | StartsEmpty | LoadsPartialSnapshot
             );
             if !continues && !event.code.depends_on_release() {
-                let summary = format!("Kafka {}", event.description);
+                let summary = event.description.trim_end_matches('.');
                 let defect = Defect::new(event.code, event.location, summary);
                 self.set_failed(StartCondition::MetadataLog, defect);
             }
@@ -210,10 +210,8 @@ fn check_free_space(dir: &LogDir) -> Option<Defect> {
     let lacking = if volume.lacks_bytes() { "space" } else { "inodes" };
     let summary = format!("the file system of {} has no free {lacking}", dir.path.display());
     let defect = Defect::new(Code::DiskFull, Location::file(&*dir.path), summary);
-    Some(
-        defect.startup_effect(
-            StartupEffect::Refuses,
-            "cannot start on it; no record is damaged by that",
-        ),
-    )
+    Some(defect.startup_effect(
+        StartupEffect::Refuses,
+        "Kafka would fail to start. This does not damage any records.",
+    ))
 }

@@ -15,10 +15,14 @@ pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
     let mut disks = node.log_dirs.iter().map(|dir| wrong_owner_in_log_dir(node, dir, user));
     let first = wrong_owner_in_metadata_dir(node, user).or(disks.next().flatten());
     let refusal = first.map(|found| {
-        let kafka = format!("refuses to start as user {}; no byte is damaged", user.uid);
+        let kafka =
+            format!("Kafka would refuse to start as user {}. No data is damaged.", user.uid);
         to_defect(found).startup_effect(StartupEffect::Refuses, kafka)
     });
-    let kafka = format!("takes the log directory offline as user {}; no byte is damaged", user.uid);
+    let kafka = format!(
+        "Running as user {}, Kafka would take the log directory offline. No data is damaged.",
+        user.uid
+    );
     refusal
         .into_iter()
         .chain(disks.flatten().map(|found| to_defect(found).kafka_behavior(&kafka)))
@@ -107,8 +111,13 @@ fn find_wrong_mode(dir: &LogDir, uid: u32) -> Option<Defect> {
     });
     let (path, mode) = denied.min()?;
 
-    let summary =
-        format!("{} has mode {mode:04o}, which denies its owner what Kafka needs", path.display());
-    let kafka = format!("cannot use the log directory as user {uid}; no byte is damaged");
+    let summary = format!(
+        "{} has mode {mode:04o}, which denies its owner the access that Kafka needs",
+        path.display()
+    );
+    let kafka = format!(
+        "Running as user {uid}, Kafka would not be able to use the log directory. No data is \
+         damaged."
+    );
     Some(Defect::new(Code::WrongMode, Location::file(path), summary).kafka_behavior(&kafka))
 }

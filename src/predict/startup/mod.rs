@@ -35,8 +35,12 @@ pub struct StartupEvent {
     /// Where it happens.
     #[serde(skip)]
     pub location: Location,
-    /// Completes the sentence "Kafka ...".
+    /// What Kafka would do, in one or more complete sentences.
     pub description: String,
+    /// A shorter description without the location and the lost offsets, for a problem that shows
+    /// those itself.
+    #[serde(skip)]
+    pub local_description: Option<String>,
     /// The records that it loses.
     #[serde(skip)]
     pub lost: Option<DataLoss>,
@@ -49,7 +53,7 @@ impl StartupEvent {
         location: Location,
         description: String,
     ) -> Self {
-        Self { effect, code, location, description, lost: None }
+        Self { effect, code, location, description, local_description: None, lost: None }
     }
 
     fn from_defect(effect: StartupEffect, defect: &Defect, description: impl Into<String>) -> Self {
@@ -162,7 +166,13 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     }
     let refusals = defects.stored().iter().filter(|defect| prevents_start(log, defect));
     let mut events: Vec<_> = refusals
-        .map(|defect| StartupEvent::from_defect(StartupEffect::Refuses, defect, "refuses to start"))
+        .map(|defect| {
+            StartupEvent::from_defect(
+                StartupEffect::Refuses,
+                defect,
+                "Kafka would refuse to start.",
+            )
+        })
         .collect();
     for effect in [StartupEffect::Hangs, StartupEffect::SwapsSegment] {
         events.extend(
@@ -204,10 +214,11 @@ fn predict_empty_start(log: &Log, defects: &Defects) -> Option<StartupEvent> {
         Some(snapshot) => {
             let end = snapshot.kind.snapshot_end()?;
             format!(
-                "silently begins an empty log at offset {end}; what came after the snapshot is lost"
+                "Kafka would silently begin an empty log at offset {end}. Everything after the \
+                 snapshot would be lost."
             )
         }
-        None => "silently starts an empty cluster".to_owned(),
+        None => "Kafka would silently start an empty cluster.".to_owned(),
     };
     let event = StartupEvent::from_defect(StartupEffect::StartsEmpty, missing, description);
     Some(StartupEvent { lost: missing.lost.clone(), ..event })
@@ -246,32 +257,41 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let leaves_nothing =
         position == Position(0) && log.snapshot().is_none() && log.segments().len() == 1;
     let loss = match lost.as_ref().and_then(|lost| lost.first_and_last_offset) {
-        Some((first, last)) if first == last => format!(": offset {first} is lost"),
-        Some((first, last)) => format!(": offsets {first} to {last} are lost"),
-        None if leaves_nothing => ": the log is then empty, as on a new node".to_owned(),
-        None => ", and loses no whole batch".to_owned(),
+        Some((first, last)) if first == last => format!("Offset {first} would be lost."),
+        Some((first, last)) => format!("Offsets {first}-{last} would be lost."),
+        None if leaves_nothing => "The log would then be empty, as on a new node.".to_owned(),
+        None => "No complete batch would be lost.".to_owned(),
     };
     // Kafka: LogLoader recovers a segment that has no index separately, before it recovers the
     // whole log.
     let index = location.file.as_ref().map(|file| file.with_extension("index"));
     let index =
         index.filter(|index| truncation.deleted_segment_count > 0 && !log.storage().is_file(index));
-    let consequence = match index {
+    let later_segments = match &index {
         Some(index) => format!(
-            ", and keeps the later segments because {} is missing: the log then has a gap",
-            file_name(&index)
+            " but keep the later segments, because {} is missing. That would leave a gap in the \
+             log",
+            file_name(index)
         ),
-        None => format!("{}{loss}", truncation.describe_deletions()),
+        None => truncation.describe_deletions(),
     };
     let name = location.file.as_deref().map(file_name).unwrap_or_default();
-    let description = format!("truncates {name} at byte {position}{consequence}");
+    let mut description =
+        format!("On startup, Kafka would truncate {name} at byte {position}{later_segments}.");
+    let mut local = format!("On startup, Kafka would truncate this segment{later_segments}.");
+    if index.is_none() {
+        description = format!("{description} {loss}");
+        if lost.as_ref().is_none_or(|lost| lost.first_and_last_offset.is_none()) {
+            local = format!("{local} {loss}");
+        }
+    }
     let event = StartupEvent::new(
         StartupEffect::Truncates,
         Code::CrcMismatch,
         location.clone(),
         description,
     );
-    Some(StartupEvent { lost, ..event })
+    Some(StartupEvent { lost, local_description: Some(local), ..event })
 }
 
 /// The offset range, end exclusive, of the batches found only by scanning damaged bytes.
@@ -307,9 +327,11 @@ fn dropped_log_event(log: &Log, end: Offset, snapshot: &Path) -> StartupEvent {
     let location = Location::file(snapshot);
     let name = file_name(snapshot);
     let description = format!(
-        "deletes the whole log and begins it again at offset {end}: {name} is ahead of what is left"
+        "On startup, Kafka would delete the entire log and restart it at offset {end}, because \
+         {name} is ahead of what is left."
     );
     StartupEvent {
+        local_description: None,
         effect: StartupEffect::DropsLog,
         code: Code::SnapshotAhead,
         location,
@@ -337,7 +359,7 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
         StartupEvent::from_defect(
             StartupEffect::FailsInSnapshot,
             defect,
-            format!("stops while it loads {file}"),
+            format!("Kafka would fail while loading {file}."),
         )
     };
     if let Some(defect) =
@@ -358,14 +380,17 @@ fn predict_snapshot_load(log: &Log, path: &Arc<Path>, defects: &Defects) -> Opti
             part.kafka_behavior.clone().unwrap_or_default(),
         )
     } else if part.code == EmptySnapshot {
-        loads(format!("silently loads {file} as an empty state"))
+        loads(format!("Kafka would silently load {file} as an empty state."))
     } else {
         let count = |log: Log| State::read(Arc::new(log)).image().topics().len();
         let counts = log.reopen_as_kafka().ok().map(|loaded| (count(loaded), count(log.clone())));
         let topics = counts
             .filter(|(loaded, all)| loaded < all)
-            .map(|(loaded, all)| format!(": {loaded} of {all} topics"));
-        loads(format!("silently loads what is there of {file}{}", topics.unwrap_or_default()))
+            .map(|(loaded, all)| format!(" ({loaded} of {all} topics)"));
+        loads(format!(
+            "Kafka would silently load only part of {file}{}.",
+            topics.unwrap_or_default()
+        ))
     };
     Some(StartupEvent { lost: part.lost.clone(), ..event })
 }
@@ -415,24 +440,26 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     };
     let mut events = Vec::new();
     if let Some(defect) = all().filter(stops_reader).min_by_key(|defect| defect.location.offset) {
-        let description =
-            format!("stops reading at {}: no node starts on this log", describe_offset(defect));
+        let description = format!(
+            "Kafka would stop reading at {}, so no node can start with this log.",
+            describe_offset(defect)
+        );
         events.push(StartupEvent::from_defect(StartupEffect::FailsAtBatch, defect, description));
     }
     if let Some(defect) = all().find(|defect| defect.code == Code::NoMetadataVersion) {
         events.push(StartupEvent::from_defect(
             StartupEffect::FailsAtRecord,
             defect,
-            "stops as a controller of 4.x",
+            "A 4.x controller would fail to start.",
         ));
     }
     for defect in all() {
         let is_open = defect.code == Code::OpenTransaction && defect.severity == Severity::Error;
         let description =
             if defect.startup_effect == Some(StartupEffect::FailsAfterLoading) && !drops_log {
-                "resigns whenever it becomes the active controller"
+                "The controller would resign every time it becomes active."
             } else if defect.code == Code::UnrepresentableState || is_open {
-                "stops as a controller after loading the log"
+                "A controller would stop after loading the log."
             } else {
                 continue;
             };
@@ -448,9 +475,12 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     if let Some(defect) = all().find(is_by_release) {
         let place = describe_offset(defect);
         let description = if defect.code == Code::DraftVersion {
-            format!("must know the draft format at {place}, like the build that wrote it")
+            format!(
+                "Kafka would stop at {place} unless it knows the draft format, like the build \
+                 that wrote it."
+            )
         } else {
-            format!("stops as a controller at {place} unless its release supports it")
+            format!("A controller would stop at {place} unless its release supports that record.")
         };
         events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, description));
     }
@@ -458,11 +488,12 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
         .find(|p| p.loads_if_record_skipped.is_some() && !is_by_release(p) && !is_undecodable(p))
     {
         let rest = if defect.loads_if_record_skipped == Some(true) {
-            "the rest would load"
+            "The rest of the log would load"
         } else {
-            "the rest does not load either"
+            "The rest of the log would not load either"
         };
-        let description = format!("stops as a controller at {}; {rest}", describe_offset(defect));
+        let description =
+            format!("A controller would stop at {}. {rest}.", describe_offset(defect));
         events.push(StartupEvent::from_defect(StartupEffect::FailsAtRecord, defect, description));
     }
     events

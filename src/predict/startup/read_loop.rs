@@ -28,8 +28,8 @@ pub(super) fn find_read_loop(log: &Log) -> Option<StartupEvent> {
         let reread = log.file_batches(file).find(|batch| batch.header.next_offset() > next_read)?;
         let name = file_name(&file.path);
         let description = format!(
-            "reads the end of {name} in a loop, and does not come up: its last batch ends at \
-             offset {}, and the one at byte {} at {}",
+            "Kafka would read the end of {name} in a loop and never finish starting. Its last \
+             batch ends at offset {}, but the one at byte {} ends at {}.",
             next_read.plus(-1),
             reread.position(),
             reread.header.last_offset(),

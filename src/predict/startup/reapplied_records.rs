@@ -68,8 +68,8 @@ pub(super) fn find_reapply_failure(log: &Log) -> Option<StartupEvent> {
         }
         let name = type_name(api_key);
         let description = format!(
-            "stops as a controller at offset {}: it applies offsets {} to {} again, and a {name} \
-             cannot apply twice",
+            "A controller would stop at offset {}. It would replay offsets {}-{}, and a {name} \
+             cannot be applied twice.",
             record.offset,
             batch.header.base_offset,
             end.plus(-1),

@@ -69,7 +69,7 @@ fn first_obstacle(diagnosis: &Diagnosis) -> Option<String> {
             return Some(obstacle.defect.summary.clone());
         }
         if let Some(event) = start.metadata.events.first() {
-            return Some(format!("it {}", event.description));
+            return Some(event.description.trim_end_matches('.').to_owned());
         }
     }
     None

@@ -132,7 +132,7 @@ impl<R: BufRead> TarInput for &mut Decompressor<R> {
         while fill(&mut rest, &mut block)? == block.len() {
             if is_header(&block) {
                 return Err(io::Error::other(
-                    "a second archive is appended to it; give each as a file of its own",
+                    "a second archive is appended to it; pass each one as a separate file",
                 ));
             }
         }

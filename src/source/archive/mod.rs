@@ -273,8 +273,8 @@ impl Archive {
             return Ok(());
         }
         Err(io::Error::other(format!(
-            "it unpacks to more than {:#}, which is out of proportion to its size; if you trust \
-             it, allow more with --max-unpacked SIZE",
+            "it unpacks to more than {:#}, which is suspicious for its size; if you trust it, \
+             raise the limit with --max-unpacked SIZE",
             ByteSize(self.max_unpacked_bytes)
         )))
     }
@@ -441,8 +441,9 @@ impl Archive {
         for (name, member) in self.descendants(relative, relative) {
             if member.duplicate_count > 0 {
                 let count = member.duplicate_count.saturating_add(1);
-                let message =
-                    format!("the archive has {count} members of this name; the last is read");
+                let message = format!(
+                    "the archive has {count} members with this name; only the last one was read"
+                );
                 let location = Location::file(self.path.join(name));
                 let defect = Defect::new(Code::BadArchive, location, message);
                 defects.push(defect.severity(Severity::Warning));

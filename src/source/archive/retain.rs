@@ -68,7 +68,7 @@ impl Archive {
         const MAX_HEAP_COPY_BYTES: usize = 16 << 10;
         let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
         let buffer =
-            GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit into memory")?;
+            GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit in memory")?;
         let mut decision = RetainDecision::Undecided;
         let mut next_check = FIRST_CLASSIFY_BYTES;
         let mut rejection = None;

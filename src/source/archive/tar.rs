@@ -301,7 +301,7 @@ impl<S: TarInput> TarReader<S> {
                 Some((1, 0)) => self.read_pax_sparse_map(extended.sparse_size, &mut entry)?,
                 Some((major, minor)) => {
                     let message = format!(
-                        "a sparse file in the form {major}.{minor}, which is not read: pack it \
+                        "sparse format {major}.{minor} is not supported; create the archive \
                          without --sparse"
                     );
                     entry.kind = TarEntryKind::Unreadable(message);

@@ -50,12 +50,13 @@ pub(super) fn for_each_entry(
         let data = if header.flags().is_encrypted() {
             Err("it is encrypted".to_owned())
         } else if header.mode().is_symlink() {
-            Err("it is a link, and those in a zip are not followed".to_owned())
+            Err("it is a symlink, and symlinks in a zip are not followed".to_owned())
         } else if method != CompressionMethod::STORE && method != CompressionMethod::DEFLATE {
             let name = method.name().unwrap_or("unknown");
             let number = method.as_u16();
             Err(format!(
-                "it is compressed by method {number} ({name}); stored and deflated members are read"
+                "it uses compression method {number} ({name}); only stored and deflated members \
+                 are supported"
             ))
         } else {
             match zip.get_entry(header.wayfinder()) {
@@ -114,7 +115,7 @@ impl DataLocation {
         // Deflate expands at most about a thousandfold, so do not preallocate for a larger declared
         // size.
         if reserve <= stored.len().saturating_mul(1100) && out.try_reserve_exact(reserve).is_err() {
-            return (out, Some("it does not fit into memory".to_owned()));
+            return (out, Some("it does not fit in memory".to_owned()));
         }
         let mut decoder = DeflateDecoder::new(stored);
         let read = decoder.by_ref().take(max_size).read_to_end(&mut out);

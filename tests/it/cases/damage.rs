@@ -22,7 +22,7 @@ fn flipped_bit_loses_one_batch() {
         case.context("offsets")
     );
     assert!(
-        fault.kafka_behavior.as_deref().unwrap().contains("truncates"),
+        fault.kafka_behavior.as_deref().unwrap().contains("would truncate"),
         "{}",
         case.context("Kafka")
     );

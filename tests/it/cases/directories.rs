@@ -202,7 +202,7 @@ fn dir_is_snapshot_plus_later_log() {
             .map(|p| (p.path.file_name().unwrap().to_str().unwrap(), p.reason.as_str()))
             .collect();
         let older =
-            ("00000000000000000008-0000000001.checkpoint", "older than the snapshot that is used");
+            ("00000000000000000008-0000000001.checkpoint", "older than the snapshot in use");
         assert_eq!(ignored, [older], "{}", case.context("ignored snapshot"));
         assert_eq!(
             case.log.first_applied_offset(),
@@ -243,10 +243,7 @@ fn dir_is_snapshot_plus_later_log() {
         let cluster = case.field("/files/meta.properties", "clusterId");
         assert_eq!(cluster, "XuKV9HAAQNGKQ3zEPwcnPw", "{}", case.context("cluster"));
         case.assert_info_codes(&[]);
-        case.assert_info_shows(&[
-            "up to offset 20, epoch 2",
-            "older than the snapshot that is used",
-        ]);
+        case.assert_info_shows(&["up to offset 20, epoch 2", "older than the snapshot in use"]);
     }
 }
 
@@ -349,7 +346,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
     );
     let kafka = b.problems(Severity::Error)[0].kafka_behavior.as_deref().unwrap();
     assert!(
-        contains_all(kafka, &["ignores", "refuses to start"]),
+        contains_all(kafka, &["would ignore", "refuse to start"]),
         "{}",
         b.context("what Kafka does")
     );
@@ -369,7 +366,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
 
     let d = Case::open_log("segments/log-starts-above-zero/d");
     let ahead = d.sole_problem(Code::SnapshotAhead, Severity::Info);
-    assert!(ahead.summary.contains("120 to 139"), "{}", d.context("only in the snapshot"));
+    assert!(ahead.summary.contains("120-139"), "{}", d.context("only in the snapshot"));
     assert!(
         ahead.kafka_behavior.as_deref().unwrap().contains(" 140"),
         "{}",
@@ -389,11 +386,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
 fn snapshot_inside_batch_applies_only_later_records() {
     let case = Case::open_log("snapshots/ends-inside-a-batch");
     let inside = case.sole_problem(Code::SnapshotInsideBatch, Severity::Info);
-    assert!(
-        contains_all(&inside.summary, &["105", "100 to 109"]),
-        "{}",
-        case.context("which batch")
-    );
+    assert!(contains_all(&inside.summary, &["105", "100-109"]), "{}", case.context("which batch"));
     assert_eq!(case.batch_position(inside), 171, "{}", case.context("its position"));
     let p = case.state.image().provenance();
     assert_eq!(p.offset, Offset(110), "{}", case.context("state as of"));

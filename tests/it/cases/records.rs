@@ -24,7 +24,7 @@ fn change_with_wrong_broker_epoch_is_not_applied() {
     assert_eq!(facts["time"], "2026-01-01T00:00:07Z", "{}", case.context("its time"));
     assert_eq!(conflict.loads_if_record_skipped, Some(true), "{}", case.context("the rest loads"));
     assert!(
-        conflict.kafka_behavior.as_deref().unwrap().contains("controller stops"),
+        conflict.kafka_behavior.as_deref().unwrap().contains("controller would stop"),
         "{}",
         case.context("Kafka")
     );

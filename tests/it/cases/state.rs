@@ -24,7 +24,7 @@ fn duplicate_topic_name_keeps_both_ids() {
     let (first, _) = case.log.find_at_location(other).unwrap();
     assert_eq!(first.position().0, 1050, "{}", case.context("position of the first"));
     assert!(
-        duplicate.kafka_behavior.as_deref().unwrap().contains("controller stops"),
+        duplicate.kafka_behavior.as_deref().unwrap().contains("controller would stop"),
         "{}",
         case.context("Kafka")
     );

@@ -72,7 +72,7 @@ fn full_disk_names_its_topics_and_their_retention() {
     let problem = find(&answer, "disk-full").unwrap();
     assert!(has_facts(fact(problem, "topic events"), &["retention.ms=-1", "no other"]));
     assert!(!fact(problem, "topic orders").contains("no other"));
-    assert!(fact(problem, "the metadata").starts_with("3.8 KiB"), "it has 3893 bytes");
+    assert!(fact(problem, "the metadata").contains(" 3.8 KiB"), "it has 3893 bytes");
 
     // The free space around a copy says nothing about the node.
     let copy = assess_path(&case("disks/no-free-byte/data"));
@@ -137,9 +137,9 @@ fn retention_is_no_advice_if_other_files_fill_the_disk() {
     let used_bytes = used_bytes + (7 << 20);
     let answer = assess_on_volume(&data, Volume { used_bytes, ..Volume::default() });
     let problem = find(&answer, "disk-full").unwrap();
-    assert_eq!(fact(problem, "file java_pid1.hprof"), "2.0 MiB");
-    assert!(fact(problem, "leftover files").starts_with("1.0 MiB"));
-    assert!(fact(problem, "the rest").starts_with("4.0 MiB"));
+    assert!(fact(problem, "file java_pid1.hprof").contains(" 2.0 MiB"));
+    assert!(fact(problem, "leftover files").contains(" 1.0 MiB"));
+    assert!(fact(problem, "the rest").contains(" 4.0 MiB"));
     assert!(problem.fixes.iter().all(|fix| !fix.action.contains("retention")));
 
     let list =

@@ -129,7 +129,7 @@ fn unreadable_older_snapshot_is_info() {
     assert_eq!(after.err, before.err);
     // `verify` reports that it could not check the snapshot.
     let verified = unwrap_lines(&run_unprivileged(&["verify", "-v", arg(&node)]).out);
-    let message = format!("{older} is not read: permission denied");
+    let message = format!("cannot read {older}: permission denied");
     assert!(verified.contains(&message), "{verified}");
 }
 
@@ -150,7 +150,7 @@ fn denied_files_do_not_block_kafka_start() {
         assert!(all.contains("permission denied"), "{command:?}: {all}");
     }
     let info = unwrap_lines(&run_unprivileged(&["info", "-v", arg(&node)]).out);
-    for message in ["meta.properties is not read: permission denied", "quorum-state is not read"] {
+    for message in ["cannot read meta.properties: permission denied", "cannot read quorum-state"] {
         assert!(info.contains(message), "{message}: {info}");
     }
 }

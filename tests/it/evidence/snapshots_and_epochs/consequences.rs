@@ -62,7 +62,7 @@ fn symptoms_of_skipped_batch_point_to_it() {
     // partition.
     assert_eq!(symptom.loads_if_record_skipped, None);
     let message = symptom.kafka_behavior.as_deref().unwrap();
-    assert!(message.contains("never reaches"), "{message}");
+    assert!(message.contains("never reach"), "{message}");
     let effects = report.effects();
     assert_eq!(effects, [StartupEffect::Truncates]);
 }
@@ -79,7 +79,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::OffsetGap), (WARNING, Code::UnknownTopic)]);
     let (_, why) = find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap();
-    assert!(why.contains("of offset 2"), "{why}");
+    assert!(why.contains("at offset 2"), "{why}");
 
     // The TopicRecord has an unknown version.
     let mut later = topic("orders", 7);
@@ -264,7 +264,7 @@ fn truncation_deletes_later_segments() {
         damaged.segment = bytes;
         let (offsets, message) = lost(&damaged.report());
         assert_eq!(offsets, Some(lost_offsets), "{message}");
-        assert!(has_facts(&message, &["keeps", "later"]), "{message}");
+        assert!(has_facts(&message, &["keep", "later"]), "{message}");
         assert!(has_facts(&message, &["00000000000000000000.index"]), "{message}");
     }
     damaged.write_file("00000000000000000000.index", "");
@@ -305,6 +305,6 @@ fn recreated_topic_loses_its_partitions() {
             .split(|c: char| !c.is_alphabetic())
             .filter(|word| ["orders", "audit"].contains(word));
         assert_eq!(named.collect::<Vec<_>>(), topics, "{}", problem.summary);
-        assert!(problem.summary.contains("1 partition "), "{}", problem.summary);
+        assert!(problem.summary.ends_with(" 1 partition"), "{}", problem.summary);
     }
 }

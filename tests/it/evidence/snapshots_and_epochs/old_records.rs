@@ -121,7 +121,7 @@ fn frames_of_2_8_among_others_are_reported() {
     let later = [2, 2, 0, 0];
     check_record(&later, &[(Severity::Error, Code::BadValueFrame)]);
     let description = check_record(&[], &[(Severity::Error, Code::BadValueFrame)]);
-    assert!(description.contains("a record without a value"), "{description}");
+    assert!(description.contains("a record has no value"), "{description}");
 }
 
 /// The schema has version 1 since 3.9, but no release writes it.

@@ -292,12 +292,12 @@ fn truncated_bad_record_does_not_stop_node() {
 fn truncation_deletes_later_segments_only_with_an_index() {
     let damage = |node: &Node| node.write(SEGMENTS[1], "1\n0\n1 0\n");
     let report = expect(damage, &[StartupEffect::Truncates], 5);
-    assert!(!report.at_start[0].description.contains("deletes"));
+    assert!(!report.at_start[0].description.contains("delete"));
 
     let with_index = |node: &Node| {
         damage(node);
         node.write("00000000000000000002.index", "");
     };
     let report = expect(with_index, &[StartupEffect::Truncates, StartupEffect::DropsLog], 5);
-    assert!(report.at_start[0].description.contains("deletes"));
+    assert!(report.at_start[0].description.contains("delete"));
 }
