@@ -47,7 +47,7 @@ fn flipped_bit_loses_one_batch() {
 
 #[test]
 fn zero_tail_loses_no_records() {
-    for (part, bytes) in [("a", 4096), ("b", 10)] {
+    for (part, bytes, shown) in [("a", 4096, "4,096"), ("b", 10, "10")] {
         let case = Case::open_log(&format!("segments/zero-tail/{part}"));
         let tail = case.sole_problem(Code::ZeroTail, Severity::Warning);
         assert_eq!(tail.location.position, Some(Position(1332)), "{}", case.context("position"));
@@ -57,7 +57,7 @@ fn zero_tail_loses_no_records() {
         case.assert_topics(&["audit", "orders", "payments", "refunds"]);
         let partitions = case.state.image().topics().partition_count();
         assert_eq!(partitions, 7, "{}", case.context("partitions"));
-        case.assert_info_shows(&[&format!("{bytes} zero bytes"), "byte 1332"]);
+        case.assert_info_shows(&[&format!("{shown} zero bytes"), "byte 1332"]);
     }
 }
 

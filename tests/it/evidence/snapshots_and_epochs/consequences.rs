@@ -269,7 +269,7 @@ fn truncation_deletes_later_segments() {
     }
     damaged.write_file("00000000000000000000.index", "");
     let (_, message) = lost(&damaged.report());
-    assert!(has_facts(&message, &["deletes", "later"]), "{message}");
+    assert!(has_facts(&message, &["delete", "later"]), "{message}");
 }
 
 /// Intact batches that can only be found by scanning past the damage are truncated too.
