@@ -1,17 +1,17 @@
-//! Reads the metadata of an Apache Kafka cluster (KRaft) from disk, offline and without changing a
-//! file.
+//! Reads Apache Kafka's KRaft metadata straight from disk, with no running cluster and without
+//! changing any files.
 //!
 //! A [`Log`] is one node's `__cluster_metadata-0` directory: snapshots and segments. Replaying it
-//! gives a [`State`], whose [`Image`] is what Kafka calls the `MetadataImage`. To judge a cluster,
-//! [`collect`] finds all its nodes, [`diagnose`] says what is wrong, and [`plan`] says what to do.
+//! gives a [`State`], whose [`Image`] is what Kafka calls the `MetadataImage`. To audit a cluster,
+//! [`collect`] finds its nodes, [`diagnose`] finds its problems, and [`plan`] lists what to do.
 //!
 //! The examples run on the demo cluster in `sample-snapshots`. Use `default-features = false` to
 //! leave out the command line and the browser.
 //!
 //! # Opening
 //!
-//! Opening fails only if there is nothing to read. Damage is no [`Error`]: it is recorded as a
-//! [`Defect`], with its file, byte and offset, and reading continues.
+//! Opening fails only if there is nothing to read. Damage is not an [`Error`]. It is recorded as
+//! a [`Defect`], with its file, byte position and offset, and reading continues.
 //!
 //! ```
 //! use kraftlens::{Log, LogOptions, State};
@@ -45,8 +45,8 @@
 //!
 //! # Diffing
 //!
-//! [`LogOptions::at`] gives an earlier state. [`diff`] streams the differences, so their number
-//! costs no memory.
+//! [`LogOptions::at`] gives an earlier state. [`diff`] streams the differences, so memory use does
+//! not grow with their number.
 //!
 //! ```
 //! use kraftlens::{DiffAction, Kind, Log, LogOptions, Moment, Selection, State, Timestamp, diff};
@@ -73,8 +73,8 @@
 //!
 //! # Diagnosing
 //!
-//! Pass the directories or archives of all nodes together: some problems, such as a split brain,
-//! show only between them. Match on a problem's [`Code`], never on its text.
+//! Pass the directories or archives of all nodes together, because some problems, such as a split
+//! brain, only show up across nodes. Match on a problem's [`Code`], never on its text.
 //!
 //! ```
 //! use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
@@ -92,8 +92,8 @@
 //!
 //! # Planning
 //!
-//! A [`Plan`] is a list of typed steps. It has been simulated on the files, and states what it
-//! loses. [`assess`] does both this and the diagnosis, as the commands do.
+//! A [`Plan`] is a list of typed steps. It has been simulated on the files, and reports what it
+//! would lose. [`assess`] runs both the diagnosis and the planning, as the commands do.
 //!
 //! ```
 //! use kraftlens::{Safety, plan};

@@ -1,4 +1,5 @@
-//! What every other module needs: ids, byte cursors, text, errors and problems.
+//! Foundations that every other module uses: IDs, byte cursors, text formatting, errors and
+//! problems.
 
 pub mod bytes;
 pub mod error;

@@ -1,7 +1,7 @@
-//! The command line.
+//! The command-line interface.
 //!
-//! Each command has a file with its arguments (their doc comments are the help) and a function that
-//! writes to a `Console`. Only `exit_status` decides the exit status.
+//! Each command has a file with its arguments, whose doc comments are the help text, and a function
+//! that writes to a `Console`. The exit status is decided only in `exit_status`.
 
 pub(crate) mod args;
 pub mod commands;

@@ -1,7 +1,7 @@
-//! What is wrong with a cluster: every problem of every node, under its cause, ranked once.
+//! Finds the problems in a cluster, groups them by root cause, and ranks them.
 //!
-//! `info`, `audit`, `verify` and the browser all call [`diagnose`], and only select from
-//! its result.
+//! `info`, `audit`, `verify` and the browser all call [`diagnose`] and only filter its result, so
+//! they cannot contradict each other.
 
 mod all_disks;
 mod backup;

@@ -1,6 +1,6 @@
 //! Compares two states, object by object and field by field.
 //!
-//! Equal objects need only a byte comparison, so comparing two large, similar snapshots is faster
+//! Unchanged objects need only a byte comparison, so diffing two large, similar snapshots is faster
 //! than reading them.
 
 mod comparison;

@@ -1,9 +1,8 @@
-//! What is on the disks: every node in the given paths, grouped into clusters, and how their logs
-//! relate.
+//! Finds every node under the given paths, groups the nodes into clusters, and compares their logs.
 //!
-//! This is the first stage of a diagnosis. It states facts and gives no advice. The result depends
-//! only on the files that are found, not on whether they arrive as one directory, as several paths
-//! or in an archive.
+//! This is the first stage of a diagnosis. It collects facts and gives no advice. The result
+//! depends only on which files are found, not on whether they come as one directory, several paths
+//! or an archive.
 
 mod bundle_manifest;
 mod cluster_membership;

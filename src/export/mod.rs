@@ -1,4 +1,4 @@
-//! Files for other people and other tools.
+//! Writes files for other people and tools, such as bundles and Parquet tables.
 
 pub mod bundle;
 mod output_file;

@@ -1,10 +1,10 @@
-//! What happened, from one pass over the log: to the cluster ([`ClusterHistory`], events and
-//! intervals), or to selected objects record by record ([`ObjectHistory`]).
+//! Reconstructs what happened in a single pass over the log, either for the cluster
+//! ([`ClusterHistory`], as events and intervals) or for selected objects ([`ObjectHistory`], record
+//! by record).
 //!
-//! A history starts where replay can start: at offset 0, or at a snapshot, which does not record
-//! when its objects were set. Open the log with [`crate::log::BaseSnapshot::EarliestWithDeleted`]
-//! for the longest history. Records that had no effect, later snapshots and missing offsets are
-//! also events.
+//! History starts at offset 0 or at a snapshot, which does not record when its objects were set.
+//! For the longest history, open the log with [`crate::log::BaseSnapshot::EarliestWithDeleted`].
+//! Records that had no effect, later snapshots and missing offsets are events too.
 
 mod cluster;
 mod coverage;

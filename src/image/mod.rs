@@ -1,9 +1,9 @@
-//! The cluster image: the only place that knows what a metadata record does (`state_machine`).
+//! Rebuilds the cluster image. Only `state_machine` knows what a metadata record does.
 //!
 //! An image is self-contained (`Send + Sync + 'static`): it holds an `Arc` of its log, and 8-byte
-//! handles into it instead of copies. Clones share topics and registrations. It has the parts of
-//! Kafka's `MetadataImage`, plus what Kafka keeps elsewhere or not at all: the quorum, the
-//! ZooKeeper migration, decommissioned controllers, static configs and transactions.
+//! handles into that log instead of copies. Clones share topics and registrations. It contains
+//! everything in Kafka's `MetadataImage`, plus what Kafka keeps elsewhere or not at all: the
+//! quorum, the ZooKeeper migration, decommissioned controllers, static configs and transactions.
 
 mod change;
 mod checks;

@@ -1,9 +1,9 @@
-//! Facts about Kafka releases: metadata.version levels, features, config definitions and code
-//! names. Also has two rules shared by all higher layers: what is secret, and when a controller is
-//! decommissioned.
+//! Facts about Kafka releases: metadata.version levels, features, config definitions and the names
+//! of numeric codes. This module also defines what counts as a secret, and when a controller counts
+//! as decommissioned.
 //!
-//! Facts only. None of these tables reads a log, and none is needed to read one: records are
-//! decoded by the version that each carries.
+//! These tables never read a log, and are not needed to read one, because each record is decoded
+//! according to its own version.
 
 pub(crate) mod admin_commands;
 pub mod codes;

@@ -1,8 +1,8 @@
-//! Reads batches, record frames, files and directories. Higher layers interpret the record values.
+//! Reads directories, files, batches and record frames. Higher layers interpret the record values.
 //!
-//! A [`Log`] is everything read for one state: the base snapshot, the segments, a compact table of
-//! all batches, and the defects found. Reading continues past damage: untrusted batches are flagged
-//! in the table, and unreachable data is reported as a defect.
+//! A [`Log`] holds everything that was read for one state: the base snapshot, the segments, a
+//! compact table of all batches, and any defects. Reading continues past damage: damaged batches
+//! are flagged in the table, and unreachable data is reported as a defect.
 
 mod available_offsets;
 mod batch;

@@ -1,7 +1,7 @@
-//! The object model of a cluster: kinds, ids and fields.
+//! The object model of a cluster: kinds, IDs and fields.
 //!
-//! Objects are defined only here. Tables, the tree, diffs, histories, JSON and the docs are views
-//! of this model. The kinds are listed in `kind.rs` and their fields in `fields`. Records are
+//! Objects are defined only here, with their kinds in `kind.rs` and their fields in `fields`.
+//! Tables, the tree, diffs, histories, JSON and the docs are all views of this model. Records are
 //! applied in [`image`](crate::image).
 
 pub mod access;

@@ -1,10 +1,10 @@
-//! What to do about a diagnosis: one ordered list of steps for the whole cluster, simulated before
-//! it is shown.
+//! Turns a diagnosis into one ordered list of steps for the whole cluster, and simulates the steps
+//! before they are shown.
 //!
-//! Only this module orders a file change or the start of a voter. Its steps are those that people
-//! can do by hand: stop, start and wait; move and copy files; change owners and `meta.properties`;
-//! run Kafka's own tools. Where these cannot save what is on the disks, the plan is not to start,
-//! and `repair` chooses new metadata that can.
+//! Only this module advises changing a file or starting a voter. Its steps are manual ones: stop,
+//! start and wait; move and copy files; change ownership and `meta.properties`; run Kafka's own
+//! tools. If these cannot save the partition data, the advice is not to start, and `repair` chooses
+//! new metadata that can.
 
 mod describe;
 mod instructions;

@@ -1,8 +1,7 @@
-//! What Kafka would do with the evidence: whether a node starts, who can be elected, and what that
-//! loses.
+//! Predicts what Kafka would do with the evidence: whether a node would start, who could be
+//! elected, and what would be lost.
 //!
-//! The predictions are tested against real nodes (`tests/cases/starts.jsonl`). They contain no
-//! advice.
+//! Predictions contain no advice, and are tested against real nodes (`tests/cases/starts.jsonl`).
 
 mod data_ahead;
 mod data_loss;

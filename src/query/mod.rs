@@ -1,4 +1,4 @@
-//! Views of a state that can be browsed and searched: the tree and the tables.
+//! The tree and the tables: views of a state that can be browsed and searched.
 
 pub mod table;
 pub mod tree;

@@ -1,8 +1,8 @@
-//! Records of the metadata log: the frame of a value, the typed form of every metadata and control
-//! record, and a schema-driven form that also handles records whose type is only known at run time.
+//! Decodes and encodes the records of the metadata log. Every metadata and control record has a
+//! typed form, and a schema-driven form also handles types that are known only at run time.
 //!
-//! Records borrow their bytes and do not allocate. Failures are classified by the stage at which
-//! decoding stopped ([`ParseError`]); nothing is guessed.
+//! Records borrow their bytes and do not allocate. A [`ParseError`] says at which stage decoding
+//! stopped; nothing is guessed.
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 

@@ -1,7 +1,8 @@
-//! Brings a dead cluster back with its data. `docs/recovery.md` is the runbook.
+//! Recovers a cluster whose metadata is lost or damaged. See `docs/recovery.md` for the procedure.
 //!
-//! `plan::repair` chooses the repair. [`recover`] writes it as a plan with one new snapshot for all
-//! nodes, and proves it on the disks as they will be. It only reads; `apply` changes the files.
+//! `plan::repair` chooses what to do. [`recover`] turns that into a plan with one new snapshot for
+//! all nodes, and checks it by simulating a startup on the recovered files. It only reads; `apply`
+//! changes the files.
 
 #[cfg(feature = "cli")]
 pub mod apply;

@@ -1,6 +1,6 @@
-//! An answer as people read it: built once, drawn by the command line and by the browser.
+//! Lays out human-readable output once, for both the command line and the browser.
 //!
-//! Texts in it are raw; [`Page::pane_lines`] escapes them.
+//! A page holds unescaped text; [`Page::pane_lines`] escapes it.
 
 pub(crate) mod columns;
 pub(crate) mod formats;

@@ -1,9 +1,9 @@
 //! Owns all input bytes: mapped files, files read into memory, and decompressed data.
 //!
-//! It is append-only, so slices stay valid as more buffers are added, and higher layers can refer
-//! to records by 8-byte handles ([`RecordRef`]).
+//! Buffers are only ever added, so slices stay valid, and higher layers can refer to records by
+//! 8-byte handles ([`RecordRef`]).
 //!
-//! All input goes through [`Storage`]: `clippy.toml` forbids the file system calls elsewhere.
+//! All input goes through [`Storage`]; `clippy.toml` forbids file system calls anywhere else.
 
 #![allow(clippy::disallowed_methods, reason = "this is the module that reads files")]
 

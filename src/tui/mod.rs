@@ -1,9 +1,8 @@
-//! The full-screen browser.
+//! The full-screen terminal browser.
 //!
 //! Data flows one way: the terminal and background tasks send events, the keymap turns them into an
 //! `Action`, `Model::update` applies it, and `frame` draws the result. Only `terminal` touches the
-//! terminal, so everything else is tested without one. See `docs/extending.md` for how to add a
-//! view.
+//! terminal, so everything else is tested without one. To add a view, see `docs/dev/extending.md`.
 
 mod app;
 mod data;

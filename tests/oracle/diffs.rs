@@ -173,6 +173,8 @@ fn snapshot_diffs_match_kafka_trees() {
         .filter(|path| !path.ends_with("bootstrap.checkpoint"))
         // The demo is at a level that Kafka 4.4.0 only knows as unstable.
         .filter(|path| !path.starts_with(samples().join("demo")))
+        // So are the two snapshots that were copied from it.
+        .filter(|path| !path.ends_with("before.checkpoint") && !path.ends_with("after.checkpoint"))
         // Its only snapshot is the one of formatting, which other samples have too.
         .filter(|path| !path.starts_with(samples().join("broken")))
         .collect();

@@ -26,6 +26,8 @@ fn directories() -> BTreeSet<PathBuf> {
             }
         }
     }
+    // It has two loose snapshots of the demo, but is not a log directory.
+    found.remove(&root.join("sample-snapshots"));
     found
 }
 

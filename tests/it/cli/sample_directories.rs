@@ -5,12 +5,14 @@ use crate::support::{copy_dir, has_facts, is_data_partition, samples, subdirs, s
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// The directories that each have one cluster, as the READMEs of the samples describe them.
+/// The paths that each have one cluster, as the READMEs of the samples describe them.
 fn cluster_dirs() -> Vec<PathBuf> {
     let variants = samples().join("marked-controllers");
     let mut dirs = subdirs(&samples());
     dirs.retain(|dir| *dir != variants);
     dirs.extend(subdirs(&variants));
+    // The two loose snapshots count as one more cluster, whose state is the later one.
+    dirs.push(samples().join("after.checkpoint"));
     dirs
 }
 

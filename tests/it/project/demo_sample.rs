@@ -29,6 +29,22 @@ fn demo_sample_matches_its_script() {
     assert!(files.values().map(Vec::len).sum::<usize>() < 3_000_000);
 }
 
+/// The README diffs these two files.
+#[test]
+fn loose_snapshots_are_copies_from_the_demo() {
+    let files = demo::files(demo::SAMPLE);
+    let dir = PathBuf::from("controller-3001/__cluster_metadata-0");
+    for (name, end_offset) in [("before.checkpoint", 483_636), ("after.checkpoint", 483_886)] {
+        let original = &files[&dir.join(format!("{end_offset:020}-0000000007.checkpoint"))];
+        let path = samples().join(name);
+        let is_current = || fs::read(&path).is_ok_and(|bytes| bytes == *original);
+        if !is_current() && std::env::var_os("KRAFTLENS_REWRITE").is_some() {
+            fs::write(&path, original).unwrap();
+        }
+        assert!(is_current(), "{name} is stale: run this test with KRAFTLENS_REWRITE=1");
+    }
+}
+
 /// The codes of all errors and warnings in a JSON answer.
 fn alarms(answer: &Value) -> BTreeSet<&str> {
     items(&answer["clusters"]).iter().flat_map(codes).collect()

@@ -5,7 +5,6 @@
 use crate::support::{copy_dir, project, samples, walk};
 use regex::Regex;
 use std::fs;
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::LazyLock;
@@ -31,6 +30,7 @@ fn pages() -> Vec<PathBuf> {
 fn scripts_on_samples(page: &str) -> Vec<&str> {
     static COMMAND: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(^|[\s(])(kraftlens|cargo run) ").unwrap());
+    // Abbreviated paths match too, so that they fail.
     static SAMPLE: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"[ =](sample-snapshots|samples/|demo\b)").unwrap());
 
@@ -43,7 +43,9 @@ fn scripts_on_samples(page: &str) -> Vec<&str> {
             scripts.push(script);
         } else {
             let lines = part.lines().map(|line| line.trim_start_matches([' ', '$']));
-            scripts.extend(lines.filter(|line| line.starts_with("kraftlens ")));
+            let commands = lines.filter(|line| line.starts_with("kraftlens "));
+            // jq may not be installed. `doc_examples` runs that part if it is.
+            scripts.extend(commands.map(|line| line.split(" | jq ").next().unwrap()));
         }
     }
 
@@ -51,12 +53,10 @@ fn scripts_on_samples(page: &str) -> Vec<&str> {
     scripts
 }
 
-/// A directory with a copy of the samples, also under the short names that some pages use.
+/// A directory with a copy of the samples, like the root of a clone.
 fn workspace() -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     copy_dir(&samples(), &dir.path().join("sample-snapshots"));
-    symlink("sample-snapshots", dir.path().join("samples")).unwrap();
-    symlink("sample-snapshots/demo", dir.path().join("demo")).unwrap();
     dir
 }
 
@@ -90,10 +90,10 @@ fn documented_commands_on_samples_work() {
 
 #[test]
 fn wrong_commands_are_found_in_every_form() {
-    let page = "Run `kraftlens info demo --wrong`, or `kraftlens info PATH`.\n\
+    let page = "Run `kraftlens info sample-snapshots/demo --wrong`, or `kraftlens info PATH`.\n\
                 ```sh\ncd sample-snapshots\nif kraftlens info absent | cat; then :; fi\n```\n\
-                ```console\n$ kraftlens info samples/absent\n```\n\
-                ```text\nExamples:\n  kraftlens info demo/absent\n```\n";
+                ```console\n$ kraftlens info samples/demo\n```\n\
+                ```text\nExamples:\n  kraftlens info demo\n```\n";
     let scripts = scripts_on_samples(page);
     assert_eq!(scripts.len(), 4, "{scripts:?}");
 

@@ -1,7 +1,10 @@
-//! The examples in the README and in `docs/scripts.md` show real output.
+//! The `console` blocks in the README and the docs show real output.
 
 use crate::cli::kraftlens;
-use crate::support::project;
+use crate::support::{project, walk};
+use std::io::{ErrorKind, Seek, Write};
+use std::path::Path;
+use std::process::Command;
 
 /// Splits a command line like a shell: on spaces, respecting single and double quotes.
 fn split_command_line(line: &str) -> Vec<String> {
@@ -27,24 +30,23 @@ fn split_command_line(line: &str) -> Vec<String> {
 
 #[test]
 fn readme_shows_real_output() {
-    check("README.md", ("sample-snapshots/", "sample-snapshots/"), 2);
+    assert_eq!(check(&project().join("README.md")), 3);
 }
 
 #[test]
-fn script_examples_show_real_output() {
-    check("docs/scripts.md", ("samples/", "sample-snapshots/"), 19);
+fn docs_show_real_output() {
+    let mut examples = 0;
+    for path in walk(&project().join("docs")) {
+        if path.extension().is_some_and(|extension| extension == "md") {
+            examples += check(&path);
+        }
+    }
+    assert!(examples >= 22, "{examples} examples");
 }
 
-#[test]
-fn history_example_shows_real_output() {
-    check("docs/history.md", ("demo/", "sample-snapshots/demo/"), 1);
-}
-
-/// Runs every example of a page, which abbreviates the path `full` as `short`. KRAFTLENS_REWRITE=1
-/// updates the output.
-fn check(name: &str, (short, full): (&str, &str), min_examples: usize) {
-    let path = project().join(name);
-    let page = std::fs::read_to_string(&path).unwrap();
+/// Runs every example of a page, and returns their number. KRAFTLENS_REWRITE=1 updates the output.
+fn check(path: &Path) -> usize {
+    let page = std::fs::read_to_string(path).unwrap();
     let mut rendered = String::new();
     let mut examples = 0;
     let mut lines = page.lines();
@@ -54,26 +56,64 @@ fn check(name: &str, (short, full): (&str, &str), min_examples: usize) {
         if line != "```console" {
             continue;
         }
+
         let command = lines.next().unwrap();
-        let args =
-            split_command_line(&command.strip_prefix("$ kraftlens ").unwrap().replace(short, full));
-        let ran = kraftlens(&args);
-        assert!(!ran.out.is_empty(), "{command} finds nothing");
-        // Notes on stderr come first on a terminal too.
-        let out = (ran.err + &ran.out).replace(full, short);
-        rendered.push_str(&format!("{command}\n{out}"));
-        // A non-zero exit status is part of the result, so the page shows it.
-        if ran.status != 0 {
-            rendered.push_str(&format!("$ echo $?\n{}\n", ran.status));
-        }
+        let shown = lines.by_ref().take_while(|line| *line != "```");
+        let shown: String = shown.flat_map(|line| [line, "\n"]).collect();
+        let output = run_example(command).unwrap_or(shown);
+        rendered.push_str(&format!("{command}\n{output}```\n"));
         examples += 1;
-        let _ = lines.by_ref().find(|line| *line == "```").unwrap();
-        rendered.push_str("```\n");
     }
-    assert!(examples >= min_examples, "{examples} examples");
-    if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
-        std::fs::write(&path, &rendered).unwrap();
-        return;
+
+    // Other tests write the generated pages, which have no examples.
+    if examples == 0 || rendered == page {
+        return examples;
     }
-    assert!(rendered == page, "{name} is stale: KRAFTLENS_REWRITE=1 regenerates it\n{rendered}");
+    assert!(
+        std::env::var_os("KRAFTLENS_REWRITE").is_some(),
+        "{} is stale: KRAFTLENS_REWRITE=1 regenerates it\n{rendered}",
+        path.display()
+    );
+    std::fs::write(path, &rendered).unwrap();
+    examples
+}
+
+/// What a terminal shows after `command`, or `None` if it needs jq and that is not installed.
+fn run_example(command: &str) -> Option<String> {
+    let line = command.strip_prefix("$ kraftlens ").unwrap();
+    let (args, jq_args) = match line.split_once(" | jq ") {
+        Some((args, jq_args)) => (args, Some(jq_args)),
+        None => (line, None),
+    };
+    let ran = kraftlens(split_command_line(args));
+    assert!(!ran.out.is_empty(), "{command} prints nothing: {}", ran.err);
+
+    // Notes on stderr come first on a terminal too.
+    let mut output = ran.err;
+    if let Some(jq_args) = jq_args {
+        output.push_str(&run_jq(jq_args, &ran.out)?);
+        return Some(output);
+    }
+    output.push_str(&ran.out);
+
+    // A nonzero exit status is part of the result, so the page shows it.
+    if ran.status != 0 {
+        output.push_str(&format!("$ echo $?\n{}\n", ran.status));
+    }
+    Some(output)
+}
+
+/// The output of jq, or `None` if it is not installed.
+fn run_jq(args: &str, input: &str) -> Option<String> {
+    let mut stdin = tempfile::tempfile().unwrap();
+    stdin.write_all(input.as_bytes()).unwrap();
+    stdin.rewind().unwrap();
+
+    let output = match Command::new("jq").args(split_command_line(args)).stdin(stdin).output() {
+        Err(error) if error.kind() == ErrorKind::NotFound => return None,
+        result => result.unwrap(),
+    };
+    assert!(output.status.success(), "jq {args}: {}", String::from_utf8_lossy(&output.stderr));
+    assert!(!output.stdout.is_empty(), "jq {args} selects nothing");
+    Some(String::from_utf8(output.stdout).unwrap())
 }

@@ -85,14 +85,36 @@ fn rust_names_are_defined() {
 fn index_lists_every_page() {
     let docs = project().join("docs");
     let index = fs::read_to_string(docs.join("README.md")).unwrap();
-    for (path, _) in pages()
-        .iter()
-        .filter(|(path, _)| path.parent() == Some(&docs) && !path.ends_with("README.md"))
-    {
-        assert!(
-            index.contains(&format!("]({})", path.file_name().unwrap().display())),
-            "{}",
-            path.display()
-        );
+    for (path, _) in pages() {
+        let Ok(page) = path.strip_prefix(&docs) else {
+            continue;
+        };
+        let is_listed = index.contains(&format!("]({})", page.display()));
+        assert!(is_listed || page == Path::new("README.md"), "{}", page.display());
     }
+}
+
+/// The anchor that GitHub gives a heading.
+fn anchor(heading: &str) -> String {
+    let text = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+    text.chars().filter(|c| c.is_alphanumeric() || ['-', '_'].contains(c)).collect()
+}
+
+#[test]
+fn links_lead_to_headings() {
+    let link = Regex::new(r"\]\(([^):#]*)#([^)]+)\)").unwrap();
+    let mut missing = Vec::new();
+    for (path, text) in pages() {
+        for found in link.captures_iter(&text) {
+            let target = match &found[1] {
+                "" => text.clone(),
+                file => fs::read_to_string(path.with_file_name(file)).unwrap_or_default(),
+            };
+            let mut headings = target.lines().filter(|line| line.starts_with('#'));
+            if !headings.any(|heading| anchor(heading) == found[2]) {
+                missing.push(format!("{}: {}", path.display(), &found[0]));
+            }
+        }
+    }
+    assert!(missing.is_empty(), "{}", missing.join("\n"));
 }

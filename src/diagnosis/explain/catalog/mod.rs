@@ -1,5 +1,5 @@
 //! The messages of Kafka that are known, each with what it can mean. They are in the text files
-//! beside this one, whose format docs/extending.md describes.
+//! beside this one, whose format docs/dev/extending.md describes.
 
 use super::server_log::compile;
 use crate::base::problem::Code;

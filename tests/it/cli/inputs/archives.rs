@@ -64,6 +64,8 @@ fn state_dirs() -> Vec<PathBuf> {
             name.ends_with(".log") || name.ends_with(".checkpoint")
         })
         .map(|file| file.parent().unwrap())
+        // The top directory has two loose snapshots, but also all other samples.
+        .filter(|dir| *dir != samples())
         // Skip the partition directories of a broker's other topics.
         .filter(|dir| is_metadata(dir) || !dir.to_str().unwrap().contains("/broker-"))
         .filter(|dir| !crate::support::is_data_partition(dir))
