@@ -184,7 +184,11 @@ fn unsearched_log_is_not_reported_lost() {
     for path in [samples.join("kafka-4.4.0-dynamic"), samples] {
         let info = run_json(&["info", arg(&path)]);
         let nodes = || items(&info["clusters"]).iter().flat_map(|cluster| items(&cluster["nodes"]));
-        assert!(nodes().all(|node| node["offset"] != -1), "{}", path.display());
+        for node in nodes() {
+            // A snapshot's offset is in its name, and this one was renamed.
+            let is_renamed = node["path"].as_str().unwrap().ends_with("/after.checkpoint");
+            assert_eq!(node["offset"] == -1, is_renamed, "{}", node["path"]);
+        }
         let broker = "broker-1/d1/__cluster_metadata-0";
         assert!(
             nodes().any(|node| node["path"].as_str().unwrap().ends_with(broker)),
