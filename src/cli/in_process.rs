@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::ffi::OsString;
 
 /// Runs the arguments after the name of the program. Returns the exit status, and stdout and stderr
-/// as a pipe gets them, or a terminal without colors.
+/// as a pipe gets them, or a terminal of 80 columns without colors.
 pub fn run_in_process(
     args: impl IntoIterator<Item = impl Into<OsString>>,
     is_terminal: bool,
@@ -20,8 +20,9 @@ pub fn run_in_process(
     let mut program = PROGRAM.take().unwrap_or_else(super::command);
     let mut out = Vec::new();
     let mut err = Vec::new();
-    let status =
-        super::run(&mut program, args, &mut Console::new(&mut out, &mut err, is_terminal), false);
+    let mut console = Console::new(&mut out, &mut err, is_terminal);
+    console.fixed_width = Some(80);
+    let status = super::run(&mut program, args, &mut console, false);
     PROGRAM.set(Some(program));
     (status, out, err)
 }

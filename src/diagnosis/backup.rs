@@ -79,10 +79,10 @@ impl BackupStatus {
             |end| format!("complete up to offset {end}"),
         )];
         if !self.missing.is_empty() {
-            parts.push(format!("a start also needs {}", join_and(&self.missing)));
+            parts.push(format!("restoring it also requires {}", join_and(&self.missing)));
         }
         parts.push(match (self.secret_configs, self.scram_credentials) {
-            (0, 0) => "the current state holds no secrets".to_owned(),
+            (0, 0) => "no secrets in the current state".to_owned(),
             (configs, users) => format!(
                 "holds {} in plain text and {}",
                 counted(configs, "secret config", "secret configs"),

@@ -3,45 +3,95 @@
 use super::{Cause, Diagnosis, Scope, Situation};
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, counted, join_with_noun};
+use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 use crate::evidence::Cluster;
 use crate::predict::{Loss, MessageLoss, Outcome, ReplicaFate};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 impl Diagnosis {
-    /// The first line of an answer: the worst problem, or the situation.
-    pub(crate) fn headline(&self, cluster: &Cluster) -> String {
-        let situation = self.describe_situation();
+    /// The answer: the worst problem, or the situation. The first line has at most two sentences.
+    pub(crate) fn headline_lines(&self, cluster: &Cluster) -> Vec<String> {
         let Some(first) = self.actionable_causes().next() else {
-            return match self.situation {
-                _ if self.has_code(Code::ZookeeperDirectory) => {
-                    "This is the log directory of a broker in ZooKeeper mode: its topics are in \
-                     ZooKeeper."
-                        .to_owned()
-                }
-                _ if !self.situation.has_cluster_state() => situation,
-                _ => match self.no_problem_caveat() {
-                    Some(caveat) => format!("{situation} {caveat}"),
-                    None => format!("No problem found. {situation}"),
-                },
-            };
+            return self.no_problem_lines();
         };
-        let problem = first.describe(cluster, self.offline_partition_count());
-        match self.situation {
-            Situation::Stopped { .. } if first.scope == Scope::State => {
-                format!("{situation} {problem}")
+
+        let mut lines = first.describe_in_lines(cluster, self.offline_partition_count());
+        // The rules judged the state before the shutdown, so the shutdown is said first.
+        if matches!(self.situation, Situation::Stopped { .. }) && first.scope == Scope::State {
+            if self.running_nodes_summary.is_some() {
+                lines.insert(0, self.describe_situation());
+            } else {
+                lines[0] = format!("{} {}", self.describe_situation(), lines[0]);
             }
-            _ => problem,
         }
+        lines
     }
 
-    /// What is worth saying instead of "No problem found", although no action is needed.
+    fn no_problem_lines(&self) -> Vec<String> {
+        let situation = self.describe_situation();
+        if self.has_code(Code::ZookeeperDirectory) {
+            let text = "This log directory belongs to a broker in ZooKeeper mode. Its metadata is \
+                        in ZooKeeper.";
+            return vec![text.to_owned()];
+        }
+        if !self.situation.has_cluster_state() {
+            return vec![situation];
+        }
+        if let Some(caveat) = self.no_problem_caveat() {
+            return vec![situation, caveat];
+        }
+
+        match (&self.running_nodes_summary, &self.situation) {
+            (Some(_), Situation::Running { .. }) => {}
+            (Some(_), _) => return vec!["No problems found.".to_owned(), situation],
+            (None, Situation::Running { last, has_later_records: false, .. })
+                if last.time.0 >= 0 =>
+            {
+                let time = HumanTime(last.time);
+                return vec![format!("No problems found as of the last record, {time}.")];
+            }
+            (None, _) => {
+                if let Some(time) = self.situation.time_of_state() {
+                    return vec![format!("No problems found as of {}.", HumanTime(time))];
+                }
+            }
+        }
+        vec![format!("No problems found. {situation}")]
+    }
+
+    /// `Found 1 error and 2 warnings as of TIME.`, and the situation if a time does not say it all.
+    pub(crate) fn problems_heading(&self, problems: &[&Cause]) -> (String, Option<String>) {
+        let mut counts = Vec::new();
+        for (severity, one, many) in [
+            (Severity::Error, "error", "errors"),
+            (Severity::Warning, "warning", "warnings"),
+            (Severity::Info, "note", "notes"),
+        ] {
+            let count = problems.iter().filter(|it| it.problem.severity == severity).count();
+            if count > 0 {
+                counts.push(counted(Thousands(count as u64), one, many));
+            }
+        }
+
+        let found = format!("Found {}", join_and(counts));
+        if self.running_nodes_summary.is_none() {
+            if let Some(time) = self.situation.time_of_state() {
+                return (format!("{found} as of {}.", HumanTime(time)), None);
+            }
+            if matches!(self.situation, Situation::LogMissing | Situation::NeverStarted) {
+                return (format!("{found}."), None);
+            }
+        }
+        (format!("{found}."), Some(self.describe_situation()))
+    }
+
+    /// What is worth saying instead of "No problems found", although no action is needed.
     pub fn no_problem_caveat(&self) -> Option<String> {
         if self.has_code(Code::OldLastRecord) {
             return Some(
-                "Records are overdue: the quorum has no leader, or a node cannot reach it. \
-                 --max-age makes this an error."
+                "No new records are arriving: the quorum has no leader, or a node cannot reach \
+                 it. Use --max-age to make this an error."
                     .to_owned(),
             );
         }
@@ -54,8 +104,8 @@ impl Diagnosis {
 
         match refusal {
             Some(event) if event.code == Code::DraftVersion => Some(
-                "Only a development build can start on this log: controllers up to Kafka 4.4 \
-                     stop."
+                "Only a development build can load this log. Controllers up to Kafka 4.4 would \
+                 fail to start."
                     .to_owned(),
             ),
             Some(_) => Some(
@@ -67,18 +117,19 @@ impl Diagnosis {
                 && self.running_nodes_summary.is_none() =>
             {
                 Some(
-                    "The messages of a deleted topic are still in -delete directories, for a \
-                     minute. If that was a mistake, save them for `kraftlens recover --undelete`."
+                    "The messages of a deleted topic are still in *-delete directories, which \
+                     Kafka removes after a minute. If the deletion was a mistake, back them up \
+                     for `kraftlens recover --undelete`."
                         .to_owned(),
                 )
             }
             None if self.offline_partition_count() == 0 => {
-                let caveat = "The metadata was copied from ZooKeeper; the migration can be \
-                              finished or rolled back.";
+                let caveat = "The metadata has been migrated from ZooKeeper. You can still \
+                     finalize the migration or roll it back.";
                 self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| caveat.to_owned())
             }
             None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
-                Some("These files do not show the state before that.".to_owned())
+                Some("These files do not show the state before the shutdown.".to_owned())
             }
             None => Some(format!(
                 "{} waiting for a broker.",
@@ -94,51 +145,52 @@ impl Diagnosis {
 
 /// Who is hurt according to the outcome of a start, as far as the worst problem does not say that
 /// itself. So the largest loss is in the first line, whichever check comes first.
-pub(super) fn describe_impact(
-    cause: &Cause,
-    cluster: &Cluster,
-    outcome: &Outcome,
-) -> Option<String> {
+pub(super) fn add_impact(cause: &mut Cause, cluster: &Cluster, outcome: &Outcome) {
     // With these, the files do not show what is on the disks.
     let is_inconclusive =
         matches!(cause.problem.code, Code::BadArchive | Code::NoSegments | Code::PartlyAppliedPlan);
     if cause.scope == Scope::State || cause.problem.severity < Severity::Error || is_inconclusive {
-        return None;
+        return;
     }
 
-    let mut sentences = Vec::new();
+    cause.impact = describe_impact(cause, cluster, outcome);
+    cause.further_impact = describe_further_messages(cause, &outcome.loss);
+}
+
+fn describe_impact(cause: &Cause, cluster: &Cluster, outcome: &Outcome) -> Option<String> {
     let is_down = outcome.quorum.has_majority == Some(false);
     // A voter that is not here may have all records.
     let is_loss_known = cause.scope == Scope::Quorum || cluster.absent_voters().is_empty();
     let topics = if is_loss_known { describe_lost_topics(cluster, &outcome.loss) } else { None };
     let drops_new_messages = is_loss_known && !outcome.data_ahead.is_empty();
-    match topics {
+    Some(match topics {
         Some(topics) if is_down => {
-            sentences.push(format!("The cluster cannot start, and forcing it can lose {topics}."));
+            format!("The cluster cannot start, and forcing it could lose {topics}.")
         }
-        Some(topics) => sentences.push(format!("A start can lose {topics}.")),
-        None if is_down && drops_new_messages => sentences.push(
-            "The cluster cannot start, and once it can, brokers can silently drop new messages."
-                .to_owned(),
-        ),
-        None if is_down => sentences.push("The cluster cannot start.".to_owned()),
+        Some(topics) => format!("On startup, you could lose {topics}."),
+        None if is_down && drops_new_messages => {
+            "The cluster cannot start, and once it does, brokers could silently drop new messages."
+                .to_owned()
+        }
+        None if is_down => "The cluster cannot start.".to_owned(),
         None if drops_new_messages => {
-            sentences.push("After a start, brokers can silently drop new messages.".to_owned());
+            "Once started, brokers could silently drop new messages.".to_owned()
         }
         None if is_loss_known && cause.problem.lost.is_none() => {
-            if let Some((first, last)) = outcome.loss.offsets.first() {
-                sentences
-                    .push(format!("A start can lose the metadata from offset {first} to {last}."));
+            match outcome.loss.offsets.first()? {
+                (first, last) if first == last => {
+                    format!("On startup, you could lose metadata offset {first}.")
+                }
+                (first, last) => {
+                    format!("On startup, you could lose metadata offsets {first}-{last}.")
+                }
             }
         }
-        None => {}
-    }
-    sentences.extend(describe_further_messages(cause, &outcome.loss));
-
-    (!sentences.is_empty()).then(|| sentences.join(" "))
+        None => return None,
+    })
 }
 
-/// `812 messages of orders and 6 other topics`, the largest first.
+/// `812 messages in orders and other topics`, the largest first.
 fn describe_lost_topics(cluster: &Cluster, loss: &Loss) -> Option<String> {
     let mut counts = count_strayed_messages(cluster, loss);
     for topic in loss.objects.iter().filter_map(|object| object.strip_prefix("topic:")) {
@@ -146,19 +198,27 @@ fn describe_lost_topics(cluster: &Cluster, loss: &Loss) -> Option<String> {
     }
 
     let names = sorted_by_key(counts.keys().copied(), |name| Reverse(counts[name]));
-    let topics = match names.len() {
-        0 => return None,
-        1..=3 => join_with_noun("topic", &names),
-        count => format!("{} and {} other topics", names[0], Thousands(count as u64 - 1)),
-    };
-    Some(match counts.into_values().fold(0, u64::saturating_add) {
-        0 => format!("the data of {topics}"),
-        count => format!("{} of {topics}", counted(Thousands(count), "message", "messages")),
+    let largest = names.first()?;
+    let messages = counts.values().copied().fold(0, u64::saturating_add);
+    Some(match (messages, names.len()) {
+        (0, ..=3) => join_with_noun("topic", &names),
+        (0, count) => format!("{} topics, including {largest}", Thousands(count as u64)),
+        (_, count) => {
+            let messages = counted(Thousands(messages), "message", "messages");
+            if count <= 3 {
+                format!("{messages} in {}", join_and(counts.keys()))
+            } else {
+                format!("{messages} in {largest} and other topics")
+            }
+        }
     })
 }
 
 /// For each topic, the offsets in the longest strayed replica of each of its partitions.
-fn count_strayed_messages<'a>(cluster: &Cluster, loss: &'a Loss) -> BTreeMap<&'a str, u64> {
+pub(crate) fn count_strayed_messages<'a>(
+    cluster: &Cluster,
+    loss: &'a Loss,
+) -> BTreeMap<&'a str, u64> {
     let mut longest: BTreeMap<(&str, i32), u64> = BTreeMap::new();
     for replica in loss.replicas.iter().filter(|it| it.fate == ReplicaFate::RenamedToStray) {
         let count = longest.entry((&replica.topic, replica.partition)).or_default();
@@ -191,8 +251,11 @@ fn describe_further_messages(cause: &Cause, loss: &Loss) -> Option<String> {
     let offsets = worst.gone.union(&worst.at_risk).describe();
     let messages = counted(Thousands(total), "message", "messages");
     let cost = match cause.lost_messages {
-        Some(_) => format!("can cost up to {messages} in all"),
-        None => format!("can also cost up to {messages}"),
+        Some(_) => format!("could lose up to {messages} in total"),
+        None => format!("could also lose up to {messages}"),
     };
-    Some(format!("Incomplete replicas {cost}; {} loses the most ({offsets}).", worst.partition))
+    Some(format!(
+        "Incomplete replicas {cost}. The worst affected is {} ({offsets}).",
+        worst.partition
+    ))
 }

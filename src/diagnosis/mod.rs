@@ -6,13 +6,14 @@
 mod all_disks;
 mod backup;
 mod causes;
+mod consequences;
 mod cross_node;
 pub mod explain;
 mod headline;
 #[cfg(test)]
 mod json_schema;
 mod node_files;
-mod not_seen;
+mod not_checked;
 mod replicas;
 pub mod rule_runner;
 pub(crate) mod rules;
@@ -34,8 +35,11 @@ use crate::history::PointInTime;
 use crate::image::{Progress, State};
 use crate::predict::{Outcome, QuorumElection, Scenario, StartCondition, has_majority};
 use causes::{cause, disproved, links, severity_ranking};
+pub(crate) use consequences::{describe_consequence, describe_consequences};
 use cross_node::too_new_records;
+pub(crate) use headline::count_strayed_messages;
 use node_files::{denied, liveness, metadata_files};
+pub(crate) use not_checked::SERVER_PROPERTIES_NOT_CHECKED;
 use rule_runner::{Audit, AuditOptions};
 use std::cmp::Reverse;
 
@@ -80,7 +84,7 @@ pub struct Diagnosis {
     /// The problems that a node only seems to have when it is alone, if they were asked for.
     pub disproved: Vec<Disproved>,
     /// What the files could not show, each as a phrase.
-    pub evidence_gaps: Vec<String>,
+    pub not_checked: Vec<String>,
     /// What happens if all nodes are started as they are.
     pub outcome: Outcome,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
@@ -146,15 +150,14 @@ pub fn diagnose(
     }
     severity_ranking::sort_by_harm(&mut causes, &outcome);
     if let Some(first) = causes.first_mut() {
-        first.impact = headline::describe_impact(first, cluster, &outcome);
+        headline::add_impact(first, cluster, &outcome);
     }
 
     denied::report_denied_paths(cluster, &mut causes);
 
-    let mut evidence_gaps = not_seen::find_evidence_gaps(cluster, &audit, &outcome);
+    let mut not_checked = not_checked::find_not_checked(cluster, &audit, &outcome);
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
-        evidence_gaps
-            .push("older records that Kafka does not load (`verify` reads them)".to_owned());
+        not_checked.push("older records that Kafka does not load (use `verify`)".to_owned());
     }
     let audited_state = audit.audited_state().clone();
     let baselined_count = audit.baselined_count;
@@ -165,7 +168,7 @@ pub fn diagnose(
         situation,
         running_nodes_summary: describe_running_nodes(cluster),
         causes,
-        evidence_gaps,
+        not_checked,
         outcome,
         audited_state,
         baselined_count,

@@ -1,6 +1,6 @@
 //! What state a cluster was in when its log ended.
 
-use crate::base::ids::Offset;
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::Code;
 use crate::base::text::{HumanTime, counted};
 use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
@@ -146,25 +146,21 @@ impl Situation {
         )
     }
 
-    /// The heading for a list of problems: `2 problems on 2026-01-01 at 00:29:41 UTC`.
-    pub(crate) fn problems_heading(&self, problems: usize) -> String {
-        let count = counted(problems, "problem", "problems");
+    /// The time of the state, if there is nothing more to say about the situation.
+    pub(crate) fn time_of_state(&self) -> Option<Timestamp> {
         match self {
-            Self::Running { last, .. } | Self::SingleFile { last } => {
-                format!("{count} {}", format_date_and_time(last))
+            Self::Running { last, .. } | Self::SingleFile { last } if last.time.0 >= 0 => {
+                Some(last.time)
             }
-            Self::LogMissing | Self::NeverStarted => count,
-            _ => format!("{count}. {}", self.describe()),
+            _ => None,
         }
     }
 
     /// Describes the situation in a sentence.
     pub fn describe(&self) -> String {
         match self {
-            Self::LogMissing => "The metadata log is gone.".to_owned(),
-            Self::LogTruncated { last } => {
-                format!("What is left of the log ends {}.", format_date_and_time(last))
-            }
+            Self::LogMissing => "The metadata log is missing.".to_owned(),
+            Self::LogTruncated { last } => format!("What is left of the log ends {}.", at(last)),
             Self::NoLeader { last: None } => {
                 "This node was started, but has never had an active controller.".to_owned()
             }
@@ -172,63 +168,56 @@ impl Situation {
                 format!("This node has had no active controller since {}.", HumanTime(last.time))
             }
             Self::NeverStarted => {
-                "Formatted, but never started: there is no cluster state here yet.".to_owned()
+                "This node was formatted but never started, so it has no metadata yet.".to_owned()
             }
             Self::BootstrapFileOnly => {
-                "This file has only the initial settings from kafka-storage.sh. The node's state \
-                 is in __cluster_metadata-0."
+                "This file only holds the initial settings from kafka-storage.sh. The node's \
+                 metadata is in __cluster_metadata-0."
                     .to_owned()
             }
             Self::AwaitingLeader => {
-                "Started, but it has seen no leader yet: there is no cluster state here.".to_owned()
+                "This node was started, but has not found a leader yet, so it has no metadata."
+                    .to_owned()
             }
             Self::SingleFile { last } if last.offset < Offset(0) => {
-                format!("This is the state {}.", format_date_and_time(last))
+                format!("This is the state {}.", at(last))
             }
             Self::SingleFile { last } => {
-                format!(
-                    "This is the state {} (up to offset {}).",
-                    format_date_and_time(last),
-                    last.offset
-                )
+                format!("This is the state {} (up to offset {}).", at(last), last.offset)
             }
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
-                "A shutdown began {}, but this node was killed or copied before it ended. Kafka \
-                 recovers its logs at the next start.",
-                format_date_and_time(since)
+                "A shutdown began {}, but this node was killed or copied before it finished.",
+                at(since)
             ),
             Self::Stopped { since, controllers_until: Some(last), .. } => format!(
-                "All brokers were stopped {}, and the controllers kept running until {}.",
-                format_date_and_time(since),
+                "All brokers were shut down {}, and the controllers kept running until {}.",
+                at(since),
                 HumanTime(last.time)
             ),
             Self::Stopped { since, how: StopKind::Clean, .. } => {
-                format!("Shut down cleanly {}.", format_date_and_time(since))
+                format!("The cluster was shut down cleanly {}.", at(since))
             }
             Self::Stopped { since, how: StopKind::Unknown, .. } => {
-                format!("Stopped {}.", format_date_and_time(since))
+                format!("The cluster was stopped {}.", at(since))
             }
-            Self::Starting { since } => {
-                format!(
-                    "The cluster was starting {}: no broker was serving clients yet.",
-                    format_date_and_time(since)
-                )
-            }
+            Self::Starting { since } => format!(
+                "The cluster was starting {}, and no broker was serving clients yet.",
+                at(since)
+            ),
             Self::Running { last, brokers_up: 0, has_later_records: false, .. } => {
-                format!("The log ends {}.", format_date_and_time(last))
+                format!("The log ends {}.", at(last))
             }
             Self::Running { last, brokers_up: 0, has_later_records: true, .. } => {
-                format!("No broker was up {}.", format_date_and_time(last))
+                format!("No broker was up {}.", at(last))
             }
             Self::Running { last, brokers_up, stopped_cleanly, has_later_records } => {
                 let were = counted(brokers_up, "broker was", "brokers were");
-                let time = format_date_and_time(last);
-                if *has_later_records {
-                    format!("{were} up {time}.")
+                if *has_later_records || last.time.0 < 0 {
+                    format!("{were} up {}.", at(last))
                 } else if *stopped_cleanly {
-                    format!("{were} up when this node was stopped {time}.")
+                    format!("{were} up when this node was shut down {}.", at(last))
                 } else {
-                    format!("{were} up {time}, where this copy ends.")
+                    format!("{were} up as of the last record, {}.", HumanTime(last.time))
                 }
             }
         }
@@ -246,10 +235,10 @@ fn last_record_point(log: &Log) -> Option<PointInTime> {
         .then_some(PointInTime { offset: header.last_offset(), time: header.max_timestamp })
 }
 
-/// `on 2026-01-01 at 00:30:05 UTC`.
-fn format_date_and_time(PointInTime { time, .. }: &PointInTime) -> String {
+/// `at 2026-01-01 00:30:05 UTC`.
+fn at(PointInTime { time, .. }: &PointInTime) -> String {
     if time.0 < 0 {
         return "at an unknown time".to_owned();
     }
-    format!("on {}", HumanTime(*time).to_string().replacen(' ', " at ", 1))
+    format!("at {}", HumanTime(*time))
 }

@@ -2,7 +2,10 @@
 
 use super::{Action, Condition, FileEdit, Plan, Preparation, Safety, Step};
 use crate::base::problem::{Command, Fix};
-use crate::base::text::{Thousands, counted, join_and, join_with_noun, shell_quote};
+use crate::base::text::{
+    Thousands, counted, join_and, join_with_noun, sentence_to_clause, shell_quote,
+};
+use crate::diagnosis::count_strayed_messages;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{Loss, MessageLoss, ReplicaFate};
 use itertools::Itertools as _;
@@ -16,6 +19,11 @@ fn quote(path: &Path) -> String {
 /// Every path: a step that leaves one out cannot be followed.
 fn quote_all(paths: &[PathBuf]) -> String {
     paths.iter().map(|path| quote(path)).collect::<Vec<_>>().join(", ")
+}
+
+/// `if it never comes back, unregister broker 2`. The instruction may be a full sentence.
+pub(crate) fn with_condition(condition: &str, instruction: &str) -> String {
+    format!("{condition}, {}", sentence_to_clause(instruction))
 }
 
 /// Running nodes by their ids. Unlike in other lists, none is left out.
@@ -38,7 +46,7 @@ impl Step {
     pub fn describe(&self, cluster: &Cluster) -> String {
         let action = self.action.describe(cluster);
         match self.describe_condition() {
-            Some(condition) => format!("{condition}: {action}"),
+            Some(condition) => with_condition(&condition, &action),
             None => action,
         }
     }
@@ -56,32 +64,29 @@ impl Action {
     pub(super) fn describe(&self, cluster: &Cluster) -> String {
         match self {
             Self::Stop { nodes } => {
-                let them = if nodes.len() == 1 { "it" } else { "them" };
-                format!("stop {}, and keep {them} from restarting", format_node_ids(cluster, nodes))
+                format!("stop {} and disable automatic restarts", format_node_ids(cluster, nodes))
             }
-            Self::Backup { paths } => format!("save a copy of {}", quote_all(paths)),
+            Self::Backup { paths } => format!("back up {}", quote_all(paths)),
             Self::AuditWithVoters { voters } if voters.is_empty() => {
-                "run `kraftlens audit` on the directories of all controllers together".to_owned()
+                "run `kraftlens audit` on the log directories of all controllers together"
+                    .to_owned()
             }
             Self::AuditWithVoters { voters } => {
                 format!(
-                    "run `kraftlens audit` again, together with the metadata of {}",
+                    "add the metadata of {} and run `kraftlens audit` again",
                     join_with_noun("voter", voters)
                 )
             }
             Self::AuditWithBrokers { brokers } => format!(
-                "run `kraftlens audit` again, together with the metadata of {}, which may have \
-                 newer records",
+                "add the metadata of {}, which may be newer, and run `kraftlens audit` again",
                 join_with_noun("broker", brokers)
             ),
             Self::FindCopy => {
-                "look for a complete copy of the metadata, on any broker or in a backup, and \
-                 audit it together with these"
-                    .to_owned()
+                "if a broker or backup has intact metadata, add its path and audit again".to_owned()
             }
             Self::UseOriginal { node } => format!(
                 "run `kraftlens audit` again with the original files of {}, or a bundle made \
-                 with --reveal: the repair copies its metadata, and this copy is masked",
+                 with --reveal. The recovery needs its metadata, and this copy is masked",
                 cluster.node_name(*node)
             ),
             Self::Recover { preparations, options, .. } => {
@@ -100,8 +105,8 @@ impl Action {
                     directory_id.map_or_else(String::new, |id| format!(" and directory.id={id}"));
                 let log = cluster.nodes[*source].metadata_dir().unwrap_or_default();
                 format!(
-                    "give a new disk a copy of {} and of the meta.properties beside it, with \
-                     node.id={voter}{directory}; start it before any broker",
+                    "copy {} and the meta.properties next to it to a new log directory, and set \
+                     node.id={voter}{directory} there. Start that node before any broker",
                     quote(&log)
                 )
             }
@@ -109,7 +114,7 @@ impl Action {
                 fix.action.clone()
             }
             Self::Fix { fix, nodes, .. } => {
-                format!("on {}: {}", cluster.node_names(nodes), fix.action)
+                with_condition(&format!("on {}", cluster.node_names(nodes)), &fix.action)
             }
         }
     }
@@ -136,13 +141,13 @@ fn describe_recover(cluster: &Cluster, preparations: &[Preparation], options: &[
         text += &preparations.iter().map(Preparation::describe).join(", ");
         text += ", then ";
     }
-    text += "plan a repair with `kraftlens recover`";
+    text += "create a recovery plan";
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        text += " on bundles made with --reveal";
+        text += " from bundles made with --reveal";
     }
-    text += ", and follow its steps";
+
     if options.iter().any(|option| option.ends_with("=VERSION")) {
-        text += "; VERSION is your release of Kafka";
+        text += " (VERSION is your Kafka release)";
     }
     text
 }
@@ -162,16 +167,16 @@ impl FileEdit {
             }
             Self::CopyLog { from, to } => {
                 format!(
-                    "put a copy of {} in place of {}, with none of the old files left in it",
-                    quote(from),
-                    quote(to)
+                    "replace {} with a copy of {}, keeping none of the old files",
+                    quote(to),
+                    quote(from)
                 )
             }
             Self::WriteMetaProperties { path, lines } => {
                 format!("write {} with one line each for {}", quote(path), join_and(lines))
             }
             Self::ChangeOwner { path, uid } => {
-                format!("give the files back to Kafka's user: `chown -R {uid} {}`", quote(path))
+                format!("make the Kafka user the owner again with `chown -R {uid} {}`", quote(path))
             }
         }
     }
@@ -184,10 +189,10 @@ impl Condition {
             Self::HasLeader => "once there is a leader".to_owned(),
             Self::LeaderHasOffset { offset } => format!("if a running leader has offset {offset}"),
             Self::VotersLost { voters } if voters.len() == 1 => {
-                format!("if {} is lost", join_with_noun("voter", voters))
+                format!("if {} is permanently lost", join_with_noun("voter", voters))
             }
             Self::VotersLost { voters } => {
-                format!("if {} are lost", join_with_noun("voter", voters))
+                format!("if {} are permanently lost", join_with_noun("voter", voters))
             }
             Self::LossAccepted => "if you accept the loss".to_owned(),
         }
@@ -195,75 +200,121 @@ impl Condition {
 }
 
 impl Loss {
-    /// One phrase for each kind of loss.
-    pub(crate) fn describe(&self) -> Vec<String> {
-        let ranges = self.offsets.iter();
-        let ranges = ranges.map(|(first, last)| {
-            if first == last { first.to_string() } else { format!("{first} to {last}") }
-        });
-        let mut phrases = Vec::new();
-        if !self.offsets.is_empty() {
-            let objects = if self.objects.is_empty() {
-                String::new()
-            } else {
-                format!(", with {}", describe_objects(&self.objects))
+    /// One phrase for each kind of loss. Each completes "You could lose".
+    pub(crate) fn describe(&self, cluster: &Cluster) -> Vec<String> {
+        let mut phrases = Vec::from_iter(self.describe_metadata());
+
+        if let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::RenamedToStray) {
+            let counts = count_strayed_messages(cluster, self).into_values();
+            let messages = match counts.fold(0, u64::saturating_add) {
+                0 => "any messages".to_owned(),
+                count => counted(Thousands(count), "message", "messages"),
             };
-            phrases.push(format!("the metadata at offsets {}{objects}", join_and(ranges)));
+            phrases
+                .push(format!("{messages} in {topics} ({replicas} would be renamed to *-stray)"));
         }
-        for (fate, how) in [
-            (ReplicaFate::RenamedToStray, "renamed to -stray"),
-            (
-                ReplicaFate::Deleted,
-                "whose deletion Kafka completes; save the -delete directories if that was a \
-                 mistake",
-            ),
-        ] {
-            let replicas = self.replicas.iter().filter(|replica| replica.fate == fate);
-            let topics: BTreeSet<&str> = replicas.clone().map(|replica| &*replica.topic).collect();
-            if !topics.is_empty() {
-                let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
-                phrases.push(format!("the messages in {count} of {}, {how}", join_and(&topics)));
-            }
+        if let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::Deleted) {
+            phrases.push(format!(
+                "the messages in {topics} (Kafka would finish deleting {replicas}; if that was a \
+                 mistake, back up the *-delete directories)"
+            ));
         }
         phrases.extend(describe_messages_at_risk(&self.messages));
         if self.may_reuse_ids_or_epochs {
-            let how = "producer ids and leader epochs may be used again, and brokers then drop or \
-                 refuse writes";
-            phrases.push(format!("perhaps new messages too: {how}"));
+            phrases.push(
+                "new writes, because producer IDs and leader epochs could be reused".to_owned(),
+            );
         }
         phrases
     }
+
+    fn describe_metadata(&self) -> Option<String> {
+        let noun = match self.offsets.as_slice() {
+            [] => return None,
+            [(first, last)] if first == last => "offset",
+            _ => "offsets",
+        };
+        let ranges = self.offsets.iter().map(|(first, last)| {
+            if first == last { first.to_string() } else { format!("{first}-{last}") }
+        });
+
+        let mut text = format!("metadata {noun} {}", join_and(ranges));
+        if !self.objects.is_empty() {
+            text += &format!(": {}", describe_objects(&self.objects));
+        }
+        Some(text)
+    }
+
+    /// The count of the replicas with this fate, and the names of their topics.
+    fn describe_replicas(&self, fate: ReplicaFate) -> Option<(String, String)> {
+        let replicas = self.replicas.iter().filter(|replica| replica.fate == fate);
+        let topics: BTreeSet<&str> = replicas.clone().map(|replica| &*replica.topic).collect();
+        let count = counted(Thousands(replicas.count() as u64), "replica", "replicas");
+        (!topics.is_empty()).then(|| (count, join_and(&topics)))
+    }
+}
+
+/// What following the steps of a plan preserves.
+#[derive(Clone, Copy)]
+enum Preserved {
+    Everything,
+    WhatIsOnDisk,
+    Metadata,
 }
 
 impl Plan {
     /// What matters most, in a sentence or two. `None` if the steps speak for themselves.
     pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
         let warning = self.do_not_start_warning(cluster);
-        let repair = self.steps.iter().find_map(|step| match step.action {
-            _ if step.action.undeletes() => None,
-            Action::Recover { is_lossless: true, .. } => Some("repairs this without loss"),
-            Action::Recover { .. } => Some("saves what it can, and lists the rest"),
-            _ => None,
-        });
-        let Some(repair) = repair else { return warning };
+        let Some(is_lossless) = self.is_recovery_lossless() else {
+            let warning = warning?;
+            if cluster.has_unfinished_recovery() {
+                return Some(warning);
+            }
+            return Some(format!("{warning} {}", self.describe_safety()));
+        };
 
-        // While it runs, one of Kafka's tools may be enough.
-        let mut commands = self.steps.iter().filter_map(|step| step.action.command());
-        match warning {
-            None if commands.any(|command| command.needs_leader) => {
-                Some(format!("If the cluster is down already, `kraftlens recover` {repair}."))
+        let repair = if is_lossless {
+            "`kraftlens recover` can repair this without loss"
+        } else {
+            "`kraftlens recover` can restore what is left"
+        };
+        Some(match warning {
+            None if self.has_step_for_running_cluster() => {
+                format!("If the cluster is already down, {repair}.")
             }
-            Some(warning) if self.safety == Safety::DoNotStart => {
-                Some(format!("{warning} `kraftlens recover` {repair}."))
+            Some(warning) if self.safety == Safety::DoNotStart => format!("{warning} {repair}."),
+            _ => format!("With all nodes stopped, {repair}."),
+        })
+    }
+
+    /// The line above the steps.
+    pub(crate) fn steps_heading(&self, cluster: &Cluster) -> &'static str {
+        match self.is_recovery_lossless() {
+            Some(_) if self.has_step_for_running_cluster() => return "Next steps:",
+            Some(true) => return "To recover without loss:",
+            Some(false) => return "To recover:",
+            None => {}
+        }
+        if self.do_not_start_warning(cluster).is_none() || cluster.has_unfinished_recovery() {
+            return "Next steps:";
+        }
+        match (self.safety, self.preserved()) {
+            (Safety::DoNotStart, _) => "To recover:",
+            (Safety::Unknown, _) => "To find out what is safe:",
+            (Safety::Safe, Preserved::Everything) => "To recover without loss, in this order:",
+            (Safety::Safe, Preserved::WhatIsOnDisk) => {
+                "To keep everything that is still on disk, in this order:"
             }
-            _ => Some(format!("With all nodes stopped, `kraftlens recover` {repair}.")),
+            (Safety::Safe, Preserved::Metadata) => "To keep all of the metadata, in this order:",
         }
     }
 
-    fn do_not_start_warning(&self, cluster: &Cluster) -> Option<String> {
+    /// `Do not start node 1.`, if the plan begins by keeping nodes down.
+    pub(crate) fn do_not_start_warning(&self, cluster: &Cluster) -> Option<String> {
         if cluster.has_unfinished_recovery() {
             return Some(
-                "Do not start any node until the recovery plan is applied on all, or undone."
+                "Do not start any node until the recovery plan is applied on all nodes, or undone."
                     .to_owned(),
             );
         }
@@ -279,37 +330,54 @@ impl Plan {
             Action::Stop { nodes } => Some(format_node_ids(cluster, nodes)),
             _ => None,
         })?;
+        let yet = if self.safety == Safety::DoNotStart { "" } else { " yet" };
+        Some(format!("Do not start {stopped}{yet}."))
+    }
+
+    fn describe_safety(&self) -> &'static str {
+        match (self.safety, self.preserved()) {
+            (Safety::DoNotStart, _) if self.loss.is_empty() => "There is no safe startup order.",
+            (Safety::DoNotStart, _) => "Doing so would lose data.",
+            (Safety::Unknown, _) => "Audit these files together with the other nodes first.",
+            (Safety::Safe, Preserved::Everything) => {
+                "Nothing will be lost if you follow the steps in order."
+            }
+            (Safety::Safe, Preserved::WhatIsOnDisk) => {
+                "Follow the steps in order to keep everything that is still on disk."
+            }
+            (Safety::Safe, Preserved::Metadata) => {
+                "Follow the steps in order to keep all of the metadata."
+            }
+        }
+    }
+
+    fn preserved(&self) -> Preserved {
         // What a fix by hand does to a node's messages is not predicted.
-        let is_manual = |step: &Step| match &step.action {
+        let has_manual_fix = self.steps.iter().any(|step| match &step.action {
             Action::Fix { nodes, fix, .. } => !nodes.is_empty() && fix.when.is_none(),
             _ => false,
-        };
-        Some(match self.safety {
-            Safety::DoNotStart if self.loss.is_empty() => {
-                format!("Do not start {stopped}: no order of starting is safe.")
-            }
-            Safety::DoNotStart => format!("Do not start {stopped}: a start loses data."),
-            Safety::Unknown => {
-                format!(
-                    "Do not start {stopped} yet: what is safe depends on nodes that are not here."
-                )
-            }
-            Safety::Safe if self.loss == Loss::default() && !self.steps.iter().any(is_manual) => {
-                format!(
-                    "Do not start {stopped} yet. With these steps, in this order, nothing is lost."
-                )
-            }
-            Safety::Safe if self.loss.is_empty() && !self.steps.iter().any(is_manual) => format!(
-                "Do not start {stopped} yet. These steps, in this order, keep all that is still \
-                 on the disks."
-            ),
-            Safety::Safe => {
-                format!(
-                    "Do not start {stopped} yet. These steps, in this order, keep all of the \
-                     metadata."
-                )
-            }
+        });
+        if has_manual_fix || !self.loss.is_empty() {
+            Preserved::Metadata
+        } else if self.loss == Loss::default() {
+            Preserved::Everything
+        } else {
+            Preserved::WhatIsOnDisk
+        }
+    }
+
+    /// `None` if the plan does not depend on `recover`.
+    fn is_recovery_lossless(&self) -> Option<bool> {
+        self.steps.iter().find_map(|step| match step.action {
+            Action::Recover { is_lossless, .. } if !step.action.undeletes() => Some(is_lossless),
+            _ => None,
         })
+    }
+
+    /// While the cluster runs, one of Kafka's tools may be enough.
+    fn has_step_for_running_cluster(&self) -> bool {
+        let mut commands = self.steps.iter().filter_map(|step| step.action.command());
+        commands.any(|command| command.needs_leader)
     }
 }
 
@@ -319,7 +387,11 @@ fn describe_messages_at_risk(all: &[MessageLoss]) -> Option<String> {
     let count = losses.iter().map(|loss| loss.at_risk.count()).reduce(u64::saturating_add)?;
     let each =
         losses.iter().map(|loss| format!("{} ({})", loss.partition, loss.at_risk.describe()));
-    Some(format!("up to {}: {}", counted(Thousands(count), "message", "messages"), join_and(each)))
+    Some(format!(
+        "up to {} in {}",
+        counted(Thousands(count), "message", "messages"),
+        join_and(each)
+    ))
 }
 
 /// Names the topics and users among objects such as `topic:orders`, and counts the rest, whose
@@ -331,10 +403,17 @@ fn describe_objects(objects: &[String]) -> String {
         let names: Vec<&str> = group.iter().map(|(_, name)| *name).collect();
         phrases.push(match group[0].0 {
             "topic" => join_with_noun("topic", &names),
-            "user" | "scram" => join_with_noun("user", &names),
+            "user" => join_with_noun("user", &names),
+            "scram" => {
+                let users =
+                    names.iter().map(|name| name.rsplit_once('/').map_or(*name, |(user, _)| user));
+                let users: Vec<&str> = users.dedup().collect();
+                let noun = if names.len() == 1 { "credential" } else { "credentials" };
+                format!("the SCRAM {noun} of {}", join_with_noun("user", &users))
+            }
             "acl" => counted(names.len(), "ACL", "ACLs"),
             kind => counted(names.len(), kind, &format!("{kind}s")),
         });
     }
-    phrases.join("; ")
+    join_and(phrases)
 }

@@ -1,6 +1,6 @@
 //! A plan as an operator follows it: one way to go, and what to do instead under a condition.
 
-use super::describe::format_node_ids;
+use super::describe::{format_node_ids, with_condition};
 use super::{Action, Assessment, Condition, FileEdit, Step};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::file_name;
@@ -25,11 +25,24 @@ pub(crate) struct InstructionOptions<'a> {
     pub(crate) has_replaced_steps: bool,
 }
 
-const BY_HAND: &str = "or by hand";
+impl<'a> InstructionOptions<'a> {
+    /// The steps without lines for a shell, and without those that `recover` replaces.
+    pub(crate) fn brief(is_shown: &'a dyn Fn(usize) -> bool) -> Self {
+        Self { is_shown, has_shell_lines: false, has_replaced_steps: false }
+    }
+}
+
+const BY_HAND: &str = "as a manual alternative";
 
 impl Assessment {
     /// The plan, in the order in which to read it.
     pub(crate) fn instructions(&self, options: InstructionOptions<'_>) -> Vec<Instruction> {
+        let mut instructions = self.ordered_instructions(options);
+        introduce_save_dir(&mut instructions);
+        instructions
+    }
+
+    fn ordered_instructions(&self, options: InstructionOptions<'_>) -> Vec<Instruction> {
         let mut steps: Vec<&Step> = self.plan.steps.iter().collect();
         steps.retain(|step| match step.action {
             Action::Fix { cause_index, .. } => (options.is_shown)(cause_index),
@@ -51,6 +64,24 @@ impl Assessment {
     }
 }
 
+/// Says to set SAVE_DIR in the first step that needs it. An alternative may be skipped, so there
+/// it only counts for the rest of that alternative.
+fn introduce_save_dir(instructions: &mut [Instruction]) {
+    let mut set_in = None;
+    for Instruction { alternative, text, commands } in instructions {
+        let is_set = set_in.is_some() && set_in == *alternative;
+        if is_set || !commands.iter().any(|command| command.contains("${SAVE_DIR")) {
+            continue;
+        }
+
+        *text = format!("set SAVE_DIR to a directory outside log.dirs, and {text}");
+        if alternative.is_none() {
+            return;
+        }
+        set_in.clone_from(alternative);
+    }
+}
+
 fn describe_way_by_hand(
     steps: &[&Step],
     cluster: &Cluster,
@@ -58,11 +89,7 @@ fn describe_way_by_hand(
 ) -> Vec<Instruction> {
     let accepts_loss = steps.iter().any(|step| step.only_if == Some(Condition::LossAccepted));
     if accepts_loss && !options.has_replaced_steps {
-        return vec![Instruction {
-            alternative: Some(Condition::LossAccepted.describe()),
-            text: "`kraftlens audit -v` has the steps by hand".to_owned(),
-            commands: Vec::new(),
-        }];
+        return Vec::new();
     }
 
     let mut instructions = to_instructions(steps, cluster, options);
@@ -112,13 +139,11 @@ fn to_instructions(
         let step = group[0];
         let mut instruction = if is_pasted(step) {
             with_shell_lines(group, cluster)
-        } else if matches!(step.action, Action::Recover { .. }) && !options.has_shell_lines {
-            // A short page has no line to spare.
-            let command = step.action.tool_line().unwrap_or_default();
-            let text = step.action.describe(cluster).replace("kraftlens recover", &command);
-            Instruction { alternative: None, text, commands: Vec::new() }
         } else {
-            let mut commands = step.action.preparation_lines(cluster);
+            let mut commands = Vec::new();
+            if options.has_shell_lines {
+                commands = step.action.preparation_lines(cluster);
+            }
             commands.extend(step.action.tool_line());
             Instruction { alternative: None, text: step.action.describe(cluster), commands }
         };
@@ -127,9 +152,9 @@ fn to_instructions(
         if step.is_alternative() {
             instruction.alternative.clone_from(&condition);
         } else if condition.is_some() && condition == last_condition {
-            instruction.text = format!("then {}", instruction.text);
+            instruction.text = with_condition("after that", &instruction.text);
         } else if let Some(condition) = &condition {
-            instruction.text = format!("{condition}: {}", instruction.text);
+            instruction.text = with_condition(condition, &instruction.text);
         }
         last_condition = condition;
         instructions.push(instruction);
@@ -143,7 +168,7 @@ fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
     let nodes: Vec<NodeIndex> = edits.iter().map(|(_, node)| *node).sorted().dedup().collect();
     let text = match edits.first() {
         Some((edit, _)) => format!("on {}, {edit}", format_node_ids(cluster, &nodes)),
-        None => "save a copy of the files as they are".to_owned(),
+        None => "take a backup".to_owned(),
     };
 
     let commands = steps.iter().filter_map(|step| step.action.shell_line(cluster)).collect();
@@ -160,7 +185,9 @@ impl FileEdit {
             Self::Rename { from, to } => format!("rename {} to {}", file_name(from), file_name(to)),
             Self::CopyLog { to, .. } => format!("replace {} with the best copy", file_name(to)),
             Self::WriteMetaProperties { path, .. } => format!("write {}", file_name(path)),
-            Self::ChangeOwner { .. } => "give the files back to Kafka's user".to_owned(),
+            Self::ChangeOwner { .. } => {
+                "make the Kafka user the owner of the files again".to_owned()
+            }
         }
     }
 }

@@ -19,6 +19,7 @@ mod shell_commands;
 mod simulation;
 pub(crate) mod upgrade;
 
+pub(crate) use describe::with_condition;
 pub(crate) use instructions::{Instruction, InstructionOptions};
 pub use planner::plan;
 pub(crate) use premises::Premises;
@@ -292,9 +293,9 @@ pub(crate) fn assess_by_hand(
 }
 
 impl Assessment {
-    /// The first line of an answer: the worst problem, or the situation.
+    /// The answer in a few sentences: the worst problem, or the situation.
     pub fn headline(&self) -> String {
-        self.diagnosis.headline(&self.cluster)
+        self.diagnosis.headline_lines(&self.cluster).join(" ")
     }
 
     /// The steps that follow the advice of one cause, given by its index. The advice of a note is

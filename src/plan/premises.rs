@@ -19,7 +19,8 @@ pub(crate) struct Premises {
     /// node loses data. Otherwise null.
     pub(crate) unsafe_because: Option<String>,
     /// What the files could not show.
-    pub(crate) not_seen: Vec<String>,
+    #[serde(rename = "notSeen")]
+    pub(crate) not_checked: Vec<String>,
     /// Why no outage can be predicted.
     #[serde(skip)]
     pub(crate) unknown_because: Option<String>,
@@ -48,9 +49,9 @@ impl Premises {
                 server_properties.push(found);
             }
         }
-        let mut not_seen = diagnosis.evidence_gaps.clone();
+        let mut not_checked = diagnosis.not_checked.clone();
         if !server_properties.is_empty() {
-            not_seen.retain(|gap| gap != "server.properties");
+            not_checked.retain(|gap| gap != crate::diagnosis::SERVER_PROPERTIES_NOT_CHECKED);
         }
 
         let mut readiness = Readiness::new(cluster, outcome);
@@ -66,7 +67,7 @@ impl Premises {
                 && cluster.absent_voters().is_empty());
         Self {
             unsafe_because: is_unsafe.then(|| assessment.headline()),
-            not_seen,
+            not_checked,
             unknown_because: Self::prevents_simulation(diagnosis).then(|| assessment.headline()),
             error: has_error.then(|| assessment.headline()),
             server_properties,

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-const IN_AN_OUTAGE: &str = "only in a planned outage";
+const IN_AN_OUTAGE: &str = "during a planned outage only";
 
 /// Calls `read_and_assess`, and calls it again for as long as it shows new problems in the files of
 /// a cluster that is running on them. `assessments` finds the answers in its result.
@@ -157,8 +157,9 @@ fn avoid_outage(assessment: &mut Assessment, to_stop: &[NodeIndex], cost: &str) 
     });
 
     let names = cluster.node_names(to_stop);
-    let keep = Fix::new(format!("keep {names} running, or the cluster loses {cost}"));
-    let repair = Fix::new(format!("stop {names}, and run `kraftlens audit` again for the repair"));
+    let keep = Fix::new(format!("keep {names} running, or the cluster will lose {cost}"));
+    let repair =
+        Fix::new(format!("stop {names}, and run `kraftlens audit` again for the next steps"));
     plan.steps.insert(0, advice_step(keep));
     plan.steps.push(advice_step(repair.when(IN_AN_OUTAGE)));
     if plan.safety == Safety::Safe {
@@ -186,7 +187,7 @@ fn plan_rolling_repair(cluster: &Cluster, steps: &[Step]) -> Option<Vec<Step>> {
         return None;
     }
 
-    let wait = Fix::new("wait until it has caught up, and all its replicas are in sync again");
+    let wait = Fix::new("wait until it has caught up and all of its replicas are back in the ISR");
     for node in edits.iter().map(|(node, _)| *node).unique() {
         if cost_of_stopping(cluster, &[node]).is_some() {
             return None;
@@ -224,9 +225,9 @@ fn restrict_fixes(Assessment { cluster, diagnosis, plan }: &mut Assessment) {
         }
         let running = nodes.iter().copied().filter(|&node| cluster.nodes[node].is_running());
         if let Some(cost) = running.clone().find_map(|node| cost_of_stopping(cluster, &[node])) {
-            fix.action += &format!(", but {IN_AN_OUTAGE}: a stop costs the cluster {cost}");
+            fix.action += &format!(", but {IN_AN_OUTAGE}, because the cluster would lose {cost}");
         } else if running.count() > 1 {
-            fix.action += ", one broker at a time, and wait until each is in sync again";
+            fix.action += ", one broker at a time, and wait until each is back in the ISR";
         }
     }
 }

@@ -20,7 +20,7 @@ named! {
         /// A replica of this broker that is assigned to another of its log directories.
         WrongLogDir = "wrong-directory" => "in another log directory",
         /// One of several directories of one partition.
-        Duplicate = "duplicate" => "there twice",
+        Duplicate = "duplicate" => "duplicated",
         /// Its name and its topic id refer to different topics.
         Misnamed = "misnamed" => "misnamed",
         /// Belongs to an older topic of the same name, which was deleted and recreated.
@@ -32,9 +32,9 @@ named! {
         /// The partition's replicas are on other brokers.
         NotAReplica = "not-a-replica" => "of other brokers' partitions",
         /// Has no `partition.metadata`.
-        NoTopicId = "no-topic-id" => "without a topic id",
+        NoTopicId = "no-topic-id" => "without a topic ID",
         /// Its `partition.metadata` cannot be parsed.
-        BadTopicId = "bad-topic-id" => "with an unreadable topic id",
+        BadTopicId = "bad-topic-id" => "with an unreadable topic ID",
         /// A symlink, or an unreadable directory.
         Unreadable = "unread" => "not read",
         /// A future replica, for a move between disks.

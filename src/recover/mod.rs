@@ -141,16 +141,16 @@ fn write_plan(
 /// Refuses unless every file was read as it is on its node.
 fn check_exact(evidence: &Evidence) -> Result<(), Refusal> {
     if let Some(error) = evidence.read_errors.first() {
-        let hint = "a repair has to see every file: check the path and its permissions, or pack \
-             the bundle again";
+        let hint = "recovery needs every file: check the path and its permissions, or create the \
+             bundle again";
         return Err(Reason::Unreadable.refuse(error, hint));
     }
 
     let mut nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes);
     if let Some(node) = nodes.find(|node| node.log.is_masked()) {
-        let message = format!("{} is masked: its secrets are gone", node.path().display());
+        let message = format!("{} is masked, so its secrets are missing", node.path().display());
         return Err(Reason::SecretsMasked
-            .refuse(message, "pack this node again with `kraftlens bundle --reveal`"));
+            .refuse(message, "bundle this node again with `kraftlens bundle --reveal`"));
     }
     Ok(())
 }

@@ -240,7 +240,7 @@ impl RecoveryPlan {
     /// When it is something else, is damaged, or names anything that a repair never touches.
     pub fn parse(bytes: &[u8]) -> Result<Self, Refusal> {
         let refuse = |why: &str| {
-            Reason::BadPlan.refuse(why, "give the file that `kraftlens recover --out` wrote")
+            Reason::BadPlan.refuse(why, "pass the file that `kraftlens recover --out` wrote")
         };
         let container = PlanContainer::parse(bytes).map_err(refuse)?;
         let mut plan: Self =

@@ -45,7 +45,7 @@ pub(super) fn prove(plan: &RecoveryPlan, repair: &mut Repair<'_>) -> Result<(), 
 
 fn refuse(why: impl Display) -> Refusal {
     let hint = "`kraftlens audit` on the same paths may show the cause";
-    Reason::WouldNotStart.refuse(format!("the repair would not work: {why}"), hint)
+    Reason::WouldNotStart.refuse(format!("the recovery would not work: {why}"), hint)
 }
 
 /// Reads the new snapshot back, and runs the rules on it.
@@ -113,7 +113,7 @@ fn check_starts(cluster: &Cluster, outcome: &Outcome) -> Result<(), Refusal> {
         return Err(refuse(format!("{} would be newer than the metadata", ahead.path.display())));
     }
     if let Some(replica) = outcome.loss.replicas.first() {
-        return Err(refuse(format!("Kafka would take {} out of use", replica.path.display())));
+        return Err(refuse(format!("Kafka would stop using {}", replica.path.display())));
     }
     Ok(())
 }

@@ -20,16 +20,16 @@ pub(crate) use pages::change::{
 pub(crate) use pages::cluster_names::{cluster_label, describe_id_collisions};
 pub(crate) use pages::details::fields_page;
 pub(crate) use pages::details::stopped_cluster_note;
-pub(crate) use pages::info::{evidence_gaps_row, roles};
-pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows, step_rows_with_shell_lines};
+pub(crate) use pages::info::{describe_not_checked, roles};
+pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows};
 pub(crate) use pages::preflight::preflight_page;
-pub(crate) use pages::problem::{evidence_rows, partition_filter_for};
+pub(crate) use pages::problem::{consequence_row, evidence_rows, partition_filter_for};
 pub(crate) use pages::verify::describe_agreement;
 pub(crate) use wrap::wrap_text;
 
 use crate::base::problem::Severity;
 use crate::base::text::{
-    PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes,
+    PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes, to_sentence,
 };
 
 /// What a color is for.
@@ -69,9 +69,9 @@ pub struct Page {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Block {
     Text(String, Option<Tone>),
-    /// A severity, a sentence, and a code at the end of the line.
-    ProblemHeading(Row, &'static str),
-    /// An indent and its rows.
+    /// `error[code]:` as the label, and the headline.
+    ProblemHeading(Row),
+    /// The minimum width of the labels, and the rows.
     Rows(usize, Vec<Row>),
     Table(Vec<Vec<String>>),
     /// A dim, indented remark.
@@ -90,7 +90,7 @@ impl From<Vec<Row>> for Page {
     }
 }
 
-/// `brokers   3, all up`
+/// `Brokers    3 up`, or `note: Broker 2 holds the only replica of audit-0.`
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Row {
     /// The left column.
@@ -103,11 +103,46 @@ pub struct Row {
     pub link: Option<String>,
     /// Whether the text is one shell command.
     pub is_command: bool,
+    /// If set, the row is running text with this extra indent: the text follows its label (`note:`,
+    /// `1.`) directly, and not in the column of the other rows.
+    pub prose_indent: Option<usize>,
 }
 
 impl Row {
     pub(crate) fn new(label: impl Into<String>, text: impl Into<String>) -> Self {
         Self { label: label.into(), text: text.into(), ..Self::default() }
+    }
+
+    /// Running text after a marker such as `1.` or `-`, which may be empty.
+    pub(crate) fn prose(marker: impl Into<String>, text: impl Into<String>) -> Self {
+        Self { prose_indent: Some(0), ..Self::new(marker, text) }
+    }
+
+    /// `note:` and a sentence.
+    pub(crate) fn note(text: &str) -> Self {
+        Self::prose("note:", to_sentence(text))
+    }
+
+    /// An item of a list below running text.
+    pub(crate) fn bullet(text: impl Into<String>) -> Self {
+        Self { prose_indent: Some(2), ..Self::new("-", text) }
+    }
+
+    /// An instruction after a marker such as `help:` or `1.`, and below it the commands to paste.
+    pub(crate) fn instruction(marker: &str, text: &str, commands: Vec<String>) -> Vec<Self> {
+        let mut sentence = to_sentence(text);
+        if !commands.is_empty() && sentence.ends_with('.') {
+            sentence.pop();
+            sentence.push(':');
+        }
+
+        // Commands are indented past the number of a step.
+        let indent = if marker.ends_with('.') { marker.len() + 3 } else { 2 };
+        let mut rows = vec![Self::prose(marker, sentence)];
+        for command in commands {
+            rows.push(Self { prose_indent: Some(indent), ..Self::command("", command) });
+        }
+        rows
     }
 
     /// `and 5 more`, if a list left out any entries.
@@ -192,7 +227,23 @@ impl Page {
 
     /// Rows whose texts begin in one column.
     pub fn rows(&mut self, rows: Vec<Row>) {
-        self.indented_rows(2, rows);
+        if !rows.is_empty() {
+            self.blocks.push(Block::Rows(LABEL_WIDTH_RANGE.0, rows));
+        }
+    }
+
+    /// Rows below an empty line, in a column that is no wider than their labels need.
+    pub(crate) fn compact_paragraph(&mut self, rows: Vec<Row>) {
+        if !rows.is_empty() {
+            self.blank_line();
+            self.blocks.push(Block::Rows(0, rows));
+        }
+    }
+
+    /// `error[code]: headline`, or `warning: headline`.
+    fn problem_heading(&mut self, label: &str, headline: impl Into<String>, tone: Option<Tone>) {
+        let row = Row::new(format!("{label}:"), headline).with_tone(tone);
+        self.blocks.push(Block::ProblemHeading(row));
     }
 
     /// Rows below an empty line. Without rows it adds nothing.
@@ -200,12 +251,6 @@ impl Page {
         if !rows.is_empty() {
             self.blank_line();
             self.rows(rows);
-        }
-    }
-
-    fn indented_rows(&mut self, indent: usize, rows: Vec<Row>) {
-        if !rows.is_empty() {
-            self.blocks.push(Block::Rows(indent, rows));
         }
     }
 
@@ -225,8 +270,8 @@ impl Page {
         self.lay_out(width, true)
     }
 
-    /// Like [`Page::pane_lines`], but each command stays on one line. A terminal folds it, and it
-    /// can be pasted as it is.
+    /// Like [`Page::pane_lines`], but a command in a column stays on one line, which the terminal
+    /// folds.
     pub(crate) fn terminal_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
         self.lay_out(width, false)
     }
@@ -244,11 +289,9 @@ impl Page {
                             .map(|line| StyledLine { spans: vec![(*tone, line)], link: None }),
                     );
                 }
-                Block::ProblemHeading(row, name) => {
-                    lay_out_problem_heading(row, name, width, &mut lines)
-                }
-                Block::Rows(indent, rows) => {
-                    lay_out_rows(*indent, rows, width, wraps_commands, &mut lines)
+                Block::ProblemHeading(row) => lay_out_problem_heading(row, width, &mut lines),
+                Block::Rows(min_label_width, rows) => {
+                    lay_out_rows(*min_label_width, rows, width, wraps_commands, &mut lines)
                 }
                 Block::Note(text) => {
                     let room = width.map_or(usize::MAX, |width| width.saturating_sub(2));
@@ -270,51 +313,52 @@ impl Page {
     }
 }
 
-/// The width of the severity label, including padding.
-const SEVERITY_WIDTH: usize = 7;
+/// The indent of all rows.
+const ROW_INDENT: usize = 2;
 
-fn lay_out_problem_heading(
-    row: &Row,
-    name: &str,
-    width: Option<usize>,
-    lines: &mut Vec<StyledLine>,
-) {
-    /// Further apart nobody sees that they belong together.
-    const MAX_WIDTH: usize = 100;
-    /// The minimum width of the sentence. With less room, the code goes on its own line.
-    const MIN_TEXT_WIDTH: usize = 28;
-    let full_width = width.map(|width| width.min(MAX_WIDTH).saturating_sub(SEVERITY_WIDTH));
-    let beside = full_width
-        .map(|full_width| full_width.saturating_sub(display_width(name)).saturating_sub(2));
-    let is_beside = beside.is_none_or(|room| room >= MIN_TEXT_WIDTH);
-    let room = if is_beside { beside } else { full_width };
-    let mut label = row.label.as_str();
-    let mut beside = is_beside.then_some(name);
-    let mut line = |spans| lines.push(StyledLine { spans, link: row.link.clone() });
-    for text in wrap_text(&escape_keeping_shell_quotes(&row.text), room.unwrap_or(usize::MAX)) {
-        let mut spans =
-            vec![(row.tone, PadRight(std::mem::take(&mut label), SEVERITY_WIDTH).to_string())];
-        match beside.take() {
-            Some(name) => {
-                let text = PadRight(&text, room.unwrap_or_default()).to_string();
-                spans.extend([(Some(Tone::Heading), text), (Some(Tone::Dim), format!("  {name}"))]);
-            }
-            None => spans.push((Some(Tone::Heading), text)),
-        }
-        line(spans);
+fn lay_out_problem_heading(row: &Row, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+    /// Sets the rest of a long headline apart from the rows below it.
+    const CONTINUATION: &str = "    ";
+    let heading = format!("{} {}", row.label, escape_keeping_shell_quotes(&row.text));
+    let mut wrapped = wrap::wrap_hanging(&heading, width, CONTINUATION.len()).into_iter();
+
+    let first = wrapped.next().unwrap_or_default();
+    let headline = first.strip_prefix(&row.label).unwrap_or(&first).to_owned();
+    let spans = vec![(row.tone, row.label.clone()), (Some(Tone::Heading), headline)];
+    lines.push(StyledLine { spans, link: None });
+    for text in wrapped {
+        lines.push(StyledLine::new(Tone::Heading, format!("{CONTINUATION}{text}")));
     }
-    if !is_beside {
-        line(vec![(Some(Tone::Dim), format!("{:SEVERITY_WIDTH$}{name}", ""))]);
+}
+
+fn lay_out_prose(row: &Row, indent: usize, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+    let mut prefix = " ".repeat(indent);
+    if !row.label.is_empty() {
+        prefix.push_str(&escape(&row.label));
+        prefix.push(' ');
+    }
+    let mut margin = display_width(&prefix);
+    if row.is_command {
+        margin += 2;
+    }
+
+    let room = width.map_or(usize::MAX, |width| width.saturating_sub(margin));
+    let wrap = if row.is_command { wrap::wrap_command } else { wrap_text };
+    for text in wrap(&escape_keeping_shell_quotes(&row.text), room) {
+        let spans = vec![(Some(Tone::Dim), prefix), (row.tone, text)];
+        lines.push(StyledLine { spans, link: row.link.clone() });
+        prefix = " ".repeat(margin);
     }
 }
 
 fn lay_out_rows(
-    indent: usize,
+    min_label_width: usize,
     rows: &[Row],
     width: Option<usize>,
     wraps_commands: bool,
     lines: &mut Vec<StyledLine>,
 ) {
+    let indent = ROW_INDENT;
     // In a narrow terminal the text needs the room more than the labels do.
     let max_width = width.map_or(usize::MAX, |width| {
         (width.saturating_mul(2) / 5).clamp(LABEL_WIDTH_RANGE.0, LABEL_WIDTH_RANGE.1)
@@ -322,14 +366,22 @@ fn lay_out_rows(
     // A pane never cuts a label: a long one gets a line of its own.
     let has_own_line = |row: &Row| wraps_commands && display_width(&escape(&row.label)) > max_width;
     let label = |row: &Row| {
-        if has_own_line(row) { String::new() } else { elide_middle(&escape(&row.label), max_width) }
+        if has_own_line(row) || row.prose_indent.is_some() {
+            String::new()
+        } else {
+            elide_middle(&escape(&row.label), max_width)
+        }
     };
     let labels: Vec<String> = rows.iter().map(label).collect();
     let widest =
-        labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(LABEL_WIDTH_RANGE.0);
+        labels.iter().map(|label| display_width(label)).max().unwrap_or(0).max(min_label_width);
     let taken = widest + indent + 2;
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
     for (row, label) in rows.iter().zip(labels) {
+        if let Some(extra) = row.prose_indent {
+            lay_out_prose(row, indent + extra, width, lines);
+            continue;
+        }
         if has_own_line(row) {
             let spans = vec![(Some(Tone::Dim), format!("{:indent$}{}", "", escape(&row.label)))];
             lines.push(StyledLine { spans, link: row.link.clone() });

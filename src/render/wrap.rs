@@ -21,6 +21,19 @@ pub(crate) fn wrap_text(text: &str, width: usize) -> Vec<String> {
     lines.iter().map(|line| line.trim_end().to_owned()).collect()
 }
 
+/// Wraps so that every line but the first leaves room for an indent.
+pub(super) fn wrap_hanging(text: &str, width: Option<usize>, indent: usize) -> Vec<String> {
+    let Some(width) = width else { return vec![text.to_owned()] };
+    let mut lines = wrap_text(text, width);
+    if let Some(rest) = lines.first().and_then(|first| text.strip_prefix(first.as_str()))
+        && !rest.is_empty()
+    {
+        lines.truncate(1);
+        lines.extend(wrap_text(rest.trim_start(), width.saturating_sub(indent)));
+    }
+    lines
+}
+
 /// Wraps a command between its arguments, never inside quotes or after an option.
 pub(super) fn wrap_command(text: &str, width: usize) -> Vec<String> {
     if display_width(text) <= width {
@@ -36,15 +49,30 @@ pub(super) fn wrap_command(text: &str, width: usize) -> Vec<String> {
             }
             _ => arguments.push(word.to_owned()),
         }
-        for quote_char in word.matches(['\'', '"']) {
-            quote = if quote == Some(quote_char) { None } else { quote.or(Some(quote_char)) };
-        }
+        quote = open_quote_after(word, quote);
         is_option = word.starts_with("--");
     }
     let mut lines = Vec::new();
     arguments.iter().for_each(|argument| push_word(argument, width.saturating_sub(2), &mut lines));
     lines.iter_mut().rev().skip(1).for_each(|line| line.push_str(" \\"));
     lines
+}
+
+/// The quote that is still open after a word: `'`, `"`, or `$` for `$'...'`.
+fn open_quote_after(word: &str, mut quote: Option<char>) -> Option<char> {
+    let mut chars = word.chars().peekable();
+    while let Some(character) = chars.next() {
+        match (quote, character) {
+            (Some('\'' | '$'), '\'') | (Some('"'), '"') => quote = None,
+            (None | Some('"' | '$'), '\\') => {
+                chars.next();
+            }
+            (None, '$') if chars.next_if_eq(&'\'').is_some() => quote = Some('$'),
+            (None, '\'' | '"') => quote = Some(character),
+            _ => {}
+        }
+    }
+    quote
 }
 
 fn push_word(word: &str, width: usize, lines: &mut Vec<String>) {
@@ -82,6 +110,9 @@ mod tests {
 
     #[test]
     fn wrapped_commands_can_be_pasted() {
+        for argument in [r"'it'\''s a b'", r"$'it\'s a b'"] {
+            assert_eq!(super::wrap_command(&format!("mv {argument}"), 8), ["mv \\", argument]);
+        }
         assert_eq!(
             wrap_text("then run `kraftlens info x`", 20),
             ["then run", "`kraftlens info x`"]

@@ -23,6 +23,10 @@ pub struct Problem {
     pub consequences: Vec<Consequence>,
     /// Suggested fixes, starting with those that lose no data.
     pub fixes: Vec<Fix>,
+    /// A fuller summary, for places that show nothing below it.
+    pub standalone_summary: Option<String>,
+    /// Sentences that a short answer shows in place of the list of affected objects.
+    pub explanation: Option<String>,
 }
 
 impl Problem {
@@ -42,6 +46,8 @@ impl Problem {
             affected: None,
             consequences: Vec::new(),
             fixes: Vec::new(),
+            standalone_summary: None,
+            explanation: None,
         }
     }
 
@@ -175,6 +181,9 @@ pub struct Fix {
     /// The node whose blank disk it formats, after which that node can start.
     #[serde(skip)]
     pub node_to_format: Option<NodeId>,
+    /// If there is nothing to do now, the sentence that a page shows as a note in its place.
+    #[serde(skip)]
+    pub note: Option<String>,
 }
 
 /// A command line. `Display` quotes it for a POSIX shell.
@@ -212,6 +221,7 @@ impl Fix {
             nodes_to_start: Vec::new(),
             needs_outage: false,
             node_to_format: None,
+            note: None,
         }
     }
 

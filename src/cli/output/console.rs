@@ -25,11 +25,20 @@ pub(crate) struct Console<'a> {
     pub(crate) paint: Colorizer,
     /// Width for multi-column listings; None for one name per line.
     pub(crate) listing_width: Option<usize>,
+    /// The width to assume for a terminal, instead of asking it.
+    pub(crate) fixed_width: Option<usize>,
 }
 
 impl<'a> Console<'a> {
     pub(crate) fn new(out: &'a mut dyn Write, err: &'a mut dyn Write, is_terminal: bool) -> Self {
-        Self { out, err, is_terminal, paint: Colorizer::new(false), listing_width: None }
+        Self {
+            out,
+            err,
+            is_terminal,
+            paint: Colorizer::new(false),
+            listing_width: None,
+            fixed_width: None,
+        }
     }
 
     /// Prints a page at the width of the terminal; for a pipe nothing is wrapped.
@@ -49,6 +58,10 @@ impl<'a> Console<'a> {
     pub(crate) fn terminal_width(&self) -> Option<usize> {
         if !self.is_terminal {
             return None;
+        }
+
+        if self.fixed_width.is_some() {
+            return self.fixed_width;
         }
 
         let (width, _) = terminal_size::terminal_size()?;

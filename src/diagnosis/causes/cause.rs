@@ -2,8 +2,9 @@
 
 use crate::base::error::Location;
 use crate::base::ids::Offset;
-use crate::base::problem::{Code, ConsequenceKind, DataLoss, Problem, Severity};
-use crate::base::text::{Thousands, counted, to_sentence};
+use crate::base::problem::{Code, DataLoss, Problem, Severity};
+use crate::base::text::to_sentence;
+use crate::diagnosis::describe_consequences;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::{FileKind, file_name};
 use serde::Serialize;
@@ -47,6 +48,9 @@ pub struct Cause {
     /// Who is hurt, as a sentence, if the summary does not say that.
     #[serde(skip)]
     pub impact: Option<String>,
+    /// What incomplete replicas cost on top of that, as a sentence.
+    #[serde(skip)]
+    pub further_impact: Option<String>,
 }
 
 impl Cause {
@@ -64,6 +68,7 @@ impl Cause {
             lost_messages: None,
             summary_names_nodes: false,
             impact: None,
+            further_impact: None,
         }
     }
 
@@ -93,12 +98,29 @@ impl Cause {
 
     /// The summary, with the nodes that it is about if the cluster has others.
     pub(crate) fn title(&self, cluster: &Cluster) -> String {
-        let summary = &self.problem.summary;
+        self.with_nodes(&self.problem.summary, cluster)
+    }
+
+    /// The title for places that show nothing below it.
+    pub(crate) fn standalone_title(&self, cluster: &Cluster) -> String {
+        const MAX_NAMED_NODES: usize = 3;
+        let summary = self.problem.standalone_summary.as_ref().unwrap_or(&self.problem.summary);
+        let title = self.with_nodes(summary, cluster);
+
+        // A first line has no room for a long list of nodes.
+        let count = self.nodes.len();
+        if count > MAX_NAMED_NODES && count < cluster.nodes.len() && title != *summary {
+            return format!("on {count} nodes, {summary}");
+        }
+        title
+    }
+
+    fn with_nodes(&self, summary: &str, cluster: &Cluster) -> String {
         if self.summary_names_nodes {
-            return summary.clone();
+            return summary.to_owned();
         }
         if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) {
-            return summary.clone();
+            return summary.to_owned();
         }
         if self.nodes.len() == cluster.nodes.len() {
             return format!("on every node, {summary}");
@@ -109,31 +131,39 @@ impl Cause {
         for role in ["node", "broker", "controller"] {
             let subject = format!("{} ", names.replacen("node", role, 1));
             if summary.starts_with(&subject) {
-                return summary.clone();
+                return summary.to_owned();
             }
         }
         format!("on {names}, {summary}")
     }
 
-    /// The title as a sentence, followed by the number of offline partitions if it causes any.
-    /// `total_offline_partitions` counts them for all causes together.
+    /// The title as a sentence, followed by what is at stake. `total_offline_partitions` counts
+    /// them for all causes together.
     pub(crate) fn describe(&self, cluster: &Cluster, total_offline_partitions: u64) -> String {
-        let mut text = to_sentence(&self.title(cluster));
-        if let Some(impact) = &self.impact {
-            text = format!("{text} {impact}");
+        self.describe_in_lines(cluster, total_offline_partitions).join(" ")
+    }
+
+    /// The same in one or two lines, of which the first has at most one count of what is at stake.
+    pub(crate) fn describe_in_lines(
+        &self,
+        cluster: &Cluster,
+        total_offline_partitions: u64,
+    ) -> Vec<String> {
+        let mut first = vec![to_sentence(&self.standalone_title(cluster))];
+        let mut second = Vec::new();
+        if self.lost_messages.is_none() {
+            first.extend(self.impact.clone());
+        } else {
+            second.extend(self.impact.clone());
         }
-        if let Some(offline) = self.problem.find_consequence(ConsequenceKind::Offline) {
-            let all = total_offline_partitions.max(offline.partition_count);
-            let name = match &offline.first_partition {
-                Some(name) if all == 1 => format!(": {name}"),
-                _ => String::new(),
-            };
-            text.push_str(&format!(
-                " {} offline{name}.",
-                counted(Thousands(all), "partition is", "partitions are")
-            ));
+        second.extend(self.further_impact.clone());
+        second.extend(describe_consequences(&self.problem, total_offline_partitions));
+
+        let mut lines = vec![first.join(" ")];
+        if !second.is_empty() {
+            lines.push(second.join(" "));
         }
-        text
+        lines
     }
 
     /// Takes over another cause and its symptoms.
@@ -154,7 +184,7 @@ impl Cause {
         let first = first.max(other_first);
         let last = last.max(other_last);
         self.problem.summary =
-            format!("the end of the log is missing, from offset {first} to {last} at least");
+            format!("the end of the log is missing (at least offsets {first}-{last})");
         self.problem.lost = Some(DataLoss::from_offsets(first..last.plus(1)));
         self.nodes.extend(&other.nodes);
         self.add_as_symptom(other.clone());

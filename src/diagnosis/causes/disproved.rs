@@ -45,7 +45,7 @@ impl Disproved {
     pub(crate) fn describe(&self, cluster: &Cluster) -> String {
         let reason = match self.by {
             Disproof::BetterMetadata { node } => {
-                format!("the better copy of the metadata on {}", cluster.node_name(node))
+                format!("the more complete metadata on {}", cluster.node_name(node))
             }
             Disproof::OtherReplicas { code: None } => "the other replicas".to_owned(),
             Disproof::OtherReplicas { code: Some(code) } => {
@@ -53,7 +53,10 @@ impl Disproved {
             }
         };
         let node = cluster.node_name(self.node);
-        format!("{} ({node} alone: {}), by {reason}", self.code, self.summary)
+        format!(
+            "On its own, {node} reports {} ({}). That is ruled out by {reason}",
+            self.code, self.summary
+        )
     }
 }
 

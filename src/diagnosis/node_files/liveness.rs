@@ -172,12 +172,4 @@ impl Diagnosis {
             _ => format!("{running} {}", self.situation.describe()),
         }
     }
-
-    /// The heading for a list of problems.
-    pub(crate) fn problems_heading(&self, count: usize) -> String {
-        if self.running_nodes_summary.is_none() {
-            return self.situation.problems_heading(count);
-        }
-        format!("{}. {}", counted(count, "problem", "problems"), self.describe_situation())
-    }
 }

@@ -27,6 +27,7 @@ impl Code {
     pub const BROKER_DOWN: Self = brokers::broker_down::RULE.code();
     /// Confluent Server wrote the log.
     pub const CONFLUENT_SERVER: Self = features::confluent_server::RULE.code();
+    pub(crate) const REMOVABLE_CONTROLLER: Self = controllers::removable_controller::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
     /// The rules about dynamic configs that keep nodes from starting, so that no tool can remove

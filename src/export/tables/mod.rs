@@ -118,9 +118,7 @@ impl<'a> ExportTable<'a> {
             to.put(IncompleteState::from_state(a.cluster.best_node().state()).is_some());
         }),
         ("notSeen", T::Texts, |(a, unreadable_inputs), to| {
-            to.put_all(
-                a.diagnosis.evidence_gaps.iter().chain(*unreadable_inputs).map(String::as_str),
-            )
+            to.put_all(a.diagnosis.not_checked.iter().chain(*unreadable_inputs).map(String::as_str))
         }),
         ("kraftlensVersion", T::Text, |_, to| to.put(env!("CARGO_PKG_VERSION"))),
     ];

@@ -174,10 +174,10 @@ fn truncated_batch_defect(
     };
     let complete = match file.first_salvageable.first().map(|batch| batch.complete_record_count) {
         None => String::new(),
-        Some(1) => format!("; its first record is intact ({applied})"),
-        Some(n) => format!("; its first {n} records are intact ({applied})"),
+        Some(1) => format!("; 1 record is intact ({applied})"),
+        Some(n) => format!("; {n} records are intact ({applied})"),
     };
-    let normal = if may_grow { "; this is normal in a copy of a running node" } else { "" };
+    let normal = if may_grow { "; normal for a running node" } else { "" };
     let summary = format!("the last batch is incomplete ({present}){lost}{complete}{normal}");
     let found = base
         .zip(epoch)

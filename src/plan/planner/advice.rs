@@ -71,7 +71,7 @@ impl Planner<'_> {
             return vec![fix];
         }
         let audit = Action::AuditWithVoters { voters: unseen }.describe(self.cluster);
-        vec![Fix::new(audit).when(fix.when), fix.when("if that finds no risk")]
+        vec![Fix::new(audit).when(fix.when), fix.when("if that shows no risk")]
     }
 
     /// Any other fix would change files that the recovery plan depends on.

@@ -186,8 +186,8 @@ impl<'a> Disk<'a> {
         let of_other_disk = node.log_dirs.iter().find_map(LogDir::node_id);
         let Some(node_id) = dir.node_id().or(node.id().map(|id| id.0)).or(of_other_disk) else {
             let message =
-                format!("{}: no meta.properties shows which node this is", dir.path.display());
-            let hint = "put the node's server.properties beside it";
+                format!("{}: the node ID is unknown without a meta.properties", dir.path.display());
+            let hint = "put the node's server.properties next to it";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         };
         if dir.is_copy_without_segments {
@@ -241,8 +241,8 @@ pub(crate) fn read_summaries(disk: &LogDir) -> Result<Vec<&PartitionSummary>, Re
         if let Some(name) = summary.ignored_segment_name() {
             let path = disk.path.join(&*dir.name).join(name);
             let message = format!("{} is a broken link, or not a regular file", path.display());
-            let hint = "mount the disk that it points to, or put the segment in its place; if the \
-                 segment is lost, move this out of the log directory, and plan again";
+            let hint = "mount the disk that it points to, or put the segment in its place. If the \
+                 segment is lost, move the link out of the log directory and create a new plan";
             return Err(Reason::Unreadable.refuse(message, hint));
         }
         summaries.push(summary);

@@ -28,22 +28,22 @@ impl FeatureLevels {
             (None, Some(release)) => Self::defaults_of(release)?,
             (Some(_), Some(_)) => {
                 let message = "the metadata still has its feature levels";
-                return Err(Reason::InvalidOption.refuse(message, "leave out --release"));
+                return Err(Reason::InvalidOption.refuse(message, "remove --release"));
             }
             (None, None) if options.source_copy.is_some() => {
                 let message = if copies.is_metadata_lost() {
-                    "the copy that --source names has none of the topics on the disks, so its \
+                    "the copy passed to --source has none of the topics on disk, so its \
                      metadata.version may not be the cluster's"
                 } else {
-                    "the copy that --source names has no metadata.version"
+                    "the copy passed to --source has no metadata.version"
                 };
-                let hint = "give the Kafka release that the nodes run with --release VERSION";
+                let hint = "pass the Kafka release that the nodes run with --release VERSION";
                 return Err(Reason::NeedsOption.refuse(message, hint));
             }
             (None, None) => {
                 let message = "no copy of the metadata shows the cluster's metadata.version";
-                let hint = "give a copy with --backup if there is one, or else the Kafka release \
-                     that the nodes run with --release VERSION";
+                let hint = "pass a copy with --backup if you have one. Otherwise, pass the Kafka \
+                     release that the nodes run with --release VERSION";
                 return Err(Reason::NeedsOption.refuse(message, hint));
             }
         };
@@ -56,7 +56,7 @@ impl FeatureLevels {
         if let Some((ZkMigrationState::MIGRATION | ZkMigrationState::PRE_MIGRATION, _)) =
             copies.source_image().and_then(Image::zk_migration)
         {
-            return Err(refuse_unproven("a migration from ZooKeeper under way"));
+            return Err(refuse_unproven("a ZooKeeper migration in progress"));
         }
         levels.announce(notes);
         Ok(levels)
@@ -75,7 +75,9 @@ impl FeatureLevels {
         let named = levels::level_by_name(release).map(|level| level.level);
         let Some(number) = named.or_else(|| levels::max_level_of_release(release)) else {
             let message = format!("there is no release {release}");
-            return Err(Reason::InvalidOption.refuse(message, "give one such as 3.9 or 4.0-IV3"));
+            return Err(
+                Reason::InvalidOption.refuse(message, "use a release such as 3.9 or 4.0-IV3")
+            );
         };
 
         let mut other_features = BTreeMap::new();
@@ -127,6 +129,6 @@ fn released_level(number: i16) -> Result<&'static Level, Refusal> {
 }
 
 fn refuse_unproven(what: &str) -> Refusal {
-    let message = format!("a repair is not proven with {what}");
-    Reason::Unsupported.refuse(message, "`kraftlens audit` has the steps by hand")
+    let message = format!("recovery has not been tested with {what}");
+    Reason::Unsupported.refuse(message, "for the manual steps, run `kraftlens audit`")
 }

@@ -100,7 +100,7 @@ fn check_no_recovery_plan(clusters: &[Cluster]) -> Result<(), Refusal> {
     let Some(plan) = nodes.find(|node| node.log.is_recovery_plan()) else { return Ok(()) };
 
     let message = format!("{} is a recovery plan, not a copy of a node", plan.path().display());
-    let hint = "give the files that it was made from, or carry it out with `kraftlens apply`";
+    let hint = "pass the files that it was created from, or run it with `kraftlens apply`";
     Err(Reason::InvalidOption.refuse(message, hint))
 }
 
@@ -185,8 +185,8 @@ fn choose_next_producer_id(copies: &MetadataCopies<'_>, disks: &Disks<'_>) -> Re
     let used = disks.summaries().filter_map(|summary| summary.max_producer_id);
     let highest = used.fold(copies.next_producer_id(), i64::max);
     if highest > i64::MAX - 2 * PRODUCER_ID_MARGIN {
-        let message = format!("no producer ids are left above {highest}");
-        let hint = "a client has made up its id: find its partition";
+        let message = format!("no producer IDs are left above {highest}");
+        let hint = "a client has made up its own producer ID: find the partition that it wrote to";
         return Err(Reason::Inconsistent.refuse(message, hint));
     }
     Ok(highest + PRODUCER_ID_MARGIN)

@@ -1,6 +1,8 @@
 //! What a repair announces: what it cannot keep, and what it has to guess.
 
+use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
+use crate::base::problem::{Code, Defect};
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -19,18 +21,18 @@ pub enum NoteSection {
     Guessed,
     /// The repair changes it.
     Changed,
-    /// The repair does not mend it.
+    /// The repair does not fix it.
     Remaining,
 }
 
 macro_rules! note_codes {
-    ($($section:ident $code:ident $message:literal;)*) => {
+    ($($section:ident $code:ident $headline:literal $($detail:literal)?;)*) => {
         /// What a note is about.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(rename_all = "kebab-case")]
         pub enum NoteCode {
-            $(#[doc = $message] $code,)*
+            $(#[doc = $headline] $code,)*
         }
 
         impl NoteCode {
@@ -39,7 +41,9 @@ macro_rules! note_codes {
                     $(Self::$code => Note {
                         section: NoteSection::$section,
                         code: self,
-                        message: $message,
+                        message: concat!($headline $(, " ", $detail)?),
+                        headline: $headline,
+                        detail: concat!($($detail)?),
                         items,
                     },)*
                 }
@@ -49,115 +53,143 @@ macro_rules! note_codes {
 }
 
 note_codes! {
-    Lost NoReplica "No disk has these partitions. They come back empty.";
+    Lost NoReplica "No node has these partitions." "They will be recreated empty.";
     Lost VanishedPartition
-        "The brokers once had messages in these partitions, but nothing is left of them. They do \
-         not come back.";
-    Lost ShortLog "The brokers once had these messages, but the new leader's log ends earlier.";
+        "Nothing is left of these partitions."
+        "They once held messages, and will not be restored.";
+    Lost ShortLog
+        "These messages are lost."
+        "The brokers once had them, but the new leader's log ends earlier.";
     Lost MissingSegments
-        "The log of the new leader lacks these messages. Retention did not remove them, and \
-         there is no sign of compaction.";
-    Lost CorruptBatch "These messages are corrupt in the log of the new leader.";
+        "These messages are missing from the new leader's log."
+        "Retention did not remove them, and there is no sign of compaction.";
+    Lost CorruptBatch "These messages are damaged in the new leader's log.";
     Lost OnlyInOtherReplica
-        "The new leader lacks these messages, and a bundle does not contain them. To keep them, \
-         copy each directory here from its broker, and add --replica DIR.";
-    Lost LastReplica "No replica that was in sync has its messages. Any newer than these are lost.";
+        "The new leader lacks these messages, and bundles do not contain them."
+        "To keep them, copy each directory here from its broker, and add --replica DIR.";
+    Lost LastReplica
+        "No in-sync replica of these partitions has its data."
+        "Any messages newer than these are lost.";
     Lost UnknownReplicas
-        "These nodes are lost or have no partitions, and the metadata is too old to show what only \
-         they had.";
+        "These nodes are lost or have no partition data."
+        "The metadata is too old to show which partitions only they had.";
     Lost DivergedMessages
-        "These replicas have messages that the new leader lacks. Their directories are set aside.";
+        "These replicas have messages that the new leader lacks."
+        "Their directories will be set aside.";
     Lost DeletedTopic
-        "These topics were deleted, and their directories are set aside. --undelete brings one \
-         back.";
+        "These topics were deleted."
+        "Their directories will be set aside. To restore one, use --undelete.";
     Lost NameTaken
-        "These topics give way to another with the same name. Their directories are set aside.";
-    Lost UnknownDirectory "These directories have messages but no topic id, and stay out of use.";
+        "These topics are replaced by another with the same name."
+        "Their directories will be set aside.";
+    Lost UnknownDirectory
+        "These directories have messages but no topic ID."
+        "Kafka will not use them.";
     Lost SetAsideEarlier
-        "An earlier plan set these aside, and this one does not use them. Its `apply --undo` \
-         puts them back.";
-    Lost GroupOffsets "Group offsets may be gone. Set them before the consumers start.";
+        "An earlier plan set these aside, and this plan does not use them."
+        "To put them back, run `apply --undo` with the earlier plan.";
+    Lost GroupOffsets
+        "Consumer group offsets may be lost."
+        "Reset them before the consumers start.";
     Lost NoMetadata
-        "No metadata of this cluster is left: all configs, ACLs, users, quotas and tokens are \
-         gone.";
+        "No metadata of this cluster is left."
+        "All configs, ACLs, users, quotas and tokens are lost.";
     Lost MissingRecords
-        "These records cannot be read. Whatever configs, ACLs, users or quotas they set are gone.";
+        "The plan skips records that cannot be read."
+        "Any config, ACL, user or quota change in them is lost.";
     Lost LaterChanges
-        "The disks are newer than the metadata. Configs, ACLs, users, quotas and features set \
-         since are gone.";
+        "The partition data is newer than the metadata."
+        "Any later config, ACL, user, quota or feature change is lost.";
     Lost OnlyInOtherCopy
-        "Another copy has these objects, or other values for them. --source starts from that copy.";
+        "Another copy has these objects, or different values for them."
+        "To start from that copy, use --source.";
     Unwanted RevokedAccess
-        "These may have been revoked in records that are missing. Check them before clients \
-         connect.";
-    Unwanted NotInOtherCopy "Another copy lacks these objects, so they may have been removed.";
+        "The plan keeps permissions and credentials that may be outdated."
+        "The lost records may have revoked them. Review them before clients connect.";
+    Unwanted NotInOtherCopy
+        "The plan keeps objects that another copy lacks."
+        "They may have been removed on purpose.";
     Unwanted StrayTopic
-        "These topics were out of use on all disks, and may have been deleted on purpose.";
+        "The plan restores topics that no broker was using."
+        "They may have been deleted on purpose.";
     Guessed AdoptedTopic
-        "Only the disks have these topics. Their configs and partition counts are unknown, so \
-         they keep all messages.";
+        "These topics exist on disk, but not in the metadata."
+        "Their configs and partition counts are unknown, so they will retain all messages.";
     Guessed AdoptedPartition
-        "Only the disks have these partitions. Their replicas are where the data is.";
+        "These partitions exist on disk, but not in the metadata."
+        "They are assigned to the brokers that have their data.";
     Guessed TopicId
-        "The partition.metadata of these directories is missing or damaged. They get the id of \
-         the topic with their name.";
+        "These directories have a missing or damaged partition.metadata."
+        "They will get the ID of the topic with the same name.";
     Guessed SameMessages
-        "It is unknown whether the replicas of these partitions have the same messages: a list of \
-         leader epochs is damaged, and old metadata can give one epoch to two leaders.";
+        "The replicas of these partitions may hold different messages."
+        "A leader epoch checkpoint is damaged, and outdated metadata can give the same epoch to \
+         two leaders.";
     Guessed Compacted
-        "The new leader lacks these offsets, and the files do not show whether compaction removed \
-         them. Keep these directories, which are set aside and may have them.";
+        "The new leader lacks these offsets, possibly because of compaction."
+        "Keep these directories, which will be set aside and may still have them.";
     Guessed MisplacedDirectory
-        "These directories contradict the other replicas, and look like copies of another \
-         partition. They are set aside.";
-    Guessed FeatureLevels "The feature levels of the old cluster are unknown.";
+        "These directories look like copies of another partition."
+        "They contradict the other replicas, and will be set aside.";
+    Guessed FeatureLevels "The original feature levels are unknown.";
     Guessed BrokerList
-        "No metadata lists the brokers. The partitions of any broker that was not given are \
-         missing.";
+        "No metadata lists the brokers."
+        "If you left out a broker, its partitions are missing from the plan.";
     Guessed VoterAddress
-        "No server.properties shows where these voters listen. They keep their old addresses.";
+        "These voters keep their old addresses."
+        "No server.properties shows where they listen now.";
     Changed RetentionOff
-        "Retention may be outdated or removed, so it is turned off here. Set it again, or use \
-         --keep-retention.";
+        "The plan disables retention for these topics."
+        "The lost records may have extended it. Set it again after the recovery, or the disks \
+         will fill up. To leave it unchanged, use --keep-retention.";
     Changed UncleanElectionOff
-        "Unclean elections are turned off here, since they could elect a replica that is behind.";
-    Changed DroppedConfig "These configs are removed.";
-    Changed SkippedRecord "These records cannot be applied, and are left out.";
-    Changed RestoredTopic "These topics come from another copy, or from before their deletion.";
-    Changed LostNode "These nodes are removed. They must never start with their old disks.";
-    Changed Voters "The voters are written with these directory ids and addresses.";
+        "The plan disables unclean leader election here."
+        "It could elect a replica that is behind.";
+    Changed DroppedConfig "The plan removes these configs.";
+    Changed SkippedRecord "The plan skips these records, which cannot be applied.";
+    Changed RestoredTopic
+        "These topics are restored from another copy, or from before their deletion.";
+    Changed LostNode "The plan removes these nodes." "Never start them with their old data.";
+    Changed Voters "The voters get these directory IDs and addresses.";
     Changed Identity "These log directories get a new identity in meta.properties.";
-    Changed Replicas "These partitions get other replicas, or stop their reassignment.";
-    Changed ReplicaBehind "These replicas are behind or empty, and copy from the new leader.";
+    Changed Replicas
+        "The plan changes the replicas of these partitions, or cancels their reassignment.";
+    Changed ReplicaBehind
+        "These replicas are behind or empty."
+        "They will catch up from the new leader.";
     Changed IncompleteReplica
-        "These replicas have a corrupt batch, or they or their leaders lack segments. They are \
-         set aside, and copy from the leader.";
+        "These replicas will be set aside and fetched again from the leader."
+        "They have a damaged batch, or they or their leaders lack segments.";
     Changed LogStart
-        "The log start offset of these replicas is beyond their end, so Kafka would delete them. \
-         It is reset.";
+        "The plan resets the log start offset of these replicas."
+        "It is beyond their log end offset, so Kafka would delete them.";
     Changed JoinedLog
-        "No replica of these partitions is complete. The new leader gets these messages from the \
-         others.";
-    Changed RestoredDirectory "These directories are put back in use.";
+        "No replica of these partitions is complete."
+        "The new leader will get these messages from the others.";
+    Changed RestoredDirectory "These directories will be used again.";
     Changed EpochList
-        "The leader-epoch-checkpoint of these directories contradicts their log, and is replaced.";
+        "The plan replaces the leader-epoch-checkpoint of these directories."
+        "It contradicts their log.";
     Changed DamagedSegment
-        "These segments are replaced with a copy of their valid batches, which needs room on the \
-         disk. The originals are set aside.";
+        "The plan replaces these segments with a copy of their valid batches."
+        "This needs free disk space. The originals will be set aside.";
     Changed BatchEpoch
-        "A batch in these segments has a damaged leader epoch. They are replaced with a corrected \
-         copy, which needs room on the disk.";
-    Changed Indexes "Wrong indexes in these directories are set aside, and Kafka rebuilds them.";
+        "The plan corrects a damaged leader epoch in these segments."
+        "It writes a copy of each, which needs free disk space.";
+    Changed Indexes
+        "The plan sets aside invalid indexes in these directories."
+        "Kafka will rebuild them.";
     Changed MalformedFile
-        "Kafka cannot parse these files, and does not need them. They are set aside.";
-    Changed UnusedDirectory "These directories are not needed, and are set aside.";
+        "The plan sets aside these files."
+        "Kafka cannot parse them, and does not need them.";
+    Changed UnusedDirectory "The plan sets aside these directories, which are not needed.";
     Remaining RunningNode
-        "Kafka is running on these directories, so the plan will not fit them. If the cluster is \
-         broken, stop all nodes and plan again.";
+        "These directories are in use by Kafka, so the plan will not match them."
+        "If the cluster is broken, stop all nodes and create a new plan.";
     Remaining UnprovenLevel
-        "The repair is proven on Kafka 3.9.2, 4.0.2 and 4.4.0, but not at this metadata.version. \
-         Try the plan on a copy first.";
-    Remaining Problem "The repaired cluster still has these problems.";
+        "Recovery has not been tested with this metadata.version."
+        "It was tested on Kafka 3.9.2, 4.0.2 and 4.4.0. Try the plan on a copy first.";
+    Remaining Problem "The recovered cluster will still have these problems.";
 }
 
 /// One thing that the operator has to know, and all that it applies to.
@@ -170,6 +202,12 @@ pub struct Note {
     pub code: NoteCode,
     /// The same for people.
     pub message: &'static str,
+    /// The first sentence of the message.
+    #[serde(skip)]
+    pub headline: &'static str,
+    /// The rest of the message; may be empty.
+    #[serde(skip)]
+    pub detail: &'static str,
     /// Never empty.
     pub items: Vec<NoteItem>,
 }
@@ -182,6 +220,9 @@ pub struct NoteItem {
     pub subject: String,
     /// More about it, for people; may be empty.
     pub detail: String,
+    /// The offset of the batch, if the item is one that failed its CRC check.
+    #[serde(skip)]
+    pub damaged_batch: Option<Offset>,
 }
 
 #[derive(Default)]
@@ -189,10 +230,20 @@ pub(crate) struct Notes(BTreeMap<NoteCode, Vec<NoteItem>>);
 
 impl Notes {
     pub(crate) fn add(&mut self, code: NoteCode, subject: impl Display, detail: impl Display) {
-        self.0
-            .entry(code)
-            .or_default()
-            .push(NoteItem { subject: subject.to_string(), detail: detail.to_string() });
+        self.0.entry(code).or_default().push(NoteItem {
+            subject: subject.to_string(),
+            detail: detail.to_string(),
+            damaged_batch: None,
+        });
+    }
+
+    pub(crate) fn add_defect(&mut self, code: NoteCode, defect: &Defect) {
+        let is_batch = defect.code == Code::CrcMismatch;
+        self.0.entry(code).or_default().push(NoteItem {
+            subject: defect.location.to_string(),
+            detail: defect.summary.clone(),
+            damaged_batch: if is_batch { defect.location.offset } else { None },
+        });
     }
 
     pub(crate) fn finish(self) -> Vec<Note> {
@@ -200,9 +251,9 @@ impl Notes {
     }
 }
 
-/// `offsets 40 to 49, 60 to 60`. Unlike in other lists, no range is left out.
+/// `offsets 40-49, 60-60`. Unlike in other lists, no range is left out.
 pub(crate) fn list_offsets(offsets: &OffsetSet) -> String {
     let mut ranges =
-        offsets.ranges().iter().map(|range| format!("{} to {}", range.start, range.end.plus(-1)));
+        offsets.ranges().iter().map(|range| format!("{}-{}", range.start, range.end.plus(-1)));
     format!("offsets {}", ranges.join(", "))
 }

@@ -47,8 +47,9 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     match result {
         Ok(repair) => insert_step(&mut assessment.plan.steps, &options, repair),
         Err(Refusal { reason: Reason::MissingNodeOrDisk, .. }) => {
-            let gap = "all log directories of all nodes, with which a repair may keep more";
-            assessment.diagnosis.evidence_gaps.push(gap.to_owned());
+            let gap = "the remaining log directories of all nodes (they may allow a more complete \
+                 recovery)";
+            assessment.diagnosis.not_checked.push(gap.to_owned());
         }
         Err(_) => {}
     }

@@ -39,13 +39,15 @@ impl Preparation {
             Self::CreateLogDir { node_id, path } => {
                 let message =
                     format!("log directory {} of node {node_id} does not exist", path.display());
-                let hint = "mount its disk. If that is lost, create the directory empty, or remove \
-                     it from log.dirs. For a node that will never return, use --lost-node ID";
+                let hint = "mount its disk. If the disk is lost, create an empty directory, or \
+                     remove it from log.dirs. For a node that will never return, use --lost-node \
+                     ID";
                 Reason::MissingNodeOrDisk.refuse(message, hint)
             }
             Self::MoveAway { node_id, path } => {
-                let message = format!("broker {node_id} would stop at {}", path.display());
-                let hint = "move it out of the log directory, and plan again";
+                let message =
+                    format!("broker {node_id} would fail to start because of {}", path.display());
+                let hint = "move it out of the log directory, and create a new plan";
                 Reason::WouldNotStart.refuse(message, hint)
             }
         }

@@ -59,13 +59,13 @@ pub struct Refusal {
 }
 
 pub(crate) fn refuse_unreadable(path: &Path, reason: impl Display) -> Refusal {
-    let hint = "give the log directories themselves, or a `kraftlens bundle` of each node, as a \
-         user who may read them";
+    let hint = "pass the log directories themselves, or a `kraftlens bundle` of each node, as a \
+         user who can read them";
     Reason::Unreadable.refuse(format!("{}: {reason}", path.display()), hint)
 }
 
 pub(crate) fn refuse_link(path: &Path) -> Refusal {
-    let message = format!("{} is a symbolic link, which a repair does not follow", path.display());
+    let message = format!("{} is a symbolic link, which recovery does not follow", path.display());
     let hint = "if the link is yours, replace it with what it points to; otherwise remove it, and \
          find out who made it";
     Reason::Link.refuse(message, hint)

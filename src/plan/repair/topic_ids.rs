@@ -120,7 +120,7 @@ impl<'a> KnownIds<'a> {
             0 => Ok(Some(derive_id(name))),
             _ => {
                 let message = format!(
-                    "{} has messages but no topic id, and several topics were called {name}: {}",
+                    "{} has messages but no topic ID, and several topics were called {name}: {}",
                     found.path().display(),
                     ids.iter().join(", ")
                 );

@@ -161,7 +161,7 @@ impl<'a> RevertPlanner<'a> {
             Id::Voter(id) => self.restore_voter(difference, *id),
             Id::StaticConfig(id, key) => self.restore_static_config(difference, *id, key),
             Id::ProducerIds => {
-                self.add_note(Unrestorable, difference, "producer ids are never reused")
+                self.add_note(Unrestorable, difference, "producer IDs are never reused")
             }
             Id::ZkMigration => self.add_note(
                 Unrestorable,

@@ -180,7 +180,7 @@ impl RevertPlanner<'_> {
     ) {
         let mut to_reassign = change.moved_partitions.clone();
         if current.is_none_or(|current| change.has_topic_level_change && current.id() != old.id()) {
-            self.add_unrestorable_note(path, &format!("its id {} and its data", old.id()));
+            self.add_unrestorable_note(path, &format!("its ID {} and its data", old.id()));
         }
         if current.is_none() || change.has_removed_partitions {
             let message =
@@ -234,7 +234,7 @@ impl RevertPlanner<'_> {
         }
         for (numbers, reason) in [
             (not_preferred, "Kafka can only elect the preferred replica on request"),
-            (out_of_sync, "it is out of sync"),
+            (out_of_sync, "it is not in the ISR"),
         ] {
             if !numbers.is_empty() {
                 self.add_unrestorable_note(

@@ -166,8 +166,8 @@ impl Adviser<'_> {
                 }
                 RemedyAction::FinishMigration if cluster.zk_brokers_after_migration.is_empty() => {
                     fixes.push(Fix::new(
-                        "finish the migration from ZooKeeper on the current release: `kraftlens \
-                     audit` shows what is missing",
+                        "finish the ZooKeeper migration on the current release. To see what is \
+                         missing, run `kraftlens audit`",
                     ))
                 }
                 RemedyAction::FinishMigration => {
@@ -227,7 +227,7 @@ impl Adviser<'_> {
             }
             NodeTask::StartToRegister => format!("start {names} on {release}, so that {registers}"),
             NodeTask::LeaveStaticVoters => {
-                format!("take {names} out of controller.quorum.voters on every node")
+                format!("remove {names} from controller.quorum.voters on every node")
             }
             NodeTask::UnregisterBroker
             | NodeTask::UnregisterController
@@ -277,7 +277,7 @@ impl Adviser<'_> {
             && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION)
         {
             steps.push(Fix::new(format!(
-                "patched Kafka can decommission it instead: check with --decommission {id}"
+                "patched Kafka can decommission it instead. To check that, pass --decommission {id}"
             )));
         }
         if retirement.is_impossible() {
@@ -300,7 +300,7 @@ impl Adviser<'_> {
                 )
             }));
             let edit = format!(
-                "take controller {id} out of controller.quorum.voters on every node, and stop it"
+                "remove controller {id} from controller.quorum.voters on every node, and stop it"
             );
             if self.cluster.static_voters.ids.contains(&id) {
                 steps.push(Fix::new(edit));

@@ -21,17 +21,17 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub enum StartCondition {
         /// Kafka accepts its `server.properties` and its dynamic configs.
-        Configuration = "configuration" => "its configuration",
+        Configuration = "configuration" => "configuration",
         /// All its log directories are formatted, for the same node and cluster.
         Identity = "identity" => "meta.properties",
         /// Kafka's user can write to them.
         SpaceAndRights = "space-and-rights" => "free space, file permissions",
         /// Its metadata log loads.
-        MetadataLog = "metadata-log" => "the metadata log",
+        MetadataLog = "metadata-log" => "metadata log",
         /// Its release supports the records in that log.
-        Release = "release" => "its release of Kafka",
+        Release = "release" => "Kafka release",
         /// Its partition directories and their checkpoints load.
-        PartitionDirs = "partition-directories" => "the partition directories",
+        PartitionDirs = "partition-directories" => "partition directories",
     }
 }
 

@@ -84,12 +84,14 @@ impl Retirement {
                 "it is a voter: a level that it cannot read could then be finalized".to_owned()
             }
             Outcome::Decommissions => {
-                "a RegisterControllerRecord adds the decommission entry".to_owned()
+                "a RegisterControllerRecord would mark it as decommissioned".to_owned()
             }
             Outcome::Unregisters => {
-                "an UnregisterControllerRecord deletes its registration".to_owned()
+                "an UnregisterControllerRecord would delete its registration".to_owned()
             }
-            Outcome::Unchanged => "it is decommissioned already, so nothing is written".to_owned(),
+            Outcome::Unchanged => {
+                "it is already decommissioned, so nothing would be written".to_owned()
+            }
         };
         match (outcome, cluster.controllers.get_mut(&id)) {
             (Outcome::Decommissions, Some(controller)) => controller.decommissioned = true,

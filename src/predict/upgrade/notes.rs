@@ -85,8 +85,8 @@ pub(crate) fn collect_notes(
         }
         if controller.decommissioned && is_live(&id) {
             let message = format!(
-                "controller {id} is decommissioned but still a voter: patched Kafka may accept a \
-                 level that it can't read"
+                "controller {id} is decommissioned but still a voter, so patched Kafka may \
+                 accept a level that it cannot read"
             );
             add("decommissioned-voter", message);
         }

@@ -87,7 +87,7 @@ impl DirHandle {
                     path.display(),
                     target.display()
                 );
-                return Err(Reason::Link.refuse(message, "if that is right, give the real path"));
+                return Err(Reason::Link.refuse(message, "if that is expected, pass the real path"));
             }
             self = self.resolve(target, link_count)?;
         }

@@ -176,7 +176,7 @@ impl DiskRepair<'_> {
         self.restore_checksums_of_mended_dirs(&mut before)?;
         if before.len() != count || combine_checksums(&before) != self.plan.checksum {
             let message = format!(
-                "{} has changed since the plan was made, or is not a disk of node {}",
+                "{} has changed since the plan was created, or does not belong to node {}",
                 self.dir().path.display(),
                 self.plan.node
             );
@@ -198,7 +198,7 @@ impl DiskRepair<'_> {
              was changed",
             self.dir().path.display()
         );
-        let hint = "going back now could lose data; if the cluster is still broken, stop it and \
+        let hint = "undoing it now could lose data. If the cluster is still broken, stop it and \
              run `kraftlens recover` again";
         Err(Reason::StartedSinceApply.refuse(message, hint))
     }

@@ -49,7 +49,7 @@ impl LockedDir {
             Ok(()) => Ok(Self { dir, lock_file, is_lock_file_new }),
             Err(Errno::AGAIN | Errno::ACCESS) => Err(Reason::KafkaRunning.refuse(
                 format!("{} is locked, so Kafka is running there", dir.path.display()),
-                "stop all nodes, keep them from restarting, and run `kraftlens recover` again",
+                "stop all nodes, disable automatic restarts, and run `kraftlens recover` again",
             )),
             Err(error) => Err(dir.refuse(LOCK_FILE, error)),
         }

@@ -101,7 +101,7 @@ fn find_candidates<'a>(
     if candidates.len() != dirs.len() || !are_distinct {
         let names = candidates.iter().map(|candidate| &candidate.plan.name).join(", ");
         let message = format!("node {node} has these log directories in the plan: {names}");
-        return Err(Reason::MissingNodeOrDisk.refuse(message, "give each of them once"));
+        return Err(Reason::MissingNodeOrDisk.refuse(message, "pass each of them once"));
     }
     Ok(candidates)
 }
@@ -131,14 +131,14 @@ fn choose(
     let path = dir.path.display();
     let is_role_clear = best.iter().map(|&index| candidates[index].plan.has_metadata).all_equal();
     if fit.has_checksum && !is_role_clear {
-        let message = format!("{path} could be any of the empty disks of node {node}");
+        let message = format!("{path} could be any of the empty log directories of node {node}");
         let hint = "add --server-properties, or format them and run `kraftlens recover` again";
         return Err(Reason::Inconsistent.refuse(message, hint));
     }
 
     let is_recognized = fit.has_backup_dir || fit.has_configured_role || fit.has_name;
     if checksums.is_empty() && fit.has_checksum && !is_recognized {
-        let message = format!("{path} is not the empty disk that the plan calls {name}");
+        let message = format!("{path} is not the empty log directory that the plan calls {name}");
         let hint = "check the path, and add --server-properties with a file that names it";
         return Err(Reason::DiskMismatch.refuse(message, hint));
     }
@@ -166,7 +166,7 @@ fn check_kept_identity(disk: &DiskRepair<'_>, plan: &RecoveryPlan) -> Result<(),
             || kept.node_id.map(|id| id.0) != Some(node)
         {
             let message = format!(
-                "the plan is for node {node} of cluster {}, but {} has other ids",
+                "the plan is for node {node} of cluster {}, but {} has different IDs",
                 plan.cluster_id,
                 path.display()
             );
@@ -204,12 +204,12 @@ fn check_empty_disk(
     Err(match given {
         Some(config) => Reason::DiskMismatch.refuse(
             format!("{dir} is empty, and is not a log directory in {}", config.path.display()),
-            "check the path; if the disk is mounted elsewhere than usual, put a copy of that file \
-             beside it as server.properties",
+            "check the path. If the disk is not at its usual mount point, put a copy of that \
+             file next to it as server.properties",
         ),
         None => Reason::NeedsOption.refuse(
             format!("{dir} is empty, so nothing shows that it belongs to node {node}"),
-            "give the node's configuration with --server-properties",
+            "pass the node's configuration with --server-properties",
         ),
     })
 }
@@ -250,7 +250,7 @@ pub(super) fn read_checksums(dir: &DirHandle, plans: &[&DiskPlan]) -> Result<Che
         && let Some(name) = dir.unexpected_dirs.iter().find(|name| name.as_ref() != "lost+found")
     {
         let message = format!("{} is not a log directory: it contains {name}", dir.path.display());
-        let hint = "give the directories that log.dirs and metadata.log.dir name";
+        let hint = "pass the directories listed in log.dirs and metadata.log.dir";
         return Err(Reason::DiskMismatch.refuse(message, hint));
     }
 

@@ -10,7 +10,7 @@
 
 #![allow(
     clippy::disallowed_methods,
-    reason = "this changes the real disk, so it has to see the real disk"
+    reason = "apply changes the log directories themselves, so it cannot run on a copy"
 )]
 
 mod dir_handle;
@@ -220,9 +220,9 @@ impl<'a> NodeRepair<'a> {
             return Ok(());
         };
         Err(Reason::WouldNotStart.refuse(
-            format!("the plan is applied, but Kafka could not start on this node: {obstacle}"),
-            "start no node yet. `kraftlens verify` on these directories shows the fix; then run \
-             this command again",
+            format!("the plan was applied, but Kafka would fail to start on this node: {obstacle}"),
+            "do not start any node yet. For the fix, run `kraftlens verify` on these \
+             directories, then run this command again",
         ))
     }
 

@@ -31,7 +31,8 @@ impl Owner {
         let entries = original_entries(disks)?;
         let is_dir = |stat: &&Stat| file_type(stat) == FileType::Directory;
         let Some(first_dir) = entries.iter().find(is_dir) else {
-            return Err(Reason::MissingNodeOrDisk.refuse("no log directory is given", "give one"));
+            return Err(Reason::MissingNodeOrDisk
+                .refuse("no log directory was passed", "pass at least one"));
         };
         let shared_dir = entries.iter().filter(is_dir).find(|dir| mode(dir).contains(Mode::WGRP));
         let kafka =
@@ -51,7 +52,8 @@ impl Owner {
         let has_no_files = entries.len() == disks.len();
         if has_no_files && uid == 0 && gid == 0 && mode(kafka).contains(Mode::WOTH) {
             return Err(Reason::WrongOwner.refuse(
-                "nothing shows which user Kafka runs as: the disk is empty and open to all users",
+                "the Kafka user is unknown, because the log directory is empty and writable by \
+                 all users",
                 "run this as Kafka's user; if that is root, run `chmod o-w` on the log directory",
             ));
         }
@@ -91,7 +93,7 @@ impl Owner {
         if stat.st_uid != uid || stat.st_gid != gid {
             fchown(file, Some(uid), Some(gid)).map_err(|error| {
                 let message = format!(
-                    "{}: cannot give new files to {uid}:{gid}: {}",
+                    "{}: cannot change the owner of new files to {uid}:{gid}: {}",
                     path.display(),
                     without_errno(&error)
                 );

@@ -124,7 +124,7 @@ fn open_segment(
     let is_shared = found.gid() == owner.gid && found.mode() & 0o040 != 0;
     if current_uid() != owner.uid && found.uid() != owner.uid && !is_shared {
         let message = format!("{} does not belong to user {}", path.display(), owner.uid);
-        return Err(Reason::WrongOwner.refuse(message, "give it to Kafka's user with chown"));
+        return Err(Reason::WrongOwner.refuse(message, "make the Kafka user its owner with chown"));
     }
     Ok(file)
 }
@@ -135,8 +135,8 @@ fn copy_batches(
     out: &mut dyn Write,
 ) -> Result<(), Refusal> {
     const NEED: &str = "this node gets messages from other replicas";
-    const HINT: &str = "`kraftlens recover` saved them as PLAN.messages: put that file beside the \
-         plan, or give it with --messages";
+    const HINT: &str = "`kraftlens recover` saved them as PLAN.messages. Put that file next to the \
+         plan, or pass it with --messages";
     let Some(path) = messages else { return Err(Reason::NeedsOption.refuse(NEED, HINT)) };
     let file = Storage::Disk.reader(path).map_err(|error| {
         let message = format!("{NEED}, but {} cannot be read: {}", path.display(), error.kind());
@@ -145,7 +145,7 @@ fn copy_batches(
 
     let sha256 = copy_and_hash(&file, &batches.bytes, out).map_err(|error| {
         let message = format!("cannot copy from {}: {}", path.display(), without_errno(&error));
-        Reason::WriteFailed.refuse(message, "check that the log directory has room")
+        Reason::WriteFailed.refuse(message, "check that the log directory has free space")
     })?;
     if sha256 != batches.sha256 {
         let message = format!("{} does not have the messages of this plan", path.display());

@@ -26,12 +26,16 @@ pub(crate) fn write_page(page: &Page, out: &mut dyn Write) -> io::Result<()> {
         match block {
             Block::Text(text, _) if text.is_empty() => continue,
             Block::Text(text, _) => writeln!(out, "{}", escape_line(text))?,
-            Block::ProblemHeading(row, code) => {
-                writeln!(out, "{}", escape_line(&format!("{}: {} ({code})", row.label, row.text)))?;
+            Block::ProblemHeading(row) => {
+                writeln!(out, "{}", escape_line(&format!("{} {}", row.label, row.text)))?;
             }
             Block::Rows(_, rows) => {
                 for row in rows {
-                    let colon = if row.label.is_empty() { "" } else { ": " };
+                    let colon = match row.prose_indent {
+                        _ if row.label.is_empty() => "",
+                        Some(_) => " ",
+                        None => ": ",
+                    };
                     let item = format!("{}{colon}{}", row.label, row.text);
                     writeln!(out, "- {}", escape_line(&item))?;
                 }

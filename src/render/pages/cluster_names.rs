@@ -57,8 +57,8 @@ pub(crate) fn describe_id_collisions(
     }
     if let Some(names) = related_clusters(all, collisions, ClusterRelation::Unrelated) {
         notes.push(format!(
-            "{names} have only their cluster.id in common, so Kafka cannot notice when a node \
-             reaches the wrong cluster."
+            "{names} share only their cluster.id, so Kafka would not notice if a node connected \
+             to the wrong cluster."
         ));
     }
     notes
@@ -94,8 +94,8 @@ fn describe_succession(all: &[Assessment], newest: usize, earlier: &[&IdCollisio
 
     if earlier.iter().all(|pair| pair.relation == ClusterRelation::Reformatted) {
         return format!(
-            "This node was formatted again. Its newest files are in {newest}, and those from \
-             before are in {older}."
+            "This node was reformatted. Its newest files are in {newest}, and the earlier ones \
+             are in {older}."
         );
     }
     let others = if earlier.len() == 1 { "one" } else { "ones" };

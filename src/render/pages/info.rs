@@ -1,9 +1,9 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
 use super::cluster_names::{cluster_label, describe_id_collisions};
-use super::plan::{fix_rows, loss_on_start_rows, step_rows};
+use super::plan::{help_rows, loss_on_start_rows, step_rows};
 use super::problem::evidence_rows;
-use crate::base::problem::Severity;
+use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanDuration, Thousands, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::{Cause, Scope, Situation};
@@ -11,83 +11,149 @@ use crate::evidence::log_dirs::is_or_was_controller;
 use crate::evidence::{IdCollision, Node};
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
-use crate::plan::Assessment;
+use crate::plan::{Assessment, InstructionOptions};
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
+use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Keeps `max` rows, the last of which counts the others.
-fn truncate_rows(rows: &mut Vec<Row>, max: usize) {
-    if rows.len() > max {
-        let more = rows.split_off(max.saturating_sub(1)).len();
-        if max > 0 {
-            rows.extend(Row::and_n_more(more as u64));
+/// The most lines of `info` in a pipe.
+const MAX_LINES: usize = 15;
+/// The terminal on which `info` has to fit.
+const SCREEN_COLUMNS: usize = 80;
+const SCREEN_LINES: usize = 24;
+
+/// What surrounds the summary of `info`.
+pub(crate) struct SummaryFrame {
+    /// Further rows that must not be missed.
+    pub(crate) notes: Vec<Row>,
+    /// The last line.
+    pub(crate) footer: Option<String>,
+    /// Whether the page is cut down to one screen.
+    pub(crate) is_short: bool,
+}
+
+/// Which rows about the cluster a short page keeps longest.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Priority {
+    Low,
+    Medium,
+    High,
+}
+
+/// The parts of the page for one cluster, which are cut down until it fits.
+#[derive(Clone)]
+struct Summary {
+    lines: Vec<(String, Option<Tone>)>,
+    evidence: Vec<Row>,
+    loss: Vec<Row>,
+    steps: Vec<Row>,
+    facts: Vec<(Priority, Row)>,
+    other_problems: Vec<Row>,
+    /// What could not be read, or was read in a special way.
+    notes: Vec<Row>,
+}
+
+impl Summary {
+    fn new(assessment: &Assessment, mut notes: Vec<Row>) -> Self {
+        let Assessment { cluster, diagnosis, .. } = assessment;
+        let mut tone = diagnosis.worst_severity().and_then(Tone::from_severity);
+        tone.get_or_insert(Tone::Heading);
+        let mut lines = Vec::new();
+        for line in diagnosis.headline_lines(cluster) {
+            lines.push((line, tone.take()));
+        }
+        let (advice, steps) = advice_and_step_rows(assessment);
+        lines.extend(advice.map(|advice| (advice, None)));
+
+        notes.truncate(2);
+        if let Some(note) = cluster.best_node().log.damage_handling_note() {
+            notes.push(Row::new("Note", note).with_tone(Tone::Warning));
+        }
+        Self {
+            lines,
+            evidence: diagnosis.actionable_causes().next().map(evidence_rows).unwrap_or_default(),
+            loss: loss_on_start_rows(assessment),
+            steps,
+            facts: ranked_cluster_rows(assessment),
+            other_problems: other_problem_rows(assessment),
+            notes,
+        }
+    }
+
+    /// Drops the least important row or list. Returns false if only the essentials are left.
+    fn shrink(&mut self) -> bool {
+        /// The place, and what Kafka would do.
+        const MAIN_EVIDENCE_ROWS: usize = 2;
+        if self.drop_fact(Priority::Low) {
+            return true;
+        }
+        if self.evidence.len() > MAIN_EVIDENCE_ROWS {
+            return self.evidence.pop().is_some();
+        }
+        // Half a list of losses would reassure.
+        if !self.loss.is_empty() {
+            self.loss.clear();
+            return true;
+        }
+        if self.drop_fact(Priority::Medium)
+            || self.evidence.pop().is_some()
+            || self.drop_fact(Priority::High)
+        {
+            return true;
+        }
+        // The steps include the fixes for the other problems that prevent a start.
+        !self.steps.is_empty() && !std::mem::take(&mut self.other_problems).is_empty()
+    }
+
+    fn drop_fact(&mut self, priority: Priority) -> bool {
+        let index = self.facts.iter().rposition(|(other, _)| *other == priority);
+        index.map(|index| self.facts.remove(index)).is_some()
+    }
+
+    fn page(&self, above: &Page, footer: Option<&str>) -> Page {
+        let mut page = above.clone();
+        for (line, tone) in &self.lines {
+            page.line(line, *tone);
+        }
+        page.paragraph([self.evidence.as_slice(), &self.loss, &self.steps].concat());
+        let facts = self.facts.iter().map(|(_, row)| row);
+        page.compact_paragraph(
+            facts.chain(&self.other_problems).chain(&self.notes).cloned().collect(),
+        );
+        page.add_footer(footer);
+        page
+    }
+
+    fn shortened_page(mut self, above: &Page, footer: Option<&str>) -> Page {
+        loop {
+            let page = self.page(above, footer);
+            if page.fits_on_screen() || !self.shrink() {
+                return page;
+            }
         }
     }
 }
 
 impl Page {
-    /// One cluster in `max_lines`, before wrapping. They go to the steps first, then to the facts,
-    /// other problems, and the evidence. `notes` are further rows that must not be missed.
-    pub(crate) fn add_summary(
-        &mut self,
-        assessment: &Assessment,
-        mut notes: Vec<Row>,
-        max_lines: usize,
-    ) {
-        let Assessment { cluster, diagnosis, .. } = assessment;
-        self.line(
-            assessment.headline(),
-            diagnosis.worst_severity().and_then(Tone::from_severity).unwrap_or(Tone::Heading),
-        );
-        let first = diagnosis.actionable_causes().next();
-        let (next, mut steps) = advice_and_step_rows(assessment);
-        self.optional_line(next.clone(), None);
-        let mut loss = loss_on_start_rows(assessment);
-        // The headline and two empty lines.
-        let room = max_lines.saturating_sub(3 + usize::from(next.is_some()) + loss.len());
+    /// The summary of one cluster.
+    pub(crate) fn add_summary(&mut self, assessment: &Assessment, frame: SummaryFrame) {
+        let mut summary = Summary::new(assessment, frame.notes);
+        let footer = frame.footer.as_deref();
+        if !frame.is_short {
+            *self = summary.page(self, footer);
+            return;
+        }
+
+        let mut page = summary.clone().shortened_page(self, footer);
         // Half a plan is worse than none.
-        if steps.len() > room.saturating_sub(1) {
-            steps = vec![Row::new("plan", "`kraftlens audit` shows the steps")];
+        if !page.fits_on_screen() && !summary.steps.is_empty() {
+            summary.steps = vec![Row::prose("help:", "For the steps, run `kraftlens audit`.")];
+            page = summary.shortened_page(self, footer);
         }
-        let others: Vec<String> = diagnosis
-            .actionable_causes()
-            .skip(1)
-            .map(|cause| to_sentence(&cause.title(cluster)))
-            .collect();
-        if let Some(second) = diagnosis.actionable_causes().nth(1) {
-            let label = if others.len() == 1 {
-                "also".to_owned()
-            } else {
-                format!("{} more", others.len())
-            };
-            notes.push(
-                Row::new(label, others[..others.len().min(2)].join(" "))
-                    .with_tone(Tone::from_severity(second.problem.severity)),
-            );
-        }
-        notes.extend(
-            cluster
-                .best_node()
-                .log
-                .damage_handling_note()
-                .map(|note| Row::new("read", note).with_tone(Tone::Warning)),
-        );
-        let room = room.saturating_sub(steps.len());
-        truncate_rows(&mut notes, room.min(3));
-        let behavior = first.and_then(|cause| cause.problem.kafka_behavior.as_ref());
-        let mut evidence: Vec<Row> =
-            behavior.map(|kafka| Row::new("Kafka", kafka)).into_iter().collect();
-        evidence.extend(first.into_iter().flat_map(evidence_rows));
-        let room = room - notes.len();
-        let fact_rows =
-            cluster_summary_rows(assessment, room.saturating_sub(evidence.len().min(2)));
-        evidence.truncate(room.saturating_sub(fact_rows.len()));
-        evidence.append(&mut loss);
-        self.paragraph([evidence, steps, notes].concat());
-        self.paragraph(fact_rows);
+        *self = page;
     }
 
     /// Several clusters, a row each, the worst first.
@@ -95,44 +161,63 @@ impl Page {
         &mut self,
         all: &[Assessment],
         collisions: &[IdCollision],
-        mut notes: Vec<Row>,
-        max_lines: usize,
+        frame: SummaryFrame,
     ) {
         let sorted =
             sorted_by_key(all.iter(), |assessment| Reverse(assessment.diagnosis.worst_severity()));
-        let count = counted(all.len(), "cluster", "clusters");
-        match (
-            all.iter().filter(|assessment| assessment.diagnosis.worst_severity().is_some()).count(),
-            sorted.first(),
-        ) {
-            (bad @ 1.., Some(worst)) => {
-                let verb = if bad == 1 { "has a problem:" } else { "have problems; the worst is" };
-                let text = format!(
-                    "{bad} of {count} {verb} {}. {}",
-                    cluster_label(worst, all),
-                    worst.headline()
-                );
-                self.line(text, worst.diagnosis.worst_severity().and_then(Tone::from_severity));
-            }
-            _ => self
-                .line(format!("{count} are here. No problem found in any of them."), Tone::Heading),
+        self.add_clusters_headline(&sorted, all);
+
+        let mut notes = frame.notes;
+        for text in describe_id_collisions(all, collisions) {
+            notes.push(Row::note(&text).with_tone(Tone::Warning));
         }
-        self.blank_line();
-        notes.extend(
-            describe_id_collisions(all, collisions)
-                .into_iter()
-                .map(|text| Row::new("note", text).with_tone(Tone::Warning)),
-        );
-        truncate_rows(&mut notes, max_lines / 3);
-        let row = |assessment: &&Assessment| {
-            let nodes = assessment.cluster.nodes.len();
-            let nodes = if nodes > 1 { format!(" ({nodes} nodes)") } else { String::new() };
-            Row::new(cluster_label(assessment, all), assessment.headline() + &nodes)
-                .with_tone(assessment.diagnosis.worst_severity().and_then(Tone::from_severity))
+        let rows: Vec<Row> = sorted.iter().map(|one| cluster_row(one, all)).collect();
+
+        let mut max_rows = if frame.is_short { MAX_LINES } else { usize::MAX };
+        loop {
+            let mut page = self.clone();
+            page.paragraph(
+                [first_rows(&rows, max_rows), first_rows(&notes, max_rows / 2)].concat(),
+            );
+            page.add_footer(frame.footer.as_deref());
+            if !frame.is_short || page.fits_on_screen() || max_rows == 1 {
+                *self = page;
+                return;
+            }
+            max_rows -= 1;
+        }
+    }
+
+    fn add_clusters_headline(&mut self, worst_first: &[&Assessment], all: &[Assessment]) {
+        let count = counted(all.len(), "cluster", "clusters");
+        let worst = worst_first.first();
+        let Some((worst, cause)) =
+            worst.and_then(|worst| Some((worst, worst.diagnosis.actionable_causes().next()?)))
+        else {
+            self.line(format!("No problems found in any of these {count}."), Tone::Heading);
+            return;
         };
-        let mut rows: Vec<Row> = sorted.iter().map(row).collect();
-        truncate_rows(&mut rows, max_lines.saturating_sub(2 + notes.len()));
-        self.rows([rows, notes].concat());
+
+        let bad = all.iter().filter(|one| one.diagnosis.worst_severity().is_some()).count();
+        let verb = if bad == 1 { "has a problem" } else { "have problems" };
+        let text = format!(
+            "{bad} of {count} {verb}. In {}, {}.",
+            cluster_label(worst, all),
+            cause.standalone_title(&worst.cluster)
+        );
+        self.line(text, worst.diagnosis.worst_severity().and_then(Tone::from_severity));
+    }
+
+    fn add_footer(&mut self, footer: Option<&str>) {
+        if let Some(footer) = footer {
+            self.blank_line();
+            self.line(footer, Tone::Dim);
+        }
+    }
+
+    fn fits_on_screen(&self) -> bool {
+        self.terminal_lines(None).len() <= MAX_LINES
+            && self.terminal_lines(Some(SCREEN_COLUMNS)).len() <= SCREEN_LINES
     }
 
     pub(crate) fn optional_line(&mut self, text: Option<String>, tone: Option<Tone>) {
@@ -140,7 +225,50 @@ impl Page {
     }
 }
 
-/// The second line of the page, and the steps that are not in it.
+fn cluster_row(assessment: &Assessment, all: &[Assessment]) -> Row {
+    let mut text = assessment.headline();
+    if let nodes @ 2.. = assessment.cluster.nodes.len() {
+        text += &format!(" ({nodes} nodes)");
+    }
+    Row::new(cluster_label(assessment, all), text)
+        .with_tone(assessment.diagnosis.worst_severity().and_then(Tone::from_severity))
+}
+
+/// The first `max` rows, and one that counts the others.
+fn first_rows(rows: &[Row], max: usize) -> Vec<Row> {
+    let more = Row::and_n_more(rows.len().saturating_sub(max) as u64);
+    rows.iter().take(max).cloned().chain(more).collect()
+}
+
+/// The titles of the problems after the first, of which the last row counts the rest.
+fn other_problem_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Row> {
+    const MAX_TITLES: usize = 2;
+    let others = sorted_by_key(diagnosis.actionable_causes().skip(1), |cause| {
+        Reverse(cause.problem.severity)
+    });
+
+    let mut rows = Vec::new();
+    let mut last_severity = None;
+    for cause in others.iter().take(MAX_TITLES) {
+        let severity = cause.problem.severity;
+        let label = match severity {
+            _ if last_severity == Some(severity) => "",
+            Severity::Error => "Errors",
+            _ => "Warnings",
+        };
+        let title = cause.standalone_title(cluster);
+        rows.push(Row::new(label, title).with_tone(Tone::from_severity(severity)));
+        last_severity = Some(severity);
+    }
+    if let more @ 1.. = others.len().saturating_sub(MAX_TITLES)
+        && let Some(last) = rows.last_mut()
+    {
+        last.text += &format!(" (and {})", counted(more, "more problem", "more problems"));
+    }
+    rows
+}
+
+/// The line of advice below the headline, and the steps that are not in it.
 fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
     let Assessment { cluster, diagnosis, plan } = assessment;
     if diagnosis.worst_severity().is_none() {
@@ -153,15 +281,19 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
             cause.scope != Scope::State && cause.problem.severity == Severity::Error
         };
         let is_shown = |index: usize| index == 0 || blocks_start(&diagnosis.causes[index]);
-        return (plan.summary(cluster), step_rows(assessment, &is_shown));
+        let steps = step_rows(assessment, InstructionOptions::brief(&is_shown));
+        return (plan.summary(cluster), steps);
     }
-    let mut rows = fix_rows(assessment, 0);
-    let is_plain = |(fix, condition): (&crate::base::problem::Fix, Option<_>)| {
-        fix.when.is_none() && fix.command.is_none() && condition.is_none()
-    };
-    let plain = assessment.fixes_for_cause(0).take_while(|fix| is_plain(*fix)).count();
-    let sentences: Vec<String> = rows.drain(..plain).map(|row| to_sentence(&row.text)).collect();
-    ((plain > 0).then(|| sentences.join(" ")), rows)
+
+    let mut sentences = Vec::new();
+    for (fix, condition) in assessment.fixes_for_cause(0) {
+        if fix.when.is_some() || fix.command.is_some() || condition.is_some() {
+            break;
+        }
+        sentences.push(to_sentence(&fix.action));
+    }
+    let rows = help_rows(assessment, 0, sentences.len());
+    ((!sentences.is_empty()).then(|| sentences.join(" ")), rows)
 }
 
 /// What happens next in a cluster without problems.
@@ -190,22 +322,25 @@ fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
             records.extend(users);
             if state.image().quorum().voters().is_some() {
                 records.push(format!("the {}", join_with_noun("voter", &cluster.voters().ids)));
-                return Some(format!("The first leader writes {}.", join_and(&records)));
+                return Some(format!("The first leader will write {}.", join_and(&records)));
             }
             Some(format!(
-                "In a new cluster the first leader writes {}. In an existing one this node \
-                 copies the log from the leader.",
+                "In a new cluster, the first leader will write {}. In an existing one, this \
+                 node will fetch the log from the leader.",
                 join_and(&records)
             ))
+        }
+        Situation::Stopped { how: StopKind::Unfinished, .. } => {
+            Some("Kafka will recover its logs on startup.".to_owned())
         }
         Situation::Stopped { how: StopKind::Clean, .. }
             if diagnosis.no_problem_caveat().is_none() && diagnosis.outcome.is_intact() =>
         {
             let partitions_text = match diagnosis.audited_state.image().topics().partition_count() {
                 0 => return None,
-                1 => "the only partition gets its leader".to_owned(),
-                2 => "both partitions get their leaders".to_owned(),
-                all => format!("all {} partitions get their leaders", Thousands(all as u64)),
+                1 => "the only partition will get its leader".to_owned(),
+                2 => "both partitions will get their leaders".to_owned(),
+                all => format!("all {} partitions will get their leaders", Thousands(all as u64)),
             };
             Some(format!("When the brokers start, {partitions_text} back without loss."))
         }
@@ -219,57 +354,58 @@ pub(crate) fn bootstrap_metadata_version(state: &State) -> Option<i16> {
     level(state).or_else(|| level(&State::read(Arc::new(state.image().log().open_bootstrap()?))))
 }
 
-/// At most `max_rows` rows about the cluster. The least important go first.
-pub(crate) fn cluster_summary_rows(assessment: &Assessment, max_rows: usize) -> Vec<Row> {
-    let Assessment { cluster, diagnosis, .. } = assessment;
-    let best = cluster.best_node();
-    let image = cluster.best_node().state().image();
-    let id = match cluster.id() {
-        Some("") => "with an empty id",
-        id => id.unwrap_or("id unknown"),
-    };
-    let level = if best.has_records() { image.features().metadata_version() } else { None };
-    let level = level.map_or_else(String::new, |(level, _)| {
-        format!(", metadata.version {}", metadata_version_name(level))
-    });
-    let mut rows = vec![(5, Row::new("cluster", format!("{id}{level}")))];
-    let mut state = Vec::new();
-    if best.has_records() {
-        let audited_image = diagnosis.audited_state.image();
-        state = vec![
-            (3, Row::new("quorum", describe_quorum(image))),
-            (2, Row::new("brokers", describe_brokers(audited_image, &diagnosis.situation))),
-        ];
-        state.push((4, Row::new("topics", describe_topics(audited_image, &diagnosis.situation))));
-    }
-    state.extend(
-        evidence_gaps_row(assessment).map(|row| {
-            (if diagnosis.worst_severity() < Some(Severity::Error) { 0 } else { 6 }, row)
-        }),
-    );
-    if cluster.nodes.len() == 1 {
-        rows.push((1, Row::new("this copy", describe_node(best, image))));
-    } else if 1 + cluster.nodes.len() + state.len() <= max_rows {
-        rows.extend(cluster.node_indexes().map(|node| {
-            (1, Row::new(cluster.path_label(node), describe_node(&cluster.nodes[node], image)))
-        }));
-    } else {
-        let text =
-            format!("{}; this is the state on {}", cluster.nodes.len(), describe_node(best, image));
-        rows.push((1, Row::new("nodes", text)));
-    }
-    rows.append(&mut state);
-    while rows.len() > max_rows {
-        let least = (0..rows.len()).max_by_key(|&index| rows[index].0).unwrap_or(0);
-        rows.remove(least);
-    }
-    rows.into_iter().map(|(_, row)| row).collect()
+/// Whose files these are, and what is in them.
+pub(crate) fn cluster_summary_rows(assessment: &Assessment) -> Vec<Row> {
+    ranked_cluster_rows(assessment).into_iter().map(|(_, row)| row).collect()
 }
 
-/// What the answer could not take into account.
-pub(crate) fn evidence_gaps_row(Assessment { diagnosis, .. }: &Assessment) -> Option<Row> {
-    (!diagnosis.evidence_gaps.is_empty())
-        .then(|| Row::new("not seen", diagnosis.evidence_gaps.join("; ")))
+fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<(Priority, Row)> {
+    let best = cluster.best_node();
+    let image = best.state().image();
+    let mut identity = match cluster.id() {
+        Some("") => "empty ID",
+        id => id.unwrap_or("ID unknown"),
+    }
+    .to_owned();
+    if best.has_records()
+        && let Some((level, _)) = image.features().metadata_version()
+    {
+        identity += &format!(", metadata.version {}", metadata_version_name(level));
+    }
+
+    let mut rows = vec![
+        (Priority::Low, Row::new("Cluster", identity)),
+        (Priority::High, Row::new("Read from", describe_node(best, image))),
+    ];
+    if best.has_records() {
+        let audited = diagnosis.audited_state.image();
+        let situation = &diagnosis.situation;
+        rows.push((Priority::Low, Row::new("Voters", describe_voters(image))));
+        // Where they can be unregistered, a warning names them.
+        let is_reported = diagnosis.has_code(Code::REMOVABLE_CONTROLLER);
+        let ids: Vec<i32> = image.decommissioned_controllers().map(|(it, _)| it.id).collect();
+        if !ids.is_empty() && !is_reported {
+            let text = format!(
+                "{} {} decommissioned",
+                join_and(&ids),
+                if ids.len() == 1 { "is" } else { "are" }
+            );
+            rows.push((Priority::Medium, Row::new("Controllers", text)));
+        }
+        rows.push((Priority::Medium, Row::new("Brokers", describe_brokers(audited, situation))));
+        rows.push((Priority::Low, Row::new("Topics", describe_topics(audited))));
+    }
+
+    // An error stands whatever else was not checked, but an all-clear does not.
+    if diagnosis.worst_severity() < Some(Severity::Error) && !diagnosis.not_checked.is_empty() {
+        rows.push((Priority::High, Row::new("Not checked", diagnosis.not_checked.join(", "))));
+    }
+    rows
+}
+
+/// What an answer could not take into account, as a sentence.
+pub(crate) fn describe_not_checked(phrases: &[String]) -> Option<String> {
+    (!phrases.is_empty()).then(|| format!("Not checked: {}.", phrases.join(", ")))
 }
 
 /// `controller`, `broker`, both or neither, according to `image`.
@@ -295,7 +431,7 @@ fn describe_node(node: &Node, image: &Image) -> String {
         (Some(id), []) => format!("node {id}"),
         (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
         (None, _) if node.log.is_recovery_plan() => "the state after the recovery plan".to_owned(),
-        (None, _) => "unknown node (no readable meta.properties)".to_owned(),
+        (None, _) => "node ID unknown (cannot read meta.properties)".to_owned(),
     };
     let name = if node.log.is_masked() { format!("{name}, masked") } else { name };
     let name = if node.is_running() { format!("{name}, running") } else { name };
@@ -314,27 +450,23 @@ fn describe_node(node: &Node, image: &Image) -> String {
     }
 }
 
-fn describe_quorum(image: &Image) -> String {
+fn describe_voters(image: &Image) -> String {
     let voters = image.quorum().voter_ids();
     let leader = image.last_leader();
-    let named: Vec<String> = voters
+    let mut names = voters
         .iter()
-        .map(|id| if leader == Some(*id) { format!("{id} (last leader)") } else { id.to_string() })
-        .collect();
-    let mut parts = vec![match named.as_slice() {
-        [] if image.kraft_version_level() == Some(0) => {
-            "voters are in controller.quorum.voters of each node".to_owned()
-        }
-        [] => "voters unknown: their records are missing".to_owned(),
-        all => join_with_noun("voter", all),
-    }];
-    parts.extend(leader.filter(|id| !voters.contains(id)).map(|id| format!("last leader {id}")));
-    let decommissioned: Vec<i32> =
-        image.decommissioned_controllers().map(|(controller, _)| controller.id).collect();
-    if !decommissioned.is_empty() {
-        parts.push(format!("{} decommissioned", join_with_noun("controller", &decommissioned)));
+        .map(|id| if leader == Some(*id) { format!("{id} (last leader)") } else { id.to_string() });
+    let mut text = if !voters.is_empty() {
+        names.join(", ")
+    } else if image.kraft_version_level() == Some(0) {
+        "set by controller.quorum.voters on each node".to_owned()
+    } else {
+        "unknown (their records are missing)".to_owned()
+    };
+    if let Some(leader) = leader.filter(|id| !voters.contains(id)) {
+        text += &format!("; the last leader was {leader}");
     }
-    parts.join("; ")
+    text
 }
 
 /// Whether the cluster is shut down and its earlier state is unknown.
@@ -345,32 +477,26 @@ fn is_stopped_and_all_fenced(image: &Image, situation: &Situation) -> bool {
 
 fn describe_brokers(image: &Image, situation: &Situation) -> String {
     let brokers = image.cluster().brokers();
-    let down: Vec<i32> =
-        brokers.values().filter(|broker| broker.fenced).map(|broker| broker.id).collect();
+    let down = brokers.values().filter(|broker| broker.fenced).count();
     let until = match situation {
         Situation::Stopped { .. } => " until the shutdown",
         Situation::Starting { .. } => " before the restart",
         _ => "",
     };
-    match (brokers.len(), brokers.len() - down.len()) {
+    match (brokers.len(), brokers.len() - down) {
         (0, _) => "none registered".to_owned(),
-        (all, _) if is_stopped_and_all_fenced(image, situation) => format!("{all}, all stopped"),
-        (all, 0) => format!("{all}, none up"),
-        (1, _) => format!("1, up{until}"),
-        (all, _) if down.is_empty() => format!("{all}, all up{until}"),
-        (all, up) => format!("{all}: {up} up{until}, {} down ({})", down.len(), join_and(&down)),
+        (all, _) if is_stopped_and_all_fenced(image, situation) => format!("{all} stopped"),
+        (all, 0) => format!("{all} down"),
+        (all, _) if down == 0 => format!("{all} up{until}"),
+        (_, up) => format!("{up} up{until}, {down} down"),
     }
 }
 
-fn describe_topics(image: &Image, situation: &Situation) -> String {
+fn describe_topics(image: &Image) -> String {
     let topics = image.topics();
-    let offline = image.topics().partition_counts().offline as u64;
-    let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
-    match Thousands(topics.len() as u64) {
-        Thousands(0) => "none".to_owned(),
-        count if offline == 0 || is_stopped_and_all_fenced(image, situation) => {
-            format!("{count} with {partitions}")
-        }
-        count => format!("{count} with {partitions}, {} offline", Thousands(offline)),
+    if topics.is_empty() {
+        return "none".to_owned();
     }
+    let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
+    format!("{} ({partitions})", Thousands(topics.len() as u64))
 }

@@ -78,7 +78,7 @@ fn node_rows(node: &Node) -> Vec<Row> {
         node.directory_id().iter().map(|id| Row::new("directory.id", id.to_string())).collect();
     if offset.0 >= 0 {
         rows.push(Row::new(
-            "state",
+            "State",
             format!("up to offset {offset}, epoch {epoch}{}", time_suffix(time)),
         ));
     }
@@ -91,7 +91,7 @@ fn node_rows(node: &Node) -> Vec<Row> {
             None => "its name has no end offset".to_owned(),
         };
         Row::new(
-            "snapshot",
+            "Snapshot",
             format!("{}: {content}, {:#}", file_name(&file.path), ByteSize(file.size)),
         )
     }));
@@ -101,19 +101,19 @@ fn node_rows(node: &Node) -> Vec<Row> {
         let size = ByteSize(log.segments().iter().map(|file| file.size).sum());
         let first = first.header.base_offset;
         let last = end.plus(-1);
-        rows.push(Row::new("log", format!("offsets {first} to {last}, {size:#} in {segments}")));
+        rows.push(Row::new("Log", format!("offsets {first}-{last}, {size:#} in {segments}")));
         // A snapshot is made of committed records, and a single voter commits without waiting for
         // anyone.
         let from = log.first_applied_offset();
         let last = log.cutoff_offset().unwrap_or(last);
         if from <= last && node.voter_ids().len() != 1 {
             let text = format!(
-                "offsets {from} to {last}: may be uncommitted (the high watermark is not stored)"
+                "offsets {from}-{last} may be uncommitted (the high watermark is not stored)"
             );
-            rows.push(Row::new("unknown", text));
+            rows.push(Row::new("Unknown", text));
         }
     }
-    rows.push(Row::new("as a backup", BackupStatus::from_state(state).describe()));
+    rows.push(Row::new("Backup", BackupStatus::from_state(state).describe()));
     // `--at` also reads the files that Kafka was about to delete.
     let history = log.reopen(None, BaseSnapshot::EarliestWithDeleted);
     let ranges = history
@@ -125,17 +125,17 @@ fn node_rows(node: &Node) -> Vec<Row> {
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges
         .map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));
-    rows.extend(rows_under_label("--at takes", MAX_ROWS_PER_LABEL, ranges));
+    rows.extend(rows_under_label("Range of --at", MAX_ROWS_PER_LABEL, ranges));
     let ignored = log
         .ignored_files()
         .iter()
         .map(|file| format!("{}: {}", file_name(&file.path), file.reason));
-    rows.extend(rows_under_label("ignored", MAX_ROWS_PER_LABEL, ignored));
+    rows.extend(rows_under_label("Ignored", MAX_ROWS_PER_LABEL, ignored));
     let large = log
         .batches()
         .filter(Batch::may_be_applied)
         .filter_map(|batch| describe_oversized_batch(&batch));
-    rows.extend(rows_under_label("large", MAX_ROWS_PER_LABEL, large));
+    rows.extend(rows_under_label("Large batches", MAX_ROWS_PER_LABEL, large));
     let schemas = log.schemas().supplied().iter().flat_map(|record| {
         log.schemas().added_or_overridden_versions(record).into_iter().map(
             move |(first, last, overrides)| {
@@ -171,7 +171,7 @@ fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
     let last = header.last_offset();
     let size = ByteSize(header.length.into());
     Some(format!(
-        "batch of offsets {first} to {last} at byte {}: {size:#}, {records}; {limit}",
+        "batch at offsets {first}-{last}, byte {}: {size:#}, {records}; {limit}",
         batch.position()
     ))
 }
@@ -200,15 +200,15 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         _ => "static (kraft.version 0): the voters are in controller.quorum.voters of each node"
             .to_owned(),
     };
-    let mut rows = vec![Row::new("quorum", kind)];
+    let mut rows = vec![Row::new("Quorum", kind)];
     let voter_ids = quorum.voter_ids();
     if quorum.voters().is_none() && !voter_ids.is_empty() {
-        rows.push(Row::new("voters", join_and(&voter_ids)));
+        rows.push(Row::new("Voters", join_and(&voter_ids)));
     }
     let leader = quorum.leader_history().last();
     rows.extend(leader.map(|last| {
         Row::new(
-            "leader",
+            "Leader",
             format!("{} of epoch {}{}", last.leader, last.epoch, since_suffix(log, last.record)),
         )
     }));
@@ -235,7 +235,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
     let voters = quorum.voters().into_iter().flat_map(|set| &set.voters);
     rows.extend(rows_under_label(
-        "voters",
+        "Voters",
         MAX_NODES,
         voters.map(|voter| describe(voter) + note(voter)),
     ));
@@ -249,7 +249,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         let gone = sets[0].voters.iter().filter(move |old| !is_kept(old));
         gone.map(|old| format!("{}{}", describe(old), since_suffix(log, sets[1].record)))
     });
-    rows.extend(rows_under_label("removed", MAX_ROWS_PER_LABEL, removed));
+    rows.extend(rows_under_label("Removed", MAX_ROWS_PER_LABEL, removed));
     let registered = controllers.values().map(|controller| {
         let is_voter = voter_ids.iter().any(|id| id.0 == controller.id);
         let since = since_suffix(log, controller.registration);
@@ -273,7 +273,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         });
         format!("{}: {role}{range}", controller.id)
     });
-    rows.extend(rows_under_label("controllers", MAX_NODES, registered));
+    rows.extend(rows_under_label("Controllers", MAX_NODES, registered));
     rows
 }
 
@@ -290,7 +290,7 @@ fn describe_features(state: &State) -> String {
     let version = match (features.metadata_version(), formatted) {
         (Some((finalized, _)), _) => level(finalized),
         _ if is_missing => {
-            "not recorded: Kafka 3.x assumes 3.0-IV1 (1), a controller of 4.x stops on it"
+            "not recorded: Kafka 3.x assumes 3.0-IV1 (1), and a 4.x controller would fail to start"
                 .to_owned()
         }
         (None, Some(bootstrap)) => {
@@ -312,7 +312,7 @@ fn describe_features(state: &State) -> String {
 /// What the state holds, counted. Partitions are counted as they were before a shutdown.
 fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     let image = state.image();
-    let mut rows = vec![Row::new("features", describe_features(state))];
+    let mut rows = vec![Row::new("Features", describe_features(state))];
     let ids = |predicate: &dyn Fn(&Broker) -> bool| {
         image
             .cluster()
@@ -332,7 +332,7 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         ),
         (reporting.clone(), "reported static configs"),
     ] {
-        let label = if ids.len() == 1 { "broker" } else { "brokers" };
+        let label = if ids.len() == 1 { "Broker" } else { "Brokers" };
         if !ids.is_empty() {
             rows.push(Row::new(label, format!("{}: {status}", join_and(&ids))));
         }
@@ -341,18 +341,18 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
     if partitions.partitions > 0 {
         let counts = [
             (partitions.offline, "offline"),
-            (partitions.under_replicated, "out of sync"),
+            (partitions.under_replicated, "under-replicated"),
             (partitions.under_min_isr, "under min ISR"),
             (partitions.at_min_isr, "at min ISR"),
             (partitions.not_preferred_leader, "not led by their preferred replica"),
             (partitions.reassigning, "being reassigned"),
         ];
         let counts = counts.map(|(count, what)| format!("{} {what}", Thousands(count)));
-        rows.push(Row::new("partitions", counts.join(", ")));
+        rows.push(Row::new("Partitions", counts.join(", ")));
         let sources = partitions.min_isr_sources.iter();
         let sources =
             sources.map(|(source, count)| format!("{} for {}", source.label(), Thousands(*count)));
-        rows.push(Row::new("min ISR", format!("set by {}", sources.format(", "))));
+        rows.push(Row::new("Min ISR", format!("set by {}", sources.format(", "))));
     }
     let ends = || state.transactions().iter().map(|transaction| &transaction.end);
     let others = [
@@ -375,13 +375,13 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
         .map(|(count, one)| counted(Thousands(count as u64), one, &format!("{one}s")))
         .join(", ");
     if !others.is_empty() {
-        rows.push(Row::new("also", others));
+        rows.push(Row::new("Other", others));
     }
     rows.extend(state.open_transaction().map(|open| {
         let name = open.name.as_ref().map_or_else(String::new, |name| format!("{} ", quote(name)));
         let pending = counted(Thousands(open.record_count as u64), "record", "records");
         Row::new(
-            "transaction",
+            "Transaction",
             format!(
                 "{name}open{}: {pending} pending",
                 since_suffix(image.log(), open.begin_record)

@@ -1,6 +1,6 @@
 //! What the outcome of a start says about one node.
 
-use crate::base::text::{Thousands, counted, join_and};
+use crate::base::text::{Thousands, counted, to_sentence};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{ConditionStatus, Outcome, StartCondition};
 use crate::render::Row;
@@ -10,29 +10,29 @@ use itertools::Itertools as _;
 pub(super) fn start_rows(cluster: &Cluster, outcome: &Outcome, index: NodeIndex) -> Vec<Row> {
     let mishaps = describe_mishaps(outcome, index);
     if !mishaps.is_empty() {
-        return mishaps.iter().map(|text| Row::new("at start", format!("Kafka {text}"))).collect();
+        return vec![Row::new("Startup", mishaps.iter().map(|text| to_sentence(text)).join(" "))];
     }
     let node = &cluster.nodes[index];
     if node.log.dir().is_none() || !node.has_records() {
         return Vec::new();
     }
     if node.log.find_record_loss_defect().is_some() {
-        return vec![Row::new("at start", "Kafka loads what is left of the metadata")];
+        return vec![Row::new("Startup", "Kafka would load what is left of the metadata.")];
     }
 
     let start = &outcome.nodes[index];
     let unseen = StartCondition::ALL
         .into_iter()
         .filter(|&condition| start.status(condition) == ConditionStatus::NotSeen);
-    let assumed = join_and(unseen.map(StartCondition::label));
-    let mut rows = vec![Row::new("at start", "Kafka loads everything")];
+    let assumed = unseen.map(StartCondition::label).join(", ");
+    let mut rows = vec![Row::new("Startup", "Kafka would load all records.")];
     if !assumed.is_empty() {
-        rows.push(Row::new("assumed fine", assumed));
+        rows.push(Row::new("Not checked", assumed));
     }
     rows
 }
 
-/// Each completes the sentence "Kafka ...".
+/// Each is a sentence.
 fn describe_mishaps(outcome: &Outcome, index: NodeIndex) -> Vec<String> {
     let start = &outcome.nodes[index];
     let events = start.metadata.events.iter();
@@ -42,20 +42,21 @@ fn describe_mishaps(outcome: &Outcome, index: NodeIndex) -> Vec<String> {
     let obstacles = start.obstacles.iter();
     let others = obstacles.filter(|obstacle| obstacle.condition != StartCondition::MetadataLog);
     if let Some(worst) = others.min_by_key(|obstacle| (!obstacle.stops_node, obstacle.condition)) {
-        let effect = if worst.stops_node { "does not come up" } else { "takes a disk offline" };
-        texts.push(format!("{effect}: {}", worst.defect.summary));
+        let effect =
+            if worst.stops_node { "fail to start" } else { "take a log directory offline" };
+        texts.push(format!("Kafka would {effect}: {}", worst.defect.summary));
         return texts;
     }
 
     let incomplete = outcome.incomplete_replicas().filter(|(_, replica)| replica.node == index);
     if let count @ 1.. = incomplete.count() as u64 {
         let replicas = counted(Thousands(count), "incomplete replica", "incomplete replicas");
-        texts.push(format!("silently opens {replicas}"));
+        texts.push(format!("Kafka would silently open {replicas}"));
     }
     let lost = outcome.loss.replicas.iter().filter(|replica| replica.node == index);
     if let count @ 1.. = lost.count() as u64 {
         let dirs = counted(Thousands(count), "partition directory", "partition directories");
-        texts.push(format!("takes {dirs} out of use"));
+        texts.push(format!("Kafka would stop using {dirs}"));
     }
     texts
 }

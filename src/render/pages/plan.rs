@@ -1,73 +1,85 @@
 //! A plan as people read it: what it loses, then its steps.
 
-use crate::plan::{Assessment, Instruction, InstructionOptions, Safety};
+use crate::base::problem::{Fix, Problem};
+use crate::plan::{Assessment, Instruction, InstructionOptions, Safety, with_condition};
 use crate::render::{Row, Tone};
 
-/// What a start loses.
-pub(crate) fn loss_on_start_rows(Assessment { plan, .. }: &Assessment) -> Vec<Row> {
+/// What starting the nodes could lose, as a list of its own.
+pub(crate) fn loss_on_start_rows(assessment: &Assessment) -> Vec<Row> {
+    loss_rows(assessment, "On startup, you could lose:")
+}
+
+/// The list of losses below its introduction. Empty if nothing is lost.
+pub(super) fn loss_rows(Assessment { cluster, plan, .. }: &Assessment, lead: &str) -> Vec<Row> {
     let tone = if plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
-    let mut label = "a start loses";
-    let phrases = plan.loss.describe().into_iter();
-    phrases.map(|phrase| Row::new(std::mem::take(&mut label), phrase).with_tone(tone)).collect()
-}
-
-/// The numbered steps. The advice of a single problem is included if `is_shown` accepts the index
-/// of its cause.
-pub(crate) fn step_rows(assessment: &Assessment, is_shown: &dyn Fn(usize) -> bool) -> Vec<Row> {
-    let options =
-        InstructionOptions { is_shown, has_shell_lines: false, has_replaced_steps: false };
-    instruction_rows(assessment.instructions(options))
-}
-
-/// Like [`step_rows`], with lines to paste below each step that changes files. `verbose` adds the
-/// steps by hand that lose more than `recover`.
-pub(crate) fn step_rows_with_shell_lines(
-    assessment: &Assessment,
-    is_shown: &dyn Fn(usize) -> bool,
-    verbose: bool,
-) -> Vec<Row> {
-    let options =
-        InstructionOptions { is_shown, has_shell_lines: true, has_replaced_steps: verbose };
-    let mut rows = instruction_rows(assessment.instructions(options));
-    if rows.iter().any(|row| row.text.contains("${SAVE_DIR")) {
-        let text = "set SAVE_DIR to a directory with free space, outside all log directories";
-        rows.insert(0, Row::new("first", text));
+    let mut rows = Vec::new();
+    for phrase in plan.loss.describe(cluster) {
+        if rows.is_empty() {
+            rows.push(Row::prose("", lead));
+        }
+        rows.push(Row::bullet(phrase).with_tone(tone));
     }
     rows
 }
 
-/// Only the way to go is numbered, so that nobody works through its alternatives as well.
-fn instruction_rows(instructions: Vec<Instruction>) -> Vec<Row> {
+/// The steps. Alternatives are not numbered, so that nobody works through them as well.
+pub(crate) fn step_rows(assessment: &Assessment, options: InstructionOptions<'_>) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut number = 0;
     let mut last_alternative = None;
-    for Instruction { alternative, text, commands } in instructions {
-        rows.push(match &alternative {
+    for Instruction { alternative, text, commands } in assessment.instructions(options) {
+        let mut marker = "help:".to_owned();
+        let text = match &alternative {
             None => {
                 number += 1;
-                Row::new(format!("step {number}"), text)
+                marker = format!("{number}.");
+                text
             }
-            Some(_) if alternative == last_alternative => Row::new("  then", text),
-            Some(condition) => match condition.split_once(' ') {
-                Some(("if", rest)) => Row::new("only if", format!("{rest}: {text}")),
-                _ => Row::new(condition, text),
-            },
-        });
-        rows.extend(commands.into_iter().map(|command| Row::command("", command)));
+            Some(_) if alternative == last_alternative => with_condition("after that", &text),
+            Some(condition) => with_condition(condition, &text),
+        };
+        rows.extend(Row::instruction(&marker, &text, commands));
         last_alternative = alternative;
     }
     rows
 }
 
-/// The advice for one cause, each fix under its condition.
+/// The advice for one cause, each fix with its condition.
 pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
-    let mut label = "fix";
-    let rows = assessment.fixes_for_cause(cause_index).flat_map(|(fix, condition)| {
-        let when =
-            fix.when.map(str::to_owned).or_else(|| condition.map(|condition| condition.describe()));
-        let action =
-            Row::new(when.unwrap_or_else(|| std::mem::take(&mut label).to_owned()), &fix.action);
-        [action].into_iter().chain(fix.command.as_ref().map(|command| Row::command("", command)))
-    });
-    rows.collect()
+    let fixes = assessment.fixes_for_cause(cause_index);
+    let mut rows: Vec<Row> =
+        fixes.filter_map(|(fix, _)| fix.note.as_deref()).map(Row::note).collect();
+    rows.extend(help_rows(assessment, cause_index, 0));
+    rows
+}
+
+/// The `help:` rows of one cause, without its first `skipped` fixes.
+pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: usize) -> Vec<Row> {
+    let problem = &assessment.diagnosis.causes[cause_index].problem;
+    let mut rows = Vec::new();
+    for (fix, condition) in assessment.fixes_for_cause(cause_index).skip(skipped) {
+        if fix.note.is_some() {
+            continue;
+        }
+        let text = match (fix.when, condition) {
+            (Some(when), _) => with_condition(when, &fix.action),
+            (None, Some(condition)) => with_condition(&condition.describe(), &fix.action),
+            (None, None) => action_below_headline(fix, problem),
+        };
+        let commands = fix.command.iter().map(ToString::to_string).collect();
+        rows.extend(Row::instruction("help:", &text, commands));
+    }
+    rows
+}
+
+/// Right below a headline about controller 3000, "unregister controller 3000" is "unregister it".
+fn action_below_headline(fix: &Fix, problem: &Problem) -> String {
+    if let Some(affected) = &problem.affected
+        && affected.count == 1
+        && let Some((verb, object)) = fix.action.split_once(' ')
+        && affected.first_objects.iter().any(|only| only.name == object)
+    {
+        return format!("{verb} it");
+    }
+    fix.action.clone()
 }

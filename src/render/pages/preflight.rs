@@ -2,11 +2,12 @@
 
 use super::whatif::capped_rows;
 use crate::base::problem::Fix;
-use crate::base::text::{Thousands, ZonedRfc3339, join_and};
+use crate::base::text::{Thousands, ZonedRfc3339, capitalize, join_and, to_sentence};
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::model::nodes::EventTime;
 use crate::plan::upgrade::{Preflight, RemedyAction, VariantVerdict};
+use crate::plan::with_condition;
 use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Caveat, ConfigProblem, FeatureVerdict,
     KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, NodeStatus, RangeSource, Retirement, RetirementKind,
@@ -41,14 +42,17 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         ),
         groups => {
             let row = |group: &Vec<&Blocker>| {
-                Row::new(format_blockers(group.iter().copied()), describe_block_reason(group))
+                let nodes = format_blockers(group.iter().copied());
+                Row::prose("", to_sentence(&format!("{nodes} {}", describe_block_reason(group))))
             };
             rows.extend(capped_rows(groups.iter().map(row)));
         }
     }
     rows.extend(layout.refused_config_rows());
     rows.extend(
-        other_breaks.into_iter().map(|text| Row::new("breaks", text).with_tone(Tone::Error)),
+        other_breaks
+            .into_iter()
+            .map(|text| Row::prose("warning:", to_sentence(text)).with_tone(Tone::Error)),
     );
     rows.extend(others.iter().filter_map(|other| layout.differing_variant_row(other)));
     rows.extend(step_rows(&preflight.steps));
@@ -56,7 +60,7 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         .retirements
         .iter()
         .filter(|retirement| retirement.is_accepted() && !retirement.retires_voter());
-    rows.extend(effects.map(|retirement| Row::new("effect", &retirement.message)));
+    rows.extend(effects.map(|retirement| Row::note(&retirement.message)));
     if preflight.can_proceed() {
         rows.extend(layout.gain_and_loss_rows());
     }
@@ -68,21 +72,20 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     page
 }
 
-/// The ways for stock and for patched Kafka are alternatives, so they get a label and no number.
+/// The ways for stock and for patched Kafka are alternatives, so they get no number.
 fn step_rows(steps: &[Fix]) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut is_after_alternative = false;
     for (number, fix) in (1..).zip(steps) {
-        let label = match fix.when {
-            Some(variant) => variant.to_owned(),
-            None if is_after_alternative => "then".to_owned(),
-            None => format!("step {number}"),
+        let commands = fix.command.iter().map(ToString::to_string).collect();
+        let text = match fix.when {
+            Some(variant) => with_condition(&format!("with {variant}"), &fix.action),
+            None if is_after_alternative => with_condition("after that", &fix.action),
+            None => fix.action.clone(),
         };
         is_after_alternative |= fix.when.is_some();
-        rows.push(Row::new(label, &fix.action));
-        if let Some(command) = &fix.command {
-            rows.push(Row::command("", command));
-        }
+        let marker = if is_after_alternative { "help:".to_owned() } else { format!("{number}.") };
+        rows.extend(Row::instruction(&marker, &text, commands));
     }
     rows
 }
@@ -105,7 +108,7 @@ impl PreflightPageBuilder<'_> {
         {
             let Retirement { kind, id, message, .. } = refused;
             format!(
-                "No: {} refuses to {kind} controller {id}, because {message}.",
+                "No: {} would refuse to {kind} controller {id}, because {message}.",
                 required_kafka_label(*kind)
             )
         } else if let Some(voter) = retirements.iter().find(|retirement| retirement.retires_voter())
@@ -227,8 +230,15 @@ impl PreflightPageBuilder<'_> {
                 );
             }
             Some(first) => {
-                let back = if first.change.level < first.current_level { "back " } else { "" };
-                parts.push(format!("{then}the cluster can go {back}to {}", self.describe_target()));
+                let direction = if first.change.level < first.current_level {
+                    "downgraded"
+                } else {
+                    "upgraded"
+                };
+                parts.push(format!(
+                    "{then}the cluster can be {direction} to {}",
+                    self.describe_target()
+                ));
             }
         }
         let is_sure = retirements.iter().all(|retirement| retirement.is_voter.is_some());
@@ -272,10 +282,11 @@ impl PreflightPageBuilder<'_> {
                 join_and(&files)
             };
             let message = format!(
-                "change {key}={value} in {source}: {}",
+                "On {}, change {key}={value} in {source}: {}",
+                format_nodes_with_configs(&problems),
                 reason.as_deref().unwrap_or_default()
             );
-            Row::new(format_nodes_with_configs(&problems), message).with_tone(Tone::Error)
+            Row::prose("help:", to_sentence(&message)).with_tone(Tone::Error)
         });
         capped_rows(rows)
     }
@@ -288,7 +299,7 @@ impl PreflightPageBuilder<'_> {
         let text = match group_blockers(&other.blockers).first() {
             Some(group) => {
                 format!(
-                    "refuses it: {} {}",
+                    "would refuse it: {} {}",
                     format_blockers(group.iter().copied()),
                     describe_block_reason(group)
                 )
@@ -296,18 +307,23 @@ impl PreflightPageBuilder<'_> {
             None => {
                 let skipped =
                     other.ignored_decommissioned_ids.iter().map(|id| BlockingNode::Controller(*id));
-                format!("accepts it: it ignores decommissioned {}", format_nodes(skipped))
+                format!(
+                    "would accept it, because it ignores decommissioned {}",
+                    format_nodes(skipped)
+                )
             }
         };
-        Some(Row::new(other.variant.label(), text))
+        Some(Row::note(&format!("{} {text}", other.variant.label())))
     }
 
     /// What an accepted request brings and loses, and whether it can be undone.
     fn gain_and_loss_rows(&self) -> Vec<Row> {
         let Preflight { cluster, request, losses, .. } = self.preflight;
         let gains = Some(gained_capabilities(cluster, request)).filter(|gains| !gains.is_empty());
-        let mut rows: Vec<Row> =
-            gains.map(|gains| Row::new("brings", gains.join(", "))).into_iter().collect();
+        let mut rows: Vec<Row> = gains
+            .map(|gains| Row::note(&format!("This enables {}", gains.join(", "))))
+            .into_iter()
+            .collect();
         let from = cluster.level(METADATA_VERSION);
         let raised = request
             .changes
@@ -315,20 +331,21 @@ impl PreflightPageBuilder<'_> {
             .find(|change| change.feature == METADATA_VERSION && change.level > from);
         let floor = raised.and_then(|change| downgrade_blocker(change.level, from));
         let floor =
-            floor.map(|level| format!("Kafka cannot downgrade below {} afterwards", level.name));
-        rows.extend(floor.map(|text| Row::new("no way back", text)));
+            floor.map(|level| format!("Afterwards, you cannot downgrade below {}", level.name));
+        rows.extend(floor.map(|text| Row::note(&text)));
         if self.preflight.raises_kraft_version() && !cluster.ignores_kraft_version_raise() {
-            let edit = "replace controller.quorum.voters with \
-                 controller.quorum.bootstrap.servers, node by node";
-            rows.push(Row::new("afterwards", edit));
-            rows.push(Row::new("no way back", "a dynamic quorum cannot become static again"));
+            let edit = "Afterwards, replace controller.quorum.voters with \
+                 controller.quorum.bootstrap.servers, one node at a time.";
+            rows.push(Row::prose("help:", edit));
+            rows.push(Row::note("A dynamic quorum cannot become static again"));
         }
-        let mut label = "you lose";
+
         let lost = losses.iter().flat_map(|loss| &loss.capabilities);
-        rows.extend(lost.map(|capability| Row::new(std::mem::take(&mut label), *capability)));
+        rows.extend(lost.map(|capability| Row::note(&format!("You would lose {capability}"))));
         for lost in losses.iter().flat_map(|loss| &loss.objects) {
-            let text = format!("{} {}", Thousands(lost.count as u64), lost.description);
-            rows.push(Row::new("deleted", text).with_tone(Tone::Warning));
+            let text =
+                format!("This would delete {} {}.", Thousands(lost.count as u64), lost.description);
+            rows.push(Row::prose("warning:", text).with_tone(Tone::Warning));
         }
         rows
     }
@@ -344,14 +361,13 @@ impl PreflightPageBuilder<'_> {
             .iter()
             .flat_map(|verdict| &verdict.conditions)
             .filter(is_pending);
-        let mut rows: Vec<Row> =
-            conditions.map(|c| Row::new("condition", describe_condition(*c))).collect();
+        let mut rows: Vec<Row> = conditions.map(|c| Row::note(&describe_condition(*c))).collect();
 
         let mut by_key: BTreeMap<_, Vec<_>> = BTreeMap::new();
         configs.removed.iter().for_each(|p| by_key.entry((&p.key, p.release)).or_default().push(p));
         let removed = by_key.into_iter().map(|((key, release), problems)| {
             let owners = format_nodes_with_configs(&problems);
-            Row::new("ignored", format!("Kafka {release} no longer has {key}, set on {owners}"))
+            Row::note(&format!("Kafka {release} ignores {key}, which is set on {owners}"))
         });
         rows.extend(capped_rows(removed));
 
@@ -363,34 +379,38 @@ impl PreflightPageBuilder<'_> {
         let is_assumed = !matches!(active.source, RangeSource::Given | RangeSource::Registration);
         let matters = is_assumed && !are_all_voters_checked && !request.changes.is_empty();
         if matters && let Some(release) = active.release {
-            let text = format!("the active controller runs Kafka {release}; if not, add --release");
-            rows.push(Row::new("assumed", text));
+            let text = format!(
+                "This assumes that the active controller runs Kafka {release}. If not, pass \
+                 --release"
+            );
+            rows.push(Row::note(&text));
         }
         let lacks_voters =
             cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
         if (lacks_voters && cluster.checks_controller_ranges())
             || retirements.iter().any(|r| r.is_voter.is_none() && r.is_accepted())
         {
-            rows.push(Row::new(
-                "not checked",
-                "controller.quorum.voters; add --server-properties FILE",
+            rows.push(Row::prose(
+                "help:",
+                "To check controller.quorum.voters, pass --server-properties FILE.",
             ));
         }
         if !configs.unchecked_brokers.is_empty() && !self.main_verdict.commands.is_empty() {
             let brokers =
                 format_nodes(configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)));
-            let message =
-                format!("the static configs of {brokers}; add --server-properties FILE for each");
-            rows.push(Row::new("not checked", message));
+            let message = format!(
+                "To check the static configs of {brokers}, pass --server-properties FILE for each."
+            );
+            rows.push(Row::prose("help:", message));
         }
         let important = notes.iter().filter(|note| note.is_important());
-        rows.extend(important.map(|note| Row::new("note", &note.message).with_tone(Tone::Warning)));
+        rows.extend(important.map(|note| Row::note(&note.message).with_tone(Tone::Warning)));
         rows
     }
 
     fn add_details(&self, page: &mut Page) {
         let Preflight { variant_verdicts, cluster, configs, notes, .. } = self.preflight;
-        let head = ["feature", "now", "asked"]
+        let head = ["feature", "now", "requested"]
             .into_iter()
             .chain(variant_verdicts.iter().map(|a| a.variant.label()));
         let mut table = vec![head.map(str::to_owned).collect::<Vec<_>>()];
@@ -435,10 +455,10 @@ impl PreflightPageBuilder<'_> {
         };
         let mut rows = vec![
             Row::new(
-                "decided by",
+                "Controller",
                 format!("{leader} on {}, {source}", release.unwrap_or("an unknown release")),
             ),
-            Row::new("voters", voters),
+            Row::new("Voters", voters),
         ];
         let blockers: BTreeMap<_, _> =
             variant_verdicts.iter().flat_map(|a| &a.blockers).map(|b| (b.node, b)).collect();
@@ -449,17 +469,14 @@ impl PreflightPageBuilder<'_> {
                 blocker.endpoints.join(", "),
                 registered.offset
             );
-            Some(Row::new(format_blockers([blocker]), message))
+            Some(Row::new(capitalize(&format_blockers([blocker])), message))
         });
         rows.extend(capped_rows(blockers.collect::<Vec<_>>().into_iter()));
         if !configs.files.is_empty() {
-            rows.push(Row::new("checked", join_and(&configs.files)));
+            rows.push(Row::new("Checked", join_and(&configs.files)));
         }
         rows.extend(
-            notes
-                .iter()
-                .filter(|note| !note.is_important())
-                .map(|note| Row::new("note", &note.message)),
+            notes.iter().filter(|note| !note.is_important()).map(|note| Row::note(&note.message)),
         );
         page.paragraph(rows);
     }
@@ -539,8 +556,8 @@ fn describe_block_reason(group: &[&Blocker]) -> String {
     };
     let by_number = |one, many| if group.len() == 1 { one } else { many };
     let levels = match range {
-        Some((min, max)) if feature == METADATA_VERSION => format!("levels {min} to {max}"),
-        Some((min, max)) => format!("{feature} {min} to {max}"),
+        Some((min, max)) if feature == METADATA_VERSION => format!("levels {min}-{max}"),
+        Some((min, max)) => format!("{feature} {min}-{max}"),
         None => format!("no {feature}"),
     };
     let software = release.map_or(levels.clone(), |release| format!("Kafka {release} ({levels})"));

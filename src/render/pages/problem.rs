@@ -1,14 +1,17 @@
 //! A problem as people read it: what is wrong, what follows, what helps.
 
+use super::plan::{fix_rows, loss_rows};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
-use crate::base::problem::{Code, ConsequenceKind, DataLoss, Problem, Severity};
-use crate::base::text::{Thousands, capitalize, counted};
-use crate::diagnosis::Cause;
+use crate::base::problem::{
+    Code, Consequence, ConsequenceKind, DataLoss, Problem, Severity, StartupEffect,
+};
+use crate::base::text::{Thousands, counted, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
-use crate::log::FileKind;
-use crate::plan::Assessment;
-use crate::render::{Block, Link, Page, Row, SEVERITY_WIDTH, Tone};
+use crate::diagnosis::{Cause, Scope, describe_consequence, describe_consequences};
+use crate::log::{FileKind, METADATA_DIR};
+use crate::plan::{Assessment, Safety};
+use crate::render::{Link, Page, Row, Tone};
 use std::path::Path;
 
 impl Page {
@@ -21,13 +24,24 @@ impl Page {
         list: Option<String>,
     ) {
         let cause = &assessment.diagnosis.causes[index];
-        let list = list.map(|command| Row::command("all of them", command));
-        let kafka = cause.problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka));
-        self.add_cause_block(
-            assessment,
-            index,
-            evidence_rows(cause).into_iter().chain(list).chain(kafka).collect(),
-        );
+        let shows_loss = assessment.only_cause_of_loss() == Some(index);
+
+        let mut rows = Vec::from_iter(place_row(&cause.problem));
+        rows.extend(describe_consequences(&cause.problem, 0).map(sentence_row));
+        if shows_loss {
+            rows.extend(behavior_and_loss_rows(assessment, cause));
+        } else {
+            rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
+            rows.extend(cause.impact.as_ref().map(sentence_row));
+        }
+        rows.extend(cause.further_impact.as_ref().map(sentence_row));
+        rows.extend(custom_consequence_rows(&cause.problem));
+        rows.extend(detail_rows(cause, shows_loss));
+
+        self.add_cause_block(assessment, index, rows);
+        if let Some(command) = list {
+            self.rows(Row::instruction("help:", "to list the partitions, run", vec![command]));
+        }
     }
 
     /// Like [`Page::add_cause`], with all the evidence and the first few symptoms.
@@ -39,100 +53,196 @@ impl Page {
             Some(&node) if cluster.nodes.len() == 1 => cluster.nodes[node].log.dir(),
             _ => None,
         };
-        let mut rows = verbose_rows(&cause.problem, dir);
-        rows.extend(cause.symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
-            let location_text = if symptom.location == Location::default() {
-                String::new()
-            } else {
-                format!(" ({})", format_relative_location(&symptom.location, dir))
-            };
-            Row::new(symptom.code.as_str(), format!("{}{location_text}", symptom.summary))
-        }));
-        rows.extend(Row::and_n_more(
-            cause.symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count,
-        ));
+
+        let mut rows = verbose_rows(cause, dir);
+        for symptom in cause.symptoms.iter().take(MAX_SYMPTOMS) {
+            let mut text = symptom.summary.clone();
+            if symptom.location != Location::default() {
+                text += &format!(" ({})", format_relative_location(&symptom.location, dir));
+            }
+            rows.push(Row::prose(format!("note[{}]:", symptom.code), text));
+        }
+        rows.extend(hidden_symptoms_row(cause, cause.symptoms.len().saturating_sub(MAX_SYMPTOMS)));
         self.add_cause_block(assessment, index, rows);
     }
 
     fn add_cause_block(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
         let cause = &assessment.diagnosis.causes[index];
-        let label = match cause.problem.severity {
-            Severity::Error => "ERROR",
-            Severity::Warning => "WARN",
-            Severity::Info => "INFO",
-        };
-        let tone = Tone::from_severity(cause.problem.severity);
-        let mut title = capitalize(&cause.title(&assessment.cluster));
-        if let Some(impact) = &cause.impact {
-            title = format!("{title}. {}", impact.trim_end_matches('.'));
-        }
-        let heading = Row::new(label, title).with_tone(tone);
-        self.blocks.push(Block::ProblemHeading(heading, cause.problem.code.as_str()));
+        self.add_cause_heading(assessment, cause);
         if assessment.plan.has_only_advice_steps() || !cause.needs_action() {
-            rows.extend(super::plan::fix_rows(assessment, index));
+            rows.extend(fix_rows(assessment, index));
         }
-        self.indented_rows(SEVERITY_WIDTH, rows);
+        self.rows(rows);
+    }
+
+    /// `error[broker-down]: broker 2 has been down since ...`
+    pub(crate) fn add_cause_heading(&mut self, assessment: &Assessment, cause: &Cause) {
+        let severity = match cause.problem.severity {
+            Severity::Error => "error",
+            Severity::Warning => "warning",
+            Severity::Info => "note",
+        };
+        self.problem_heading(
+            &format!("{severity}[{}]", cause.problem.code),
+            cause.title(&assessment.cluster),
+            Tone::from_severity(cause.problem.severity),
+        );
     }
 }
 
-const MAX_LISTED_OBJECTS: usize = 3;
+impl Assessment {
+    /// The index of the cause that makes a start lose data, unless others may have a part in it.
+    pub(crate) fn only_cause_of_loss(&self) -> Option<usize> {
+        if self.plan.safety != Safety::DoNotStart
+            || self.plan.loss.describe(&self.cluster).is_empty()
+        {
+            return None;
+        }
+        let mut on_disk = self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| {
+            cause.scope != Scope::State && cause.problem.severity == Severity::Error
+        });
+        let (index, _) = on_disk.next()?;
+        on_disk.next().is_none().then_some(index)
+    }
+}
 
-/// The consequences and evidence of a cause, the most telling first.
+fn sentence_row(text: impl AsRef<str>) -> Row {
+    Row::prose("", to_sentence(text.as_ref()))
+}
+
+/// What Kafka would do, and the list of what that would cost.
+fn behavior_and_loss_rows(assessment: &Assessment, cause: &Cause) -> Vec<Row> {
+    let problem = &cause.problem;
+    let mut sentences = Vec::new();
+    if problem.startup_effect == Some(StartupEffect::Truncates) && place_row(problem).is_some() {
+        // The place is above, and the offsets are in the list.
+        sentences.push("On startup, Kafka would truncate this segment.".to_owned());
+    } else {
+        sentences.extend(problem.kafka_behavior.as_deref().map(to_sentence));
+    }
+    if assessment.diagnosis.outcome.quorum.has_majority == Some(false) {
+        sentences.push("The cluster cannot start. By forcing it, you could lose:".to_owned());
+    } else {
+        sentences.push("You could lose:".to_owned());
+    }
+    loss_rows(assessment, &sentences.join(" "))
+}
+
+/// What Kafka would do about a cause, and the evidence. The consequences are left to the caller.
 pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
+    let mut rows = Vec::from_iter(place_row(&cause.problem));
+    rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
+    rows.extend(detail_rows(cause, false));
+    rows
+}
+
+/// `--> 00000000000000000112.log, byte 2652`
+fn place_row(problem: &Problem) -> Option<Row> {
+    let mut location = problem.location.clone();
+    if problem.affected.is_some() || location == Location::default() {
+        return None;
+    }
+    // The headline has the offset of the batch.
+    if problem.code == Code::CrcMismatch && location.position.is_some() {
+        location.offset = None;
+    }
+
+    // Files in the metadata directory need no path.
+    let dir = location.file.as_deref().and_then(Path::parent);
+    let metadata_dir = dir.filter(|dir| dir.ends_with(METADATA_DIR));
+    Some(Row::prose("-->", format_relative_location(&location, metadata_dir)))
+}
+
+/// The affected objects, the notes and the first symptoms.
+fn detail_rows(cause: &Cause, is_loss_listed: bool) -> Vec<Row> {
+    const MAX_LISTED_OBJECTS: usize = 3;
     /// Enough to see what they have in common.
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
-    let dir = problem.location.file.as_deref().and_then(Path::parent);
-    let mut rows: Vec<Row> = fact_rows(problem).collect();
-    rows.extend(affected_rows(problem, MAX_LISTED_OBJECTS));
-    if problem.affected.is_none()
-        && problem.location != Location::default()
-        && (problem.labeled_facts.is_empty()
-            || problem.location.offset.is_some()
-            || problem.location.position.is_some())
-    {
-        // Files in the metadata directory need no path.
-        let metadata_dir = dir.filter(|dir| dir.ends_with("__cluster_metadata-0"));
-        rows.push(Row::new("at", format_relative_location(&problem.location, metadata_dir)));
+
+    let mut rows = match &problem.explanation {
+        Some(explanation) => vec![sentence_row(explanation)],
+        None => affected_rows(problem, MAX_LISTED_OBJECTS),
+    };
+    for (label, text) in &problem.labeled_facts {
+        if !is_loss_listed || label != "at risk" {
+            rows.push(Row::note(text));
+        }
     }
+
     // The same problem on another node is in the title.
     let is_new = |symptom: &&Problem| {
         symptom.affected.is_none() && (symptom.summary != problem.summary || cause.nodes.len() < 2)
     };
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
-    rows.extend(symptoms.iter().take(MAX_SYMPTOMS).map(|symptom| {
-        let same = || format!("the same at {}", format_relative_location(&symptom.location, dir));
-        Row::new(
-            "also",
-            if symptom.summary == problem.summary { same() } else { symptom.summary.clone() },
-        )
-    }));
-    rows.extend(Row::and_n_more(
-        symptoms.len().saturating_sub(MAX_SYMPTOMS) as u64 + cause.omitted_count,
-    ));
+    let dir = problem.location.file.as_deref().and_then(Path::parent);
+    for symptom in symptoms.iter().take(MAX_SYMPTOMS) {
+        if symptom.summary == problem.summary {
+            let place = format_relative_location(&symptom.location, dir);
+            rows.push(Row::note(&format!("the same problem occurs at {place}")));
+        } else {
+            rows.push(Row::note(&symptom.summary));
+        }
+    }
+    rows.extend(hidden_symptoms_row(cause, symptoms.len().saturating_sub(MAX_SYMPTOMS)));
     rows
 }
 
-/// The detail rows of a problem.
-fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
+fn hidden_symptoms_row(cause: &Cause, hidden: usize) -> Option<Row> {
+    let count = hidden as u64 + cause.omitted_count;
+    let subject = counted(Thousands(count), "related problem is", "related problems are");
+    (count > 0).then(|| Row::note(&format!("{subject} not shown")))
+}
+
+fn verbose_rows(cause: &Cause, dir: Option<&Path>) -> Vec<Row> {
     /// Enough to see the pattern; JSON has more.
     const MAX_OBJECTS_OR_BATCHES: usize = 10;
-    let mut rows = affected_rows(problem, MAX_OBJECTS_OR_BATCHES);
+    let problem = &cause.problem;
+
+    let mut rows = Vec::new();
     if problem.affected.is_none() && problem.location != Location::default() {
-        rows.push(Row::new("at", format_relative_location(&problem.location, dir)));
+        rows.push(Row::prose("-->", format_relative_location(&problem.location, dir)));
     }
-    let values = [("expected", &problem.expected), ("found", &problem.found)];
-    rows.extend(
-        values.into_iter().filter_map(|(label, value)| Some(Row::new(label, value.as_ref()?))),
-    );
-    let others = [("against", &problem.conflict), ("because", &problem.caused_by)];
-    rows.extend(others.into_iter().filter_map(|(label, other)| {
-        let (other_location, what) = other.as_ref()?;
-        Some(Row::new(label, format!("{what} ({})", format_relative_location(other_location, dir))))
-    }));
-    rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("lost", text)));
-    for (n, batch) in problem.salvageable_batches.iter().take(MAX_OBJECTS_OR_BATCHES).enumerate() {
-        let crc = if batch.verified_crc.is_some() { "CRC right" } else { "CRC not checked" };
+    rows.extend(describe_consequences(problem, 0).map(sentence_row));
+    for text in
+        [&problem.kafka_behavior, &cause.impact, &cause.further_impact, &problem.explanation]
+    {
+        rows.extend(text.as_ref().map(sentence_row));
+    }
+    rows.extend(custom_consequence_rows(problem));
+    rows.extend(affected_rows(problem, MAX_OBJECTS_OR_BATCHES));
+
+    for (label, value) in [("Expected", &problem.expected), ("Found", &problem.found)] {
+        rows.extend(value.as_ref().map(|value| Row::new(label, value)));
+    }
+    for (label, other) in [("Conflict", &problem.conflict), ("Cause", &problem.caused_by)] {
+        if let Some((location, what)) = other {
+            let place = format_relative_location(location, dir);
+            rows.push(Row::new(label, format!("{what} ({place})")));
+        }
+    }
+    rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("Loss", text)));
+    rows.extend(salvageable_batch_rows(problem, MAX_OBJECTS_OR_BATCHES));
+
+    rows.extend(problem.labeled_facts.iter().map(|(_, text)| Row::note(text)));
+    match problem.loads_if_record_skipped {
+        Some(true) => rows.push(Row::note("Without this record, the rest of the log would load.")),
+        Some(false) => rows.push(Row::note("The log would not load even without this record.")),
+        None => {}
+    }
+    // The general meaning does not apply to a problem that another one caused.
+    if problem.caused_by.is_none()
+        && let Some(rule) = find_rule(problem.code)
+    {
+        rows.push(Row::note(rule.meaning));
+    }
+    rows
+}
+
+fn salvageable_batch_rows(problem: &Problem, max: usize) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for batch in problem.salvageable_batches.iter().take(max) {
+        let crc = if batch.verified_crc.is_some() { "valid CRC" } else { "CRC not checked" };
         let (first, last) = batch.first_and_last_offset;
         let records = counted(Thousands(batch.complete_record_count), "record", "records");
         let text = format!(
@@ -140,24 +250,9 @@ fn verbose_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
             batch.position,
             describe_offsets(first, last)
         );
-        rows.push(Row::new(if n == 0 { "readable" } else { "" }, text));
+        rows.push(Row::new(if rows.is_empty() { "Readable data" } else { "" }, text));
     }
-    if let more @ 1.. = problem.salvageable_batches.len().saturating_sub(MAX_OBJECTS_OR_BATCHES) {
-        rows.push(Row::new("", format!("and {}", counted(more, "more batch", "more batches"))));
-    }
-    rows.extend(fact_rows(problem));
-    rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
-    rows.extend(problem.loads_if_record_skipped.map(|loads| {
-        let not = if loads { "" } else { "also " };
-        let does = if loads { "loads" } else { "does not load" };
-        Row::new("", format!("{not}without this record the rest {does}"))
-    }));
-    // The general meaning does not apply to a problem that another one caused.
-    if problem.caused_by.is_none()
-        && let Some(rule) = find_rule(problem.code)
-    {
-        rows.push(Row::new("means", rule.meaning));
-    }
+    rows.extend(Row::and_n_more(problem.salvageable_batches.len().saturating_sub(max) as u64));
     rows
 }
 
@@ -168,33 +263,33 @@ fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     if !affected.is_described_by_summary {
         for object in affected.first_objects.iter().take(max) {
-            let location_text = describe_log_offset(&object.location)
-                .map_or_else(String::new, |location_text| format!(" ({location_text})"));
-            let text = format!("{}{location_text}", object.description);
-            rows.push(Row::new(&*object.name, text).with_link(&*object.tree_path));
+            let mut text = object.name.clone();
+            if !object.description.is_empty() {
+                text += &format!(": {}", object.description);
+            }
+            if let Some(offset) = describe_log_offset(&object.location) {
+                text = format!("{} ({offset})", text.trim_end_matches('.'));
+            }
+            rows.push(Row::prose("-", text).with_link(&*object.tree_path));
         }
     }
 
-    rows.extend(Row::and_n_more(affected.count.saturating_sub(max as u64)));
+    if let more @ 1.. = affected.count.saturating_sub(max as u64) {
+        rows.push(Row::prose("-", format!("and {} more", Thousands(more))));
+    }
     rows
 }
 
-/// The consequences, as in `offline   1 partition: orders-1`, and then the labeled facts.
-fn fact_rows(problem: &Problem) -> impl Iterator<Item = Row> {
-    let consequences = problem.consequences.iter().map(|consequence| {
-        let count = counted(Thousands(consequence.partition_count), "partition", "partitions");
-        let name = match (&consequence.first_partition, consequence.partition_count) {
-            (Some(name), 1) => format!(": {name}"),
-            (Some(name), _) => format!(", the first is {name}"),
-            (None, _) if consequence.kind == ConsequenceKind::UnderMinIsr => {
-                ", where writes with acks=all fail".to_owned()
-            }
-            (None, _) => String::new(),
-        };
-        let link = consequence_filter(consequence.kind).map(|it| Link::Partitions(it).into());
-        Row { link, ..Row::new(consequence.kind.label(), count + &name) }
-    });
-    consequences.chain(problem.labeled_facts.iter().map(|(label, text)| Row::new(label, text)))
+/// The counts that are particular to one rule, and do not fit into a common sentence.
+fn custom_consequence_rows(problem: &Problem) -> impl Iterator<Item = Row> {
+    let all = problem.consequences.iter();
+    all.filter(|it| matches!(it.kind, ConsequenceKind::Custom(_))).map(consequence_row)
+}
+
+/// One consequence as a sentence, which leads to its partitions.
+pub(crate) fn consequence_row(consequence: &Consequence) -> Row {
+    let link = consequence_filter(consequence.kind).map(|it| Link::Partitions(it).into());
+    Row { link, ..sentence_row(describe_consequence(consequence)) }
 }
 
 /// A filter for the partitions that a problem counts under a consequence. If another problem has
@@ -245,7 +340,7 @@ fn format_relative_location(location: &Location, dir: Option<&Path>) -> String {
 }
 
 fn describe_offsets(first: Offset, last: Offset) -> String {
-    if first == last { format!("offset {first}") } else { format!("offsets {first} to {last}") }
+    if first == last { format!("offset {first}") } else { format!("offsets {first}-{last}") }
 }
 
 /// The filter that selects the partitions of a problem.

@@ -1,8 +1,10 @@
 //! The pages of `recover` and `apply`.
 
-use crate::base::text::{HumanTime, Thousands, counted, join_and, shell_quote};
-use crate::kafka::levels::MetadataVersionText;
-use crate::recover::{DiskPlan, Note, NoteSection, Recovery, RecoveryPlan, SimplerRepair};
+use crate::base::text::{HumanTime, Thousands, counted, join_and, sentence_to_clause, shell_quote};
+use crate::query::tree::metadata_version_name;
+use crate::recover::{
+    DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan, SimplerRepair,
+};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -10,27 +12,83 @@ use itertools::Itertools as _;
 const MAX_LISTED_NOTE_ITEMS: usize = 3;
 const MAX_LISTED_LOSSES: usize = 20;
 
-fn note_rows(note: &Note, verbose: bool) -> Vec<Row> {
-    let (label, tone, max) = match note.section {
-        NoteSection::Lost => ("lost", Some(Tone::Error), MAX_LISTED_LOSSES),
-        NoteSection::Unwanted => ("may return", Some(Tone::Warning), MAX_LISTED_NOTE_ITEMS),
-        NoteSection::Guessed => ("guessed", Some(Tone::Warning), MAX_LISTED_NOTE_ITEMS),
-        NoteSection::Changed => ("changed", None, MAX_LISTED_NOTE_ITEMS),
-        NoteSection::Remaining => ("remains", Some(Tone::Warning), MAX_LISTED_NOTE_ITEMS),
-    };
+impl Page {
+    fn add_recovery_note(&mut self, note: &Note, recovery: &Recovery, verbose: bool) {
+        let is_warning =
+            note.section != NoteSection::Changed || note.code == NoteCode::RetentionOff;
+        let label = if is_warning { "warning" } else { "note" };
+        let tone = is_warning.then_some(Tone::Warning);
+
+        if !verbose && let Some((headline, detail)) = summarize_note(note, recovery) {
+            self.problem_heading(label, headline, tone);
+            self.rows(vec![Row::prose("", detail)]);
+            return;
+        }
+
+        self.problem_heading(label, sentence_to_clause(note.headline), tone);
+        if !note.detail.is_empty() {
+            self.rows(vec![Row::prose("", note.detail)]);
+        }
+        self.rows(item_rows(note, verbose));
+    }
+}
+
+/// The headline and the text of a common note, if they can take the place of its list.
+fn summarize_note(note: &Note, recovery: &Recovery) -> Option<(String, String)> {
+    match (note.code, note.items.as_slice()) {
+        (NoteCode::MissingRecords, [NoteItem { damaged_batch: Some(offset), .. }]) => {
+            let end = recovery.source.as_ref()?.offset;
+            Some((
+                format!("the plan skips the damaged batch at offset {offset}"),
+                format!(
+                    "Any config, ACL, user or quota change in it, or after offset {end}, is lost."
+                ),
+            ))
+        }
+        (NoteCode::RevokedAccess, items) => {
+            let mut counts = Vec::new();
+            for (prefix, one, many) in [
+                ("acl:", "ACL", "ACLs"),
+                ("scram:", "SCRAM credential", "SCRAM credentials"),
+                ("token:", "delegation token", "delegation tokens"),
+            ] {
+                let count = items.iter().filter(|item| item.subject.starts_with(prefix)).count();
+                if count > 0 {
+                    counts.push(counted(Thousands(count as u64), one, many));
+                }
+            }
+            let them = if items.len() == 1 { "it" } else { "them" };
+            Some((
+                format!("the plan keeps {} that may be outdated", join_and(counts)),
+                format!(
+                    "The lost records may have revoked {them}. Review {them} (-v) before clients \
+                     connect."
+                ),
+            ))
+        }
+        (NoteCode::RetentionOff, items) => {
+            let topics = join_and(items.iter().filter_map(|it| it.subject.strip_prefix("topic:")));
+            Some((format!("the plan disables retention for {topics}"), note.detail.to_owned()))
+        }
+        _ => None,
+    }
+}
+
+fn item_rows(note: &Note, verbose: bool) -> Vec<Row> {
+    let max =
+        if note.section == NoteSection::Lost { MAX_LISTED_LOSSES } else { MAX_LISTED_NOTE_ITEMS };
     let shown = if verbose || note.items.len() <= max + 1 { note.items.len() } else { max };
 
-    let mut rows = vec![Row::new(label, note.message).with_tone(tone)];
+    let mut rows = Vec::new();
     for item in &note.items[..shown] {
-        let text = match &*item.detail {
-            "" => format!("- {}", item.subject),
-            detail => format!("- {} ({detail})", item.subject),
-        };
-        rows.push(Row::new("", text));
+        rows.push(Row::bullet(match &*item.detail {
+            "" => item.subject.clone(),
+            detail => format!("{} ({detail})", item.subject),
+        }));
     }
     if shown < note.items.len() {
         let hidden = Thousands((note.items.len() - shown) as u64);
-        rows.push(Row::new("", format!("- and {hidden} more: -v lists them")));
+        rows.push(Row::bullet(format!("and {hidden} more (use -v)")));
     }
     rows
 }
@@ -39,42 +97,82 @@ fn node_ids(plan: &RecoveryPlan) -> Vec<i32> {
     plan.disks.iter().map(|disk| disk.node).unique().collect()
 }
 
+/// A step with its command on the same line.
+fn command_step(label: &str, command: String) -> Row {
+    Row { is_command: true, ..Row::prose(format!("{label}: "), command) }
+}
+
 /// What to do with a saved plan. `path` is quoted.
-fn next_step_rows(Recovery { plan, source, .. }: &Recovery, path: &str) -> Vec<Row> {
-    let mut rows = vec![
-        Row::new("review", "what it does to each disk, and the cluster after the repair"),
-        Row::command("", format!("kraftlens verify {path}")),
-        Row::command("", format!("kraftlens list {path} acls")),
-    ];
-    if let Some(source) = source {
-        let source = shell_quote(&source.path);
-        rows.push(Row::command("", format!("kraftlens diff {source} {path} --include-damaged")));
+fn next_step_rows(Recovery { plan, source, .. }: &Recovery, path: &str, verbose: bool) -> Vec<Row> {
+    let mut rows = vec![command_step("1. Review it", format!("kraftlens verify {path}"))];
+    if verbose {
+        rows.push(command_step("   Its ACLs", format!("kraftlens list {path} acls")));
+        if let Some(source) = source {
+            let source = shell_quote(&source.path);
+            let command = format!("kraftlens diff {source} {path} --include-damaged");
+            rows.push(command_step("   Its changes", command));
+        }
+    }
+
+    if let [node] = node_ids(plan).as_slice() {
+        let command = format!("kraftlens apply {path} --node {node} LOG_DIR...");
+        rows.push(command_step(&format!("2. On node {node}"), command));
+        rows.push(Row::prose("3.", format!("Start node {node}, then restart the clients.")));
+    } else {
+        let command = format!("kraftlens apply {path} --node ID LOG_DIR...");
+        let text = format!("on nodes {}, without starting any yet, run", join_and(node_ids(plan)));
+        rows.extend(Row::instruction("2.", &text, vec![command]));
+        rows.push(Row::prose("3.", "Start all nodes together, then restart the clients."));
     }
 
     let receivers = plan.disks.iter().filter(|disk| !disk.copied_batches.is_empty());
     for node in receivers.map(|disk| disk.node).dedup() {
-        rows.push(Row::new(
-            "messages",
-            format!("node {node} also needs {path}.messages, beside the plan"),
-        ));
-    }
-
-    match node_ids(plan).as_slice() {
-        [node] => rows.extend([
-            Row::new("step 1", format!("run this on node {node}")),
-            Row::command("", format!("kraftlens apply {path} --node {node} LOG_DIR...")),
-            Row::new("step 2", "start the node, then restart the clients"),
-        ]),
-        nodes => rows.extend([
-            Row::new(
-                "step 1",
-                format!("run this on nodes {}, and start none of them yet", join_and(nodes)),
-            ),
-            Row::command("", format!("kraftlens apply {path} --node ID LOG_DIR...")),
-            Row::new("step 2", "start all nodes together, then restart the clients"),
-        ]),
+        rows.push(Row::note(&format!("node {node} also needs {path}.messages next to the plan")));
     }
     rows
+}
+
+fn recovery_fact_rows(recovery: &Recovery, verbose: bool) -> Vec<Row> {
+    let Recovery { source, repaired_cluster: cluster, plan, .. } = recovery;
+    let version = metadata_version_name(cluster.metadata_version);
+    let basis = match source {
+        Some(source) => {
+            format!("{}, up to offset {} ({})", source.path, source.offset, HumanTime(source.time))
+        }
+        None => "the partition directories alone (no metadata is left)".to_owned(),
+    };
+    let mut rows = vec![
+        Row::new("Cluster", format!("{}, metadata.version {version}", plan.cluster_id)),
+        Row::new("Based on", basis),
+    ];
+
+    if verbose {
+        rows.extend(source.as_ref().map(|source| Row::new("Reason", &source.reason)));
+    }
+    if verbose || node_ids(plan).len() > 1 {
+        let quorum = if cluster.is_dynamic { "dynamic" } else { "static" };
+        rows.push(Row::new("Voters", format!("{} ({quorum})", cluster.voters.iter().join(", "))));
+        rows.push(Row::new("Brokers", cluster.brokers.iter().join(", ")));
+    }
+    if verbose {
+        let name = plan.snapshot_name();
+        let text = format!("{name} on every node, with higher epochs and producer IDs");
+        rows.push(Row::new("Snapshot", text));
+    }
+    rows
+}
+
+/// Says whether it is messages that are lost, or only metadata.
+fn describe_losses(notes: &[Note]) -> &'static str {
+    use NoteCode::{LaterChanges, MissingRecords, NoMetadata, OnlyInOtherCopy};
+    let mut losses = notes.iter().filter(|note| note.section == NoteSection::Lost);
+    if losses
+        .all(|it| matches!(it.code, LaterChanges | MissingRecords | NoMetadata | OnlyInOtherCopy))
+    {
+        "Some metadata may be lost."
+    } else {
+        "Some messages may be lost."
+    }
 }
 
 /// `audit_command` is that command for the same paths, and `saved_plan_path` the quoted path of the
@@ -86,77 +184,48 @@ pub(crate) fn recovery_page(
     saved_plan_path: Option<&str>,
     verbose: bool,
 ) -> Page {
-    let Recovery { source, repaired_cluster: outcome, notes, plan, .. } = recovery;
+    let Recovery { repaired_cluster: cluster, notes, plan, .. } = recovery;
     let mut page = Page::default();
     let advice = simpler_repair.map(|repair| match repair {
-        SimplerRepair::PlainStart => {
-            format!(
-                "No repair seems necessary: `{audit_command}` finds nothing that prevents a start."
-            )
-        }
-        SimplerRepair::ByHand => {
-            format!(
-                "A smaller repair by hand loses nothing, so consider it first: `{audit_command}` \
-                 shows its steps."
-            )
-        }
+        SimplerRepair::PlainStart => format!(
+            "No recovery seems necessary: `{audit_command}` finds nothing that prevents startup."
+        ),
+        SimplerRepair::ByHand => format!(
+            "Consider a smaller manual repair first, which would lose nothing. For the manual \
+             steps, run `{audit_command}`."
+        ),
     });
     page.optional_line(advice, Some(Tone::Heading));
-    let count = |count: usize, one, many| counted(Thousands(count as u64), one, many);
-    let size = format!(
-        "{} with {}",
-        count(outcome.topics, "topic", "topics"),
-        count(outcome.partitions, "partition", "partitions")
-    );
+
+    let topics = counted(Thousands(cluster.topics as u64), "topic", "topics");
+    let partitions = counted(Thousands(cluster.partitions as u64), "partition", "partitions");
+    let restores = format!("This plan restores {topics} ({partitions}).");
     if recovery.may_have_losses() {
-        page.line(
-            format!("This plan brings back {size}, but not everything: read what is lost."),
-            Tone::Error,
-        );
+        page.line(format!("{restores} {}", describe_losses(notes)), Tone::Error);
     } else {
-        page.line(format!("This plan brings back {size}. No loss was found."), Tone::Heading);
+        page.line(format!("{restores} No loss was found."), Tone::Heading);
     }
-    let mut rows = match source {
-        Some(source) => vec![
-            Row::new("starts from", format!("{}: {}", source.path, source.reason)),
-            Row::new(
-                "",
-                format!(
-                    "It ends at {} (offset {}). Later changes are unknown.",
-                    HumanTime(source.time),
-                    source.offset
-                ),
-            ),
-        ],
-        None => vec![Row::new(
-            "starts from",
-            "the partition directories alone: no copy of the metadata is left",
-        )],
-    };
-    let quorum = if outcome.is_dynamic { "dynamic" } else { "static" };
-    let nodes = format!(
-        "voters {} ({quorum}); brokers {}",
-        join_and(&outcome.voters),
-        join_and(&outcome.brokers)
-    );
-    let version = MetadataVersionText(outcome.metadata_version);
-    rows.push(Row::new("cluster", format!("{}, metadata.version {version}", plan.cluster_id)));
-    rows.push(Row::new("nodes", nodes));
-    rows.push(Row::new(
-        "writes",
-        format!("{} on every node, with higher epochs and producer ids", plan.snapshot_name()),
-    ));
-    rows.extend(notes.iter().flat_map(|note| note_rows(note, verbose)));
-    page.paragraph(rows);
+    page.compact_paragraph(recovery_fact_rows(recovery, verbose));
+
+    if !notes.is_empty() {
+        page.blank_line();
+    }
+    for note in notes {
+        page.add_recovery_note(note, recovery, verbose);
+    }
+
     page.blank_line();
     match saved_plan_path {
         None => page.line(
-            "Nothing was changed or saved. --out PLAN saves this plan for `kraftlens apply`.",
+            "Nothing was changed or saved. To save the plan for `kraftlens apply`, add --out PLAN.",
             Tone::Dim,
         ),
         Some(path) => {
-            page.line(format!("Plan {} is saved. It contains secrets.", plan.id()), Tone::Heading);
-            page.rows(next_step_rows(recovery, path));
+            page.line(
+                format!("Saved plan {}. The file contains secrets.", plan.id()),
+                Tone::Heading,
+            );
+            page.rows(next_step_rows(recovery, path, verbose));
         }
     }
     page
@@ -170,10 +239,10 @@ pub(crate) fn apply_preview_page(
     let plan = repair.plan;
     let mut page = Page::default();
     if is_undo {
-        page.line(format!("This takes back plan {} on node {node}.", plan.id()), Tone::Heading);
+        page.line(format!("This undoes plan {} on node {node}.", plan.id()), Tone::Heading);
         page.line(
-            "Do not continue if any other node has started on the plan: its old files no longer \
-             fit.",
+            "Do not continue if any other node has been started since the plan was applied. The \
+             old files would no longer match the cluster.",
             Tone::Warning,
         );
     } else {
@@ -187,13 +256,13 @@ pub(crate) fn apply_preview_page(
         );
     }
     for (dir, disk, backup) in repair.disk_repairs() {
-        let mut rows = vec![Row::new("directory", dir.display().to_string())];
+        let mut rows = vec![Row::new("Directory", dir.display().to_string())];
         if !is_undo {
             rows.extend(change_rows(plan, disk));
             let owner = format!("user {}, group {}", repair.owner.uid, repair.owner.gid);
-            rows.push(Row::new("owner", owner));
+            rows.push(Row::new("Owner", owner));
         }
-        rows.push(Row::new("old files", backup.join("old").display().to_string()));
+        rows.push(Row::new("Old files", backup.join("old").display().to_string()));
         page.paragraph(rows);
     }
     page
@@ -210,7 +279,7 @@ impl Page {
     pub(crate) fn add_disk_changes(&mut self, plan: &RecoveryPlan) {
         for disk in &plan.disks {
             let mut rows = vec![Row::new(
-                format!("node {}", disk.node),
+                format!("Node {}", disk.node),
                 format!("log directory {}", disk.name),
             )];
             rows.extend(change_rows(plan, disk));
@@ -223,33 +292,36 @@ impl Page {
 fn change_rows(plan: &RecoveryPlan, disk: &DiskPlan) -> Vec<Row> {
     let mut rows = Vec::new();
     if disk.has_metadata {
-        rows.push(Row::new("write", format!("new metadata: {}", plan.snapshot_name())));
+        rows.push(Row::new("New file", format!("{} (metadata)", plan.snapshot_name())));
     }
     for name in disk.files.keys() {
-        rows.push(Row::new("write", name));
+        rows.push(Row::new("New file", name));
     }
     for (name, ranges) in &disk.invalid_bytes {
         let count = Thousands(ranges.iter().map(|bytes| bytes.end - bytes.start).sum::<u64>());
         let invalid = counted(count, "invalid byte", "invalid bytes");
-        rows.push(Row::new("write", format!("{name} without its {invalid}")));
+        rows.push(Row::new("New file", format!("{name} without its {invalid}")));
     }
     for (name, all) in &disk.copied_batches {
         let count: u64 = all.iter().map(|batches| batches.bytes.end - batches.bytes.start).sum();
         rows.push(Row::new(
-            "write",
+            "New file",
             format!("{name} with {} bytes from other replicas", Thousands(count)),
         ));
     }
     for (name, epochs) in &disk.corrected_epochs {
         for (offset, epoch) in epochs {
-            rows.push(Row::new("write", format!("{name} with epoch {epoch} at offset {offset}")));
+            rows.push(Row::new(
+                "New file",
+                format!("{name} with epoch {epoch} at offset {offset}"),
+            ));
         }
     }
     for name in &disk.set_aside {
-        rows.push(Row::new("set aside", name));
+        rows.push(Row::new("Set aside", name));
     }
     for (from, to) in disk.renames() {
-        rows.push(Row::new("rename", format!("{from} to {to}")));
+        rows.push(Row::new("New name", format!("{to} (was {from})")));
     }
     rows
 }
@@ -257,14 +329,14 @@ fn change_rows(plan: &RecoveryPlan, disk: &DiskPlan) -> Vec<Row> {
 pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -> Page {
     let mut page = Page::default();
     if is_undo {
-        page.line(format!("Node {node} is as it was before plan {}.", plan.id()), Tone::Heading);
+        page.line(format!("Undid plan {} on node {node}.", plan.id()), Tone::Heading);
     } else {
-        page.line(format!("Plan {} is applied to node {node}.", plan.id()), Tone::Heading);
+        page.line(format!("Applied plan {} to node {node}.", plan.id()), Tone::Heading);
         let nodes = node_ids(plan);
         if nodes.len() > 1 {
             let nodes = join_and(&nodes);
             page.line(
-                format!("Start no node until the same plan is applied to nodes {nodes}."),
+                format!("Do not start any node until this plan has been applied to nodes {nodes}."),
                 None,
             );
         } else {

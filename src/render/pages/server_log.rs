@@ -12,17 +12,17 @@ impl Page {
     pub(crate) fn add_logged_failure(&mut self, failure: &LoggedFailure) {
         let mut rows = vec![Row::new(line_label(failure), with_count(&failure.text, failure))];
         if let Some(context) = &failure.context {
-            rows.push(Row::new("within", truncate_end(context, MAX_SHORT_QUOTE_COLUMNS)));
+            rows.push(Row::new("Context", truncate_end(context, MAX_SHORT_QUOTE_COLUMNS)));
         }
         if let Some(node) = failure.logged_by {
-            rows.push(Row::new("logged by", format!("node {node}")));
+            rows.push(Row::new("Source", format!("node {node}")));
         }
         let subjects = describe_subjects(&failure.subjects);
         if !subjects.is_empty() {
-            rows.push(Row::new("about", subjects.join(", ")));
+            rows.push(Row::new("Subject", subjects.join(", ")));
         }
         if failure.timing == Timing::BeforeSuccessfulStart {
-            rows.push(Row::new("since then", "The node was restarted, and came up."));
+            rows.push(Row::note("The node has started successfully since then."));
         }
         self.paragraph(rows);
     }
@@ -31,7 +31,7 @@ impl Page {
     pub(crate) fn add_possible_causes(&mut self, message: &KnownMessage, unconfirmed: &str) {
         let mut rows = Vec::new();
         for cause in &message.causes {
-            let label = if rows.is_empty() { "likely" } else { "or" };
+            let label = if rows.is_empty() { "Likely cause" } else { "Other cause" };
             let text = match cause.code {
                 Some(code) => format!("{} ({code}{unconfirmed})", cause.text),
                 None => cause.text.clone(),
@@ -71,7 +71,7 @@ impl Page {
 }
 
 fn line_label(failure: &LoggedFailure) -> String {
-    format!("line {}", failure.line)
+    format!("Line {}", failure.line)
 }
 
 fn with_count(text: &str, failure: &LoggedFailure) -> String {

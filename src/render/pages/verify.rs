@@ -1,6 +1,6 @@
 //! The nodes of a cluster side by side: their logs, their files and their log directories.
 
-use crate::base::text::{ByteSize, Thousands, counted, join_and};
+use crate::base::text::{ByteSize, Thousands, capitalize, counted, join_and};
 use crate::evidence::{Cluster, CommitProof, ForkKind, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
 use crate::render::{Page, Row, Tone};
@@ -22,14 +22,14 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
             cluster.path_label(cluster.best_node_index)
         )
     } else if !cluster.non_overlapping_pairs.is_empty() {
-        format!(
-            "No differences were found between the {count} copies, but some have no offset in \
-             common."
-        )
+        format!("The {count} copies show no differences, but some have no offsets in common.")
     } else if cluster.forks.is_empty() {
-        format!("The {count} copies agree.")
+        format!("The metadata is consistent across {count} nodes.")
     } else {
-        format!("The {count} copies agree, except for a tail that Kafka truncates.")
+        format!(
+            "The metadata is consistent across {count} nodes, except for an uncommitted tail \
+             that Kafka would truncate."
+        )
     }
 }
 
@@ -45,7 +45,7 @@ impl Page {
                 CommitProof::AllVoters => "all voters have them",
                 CommitProof::Majority => "a majority of the voters has them",
             };
-            Row::new("committed", format!("offsets below {}: {why}", history.committed_below))
+            Row::new("Committed", format!("offsets below {} ({why})", history.committed_below))
         }));
         self.rows(rows);
     }
@@ -76,10 +76,9 @@ impl Page {
             let files = loaded.chain(node.log.snapshot_paths()).unique().count();
             let size =
                 ByteSize(crate::evidence::snapshots_and_epochs::log_and_snapshots_size(&node.log));
-            let batches = counted(Thousands(node.log.batch_count() as u64), "batch", "batches");
-            let checked =
-                format!("{}, {size:#}; the state has {batches}", counted(files, "file", "files"));
-            let mut rows = vec![Row::new("checked", checked)];
+
+            let checked = format!("{} ({size:#})", counted(files, "file", "files"));
+            let mut rows = vec![Row::new("Checked", checked)];
             rows.extend(super::node_start::start_rows(cluster, &diagnosis.outcome, index));
             for (dir, classifications) in
                 node.log_dirs.iter().zip(&diagnosis.outcome.nodes[index].dirs.classifications)
@@ -96,8 +95,8 @@ impl Page {
                     if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
                 let id = dir.directory_id().map_or_else(String::new, |id| format!(" ({id})"));
                 rows.push(Row::new(
-                    "partitions",
-                    format!("in {}{id}: {partitions}", dir.path.display()),
+                    "Partitions",
+                    format!("{partitions}, in {}{id}", dir.path.display()),
                 ));
                 let renamed: Vec<&str> = dir
                     .partitions
@@ -106,7 +105,7 @@ impl Page {
                     .map(|p| &*p.name)
                     .collect();
                 if !renamed.is_empty() {
-                    rows.push(Row::new("set aside", join_and(&renamed)));
+                    rows.push(Row::new("Set aside", join_and(&renamed)));
                 }
             }
             self.blank_line();
@@ -128,7 +127,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
         vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {
             Some(offset) => format!("damaged at offset {offset}"),
             None if node.has_records() => format!("up to offset {}, epoch {epoch}", end.plus(-1)),
-            None if is_damaged => "its log is gone".to_owned(),
+            None if is_damaged => "the log is missing".to_owned(),
             None => "no records".to_owned(),
         }];
     let ends =
@@ -144,7 +143,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
         )),
         (None, Some(second)) => {
             parts.push(match state_changing_records(&node.log, second).count() as u64 {
-                0 => "it has no change that the other copies lack".to_owned(),
+                0 => "no changes that the other copies lack".to_owned(),
                 count => format!(
                     "{} that no other copy has",
                     counted(Thousands(count), "change", "changes")
@@ -166,12 +165,12 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
             is_damaged && node.has_records() && !cluster.damaged_headers.contains_key(&index),
             "damaged",
         ),
-        (is_other_history, "another history"),
+        (is_other_history, "diverged"),
         (is_older_copy, "an older copy"),
         (is_removed, "removed from the voters"),
     ];
     parts
         .extend(notes.into_iter().filter(|(applies, _)| *applies).map(|(_, note)| note.to_owned()));
-    Row::new(cluster.node_name(index), parts.join("; "))
+    Row::new(capitalize(&cluster.node_name(index)), parts.join("; "))
         .with_tone(is_damaged.then_some(Tone::Error))
 }

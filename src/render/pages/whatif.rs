@@ -12,9 +12,8 @@ const MAX_ROWS: usize = 12;
 /// The first rows, and a count of the others, which are not built.
 pub(super) fn capped_rows(all: impl ExactSizeIterator<Item = Row>) -> Vec<Row> {
     let more = all.len().saturating_sub(MAX_ROWS);
-    let rest = (more > 0).then(|| {
-        Row::new("", format!("and {} more: -o json has them all", Thousands(more as u64)))
-    });
+    let rest = (more > 0)
+        .then(|| Row::new("", format!("and {} more (use -o json)", Thousands(more as u64))));
     all.take(MAX_ROWS).chain(rest).collect()
 }
 
@@ -39,15 +38,16 @@ pub(crate) fn each_outage_page(
     let (mut headline, tone) = describe_safe_brokers(brokers);
     let needed: Vec<&str> = racks.iter().filter(|rack| rack.is_harmful()).map(part_name).collect();
     if needed.len() == racks.len() && !racks.is_empty() {
-        headline += " No rack can be lost.";
+        headline += " The cluster cannot afford to lose any rack.";
     } else if !needed.is_empty() {
-        headline += &format!(" {} cannot be lost.", join_with_noun("Rack", &needed));
+        headline +=
+            &format!(" The cluster cannot afford to lose {}.", join_with_noun("rack", &needed));
     }
     page.line(headline, tone);
 
     let mut rows = capped_rows(brokers.iter().map(broker_row));
     rows.extend(capped_rows(racks.iter().map(|rack| {
-        Row::new(format!("rack {}", part_name(rack)), describe_impact(rack))
+        Row::new(format!("Rack {}", part_name(rack)), describe_impact(rack))
             .with_tone(rack.is_harmful().then_some(Tone::Warning))
     })));
     rows.extend(brokers.first().map(|first| controllers_row(&first.quorum)));
@@ -58,7 +58,7 @@ pub(crate) fn each_outage_page(
     let rack = racks.iter().find(harms_partitions).map(|it| format!("rack:{}", part_name(it)));
     if let Some(part) = broker.or(rack) {
         page.blank_line();
-        page.line(format!("`{}` lists the partitions.", command(&part)), Tone::Dim);
+        page.line(format!("To list the partitions, run `{}`.", command(&part)), Tone::Dim);
     }
     page
 }
@@ -73,12 +73,12 @@ fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
     let safe: Vec<&str> = all.iter().filter(|it| it.is_safe_to_stop()).map(part_name).collect();
     let text = match safe.as_slice() {
         _ if all.is_empty() => "There are no brokers here.".to_owned(),
-        [] => return ("No broker can be switched off safely.".to_owned(), Tone::Error),
-        [one] => format!("Broker {one} can be switched off."),
+        [] => return ("No broker can be shut down safely.".to_owned(), Tone::Error),
+        [one] => format!("Broker {one} can be shut down."),
         many if many.len() == all.len() => {
-            format!("Any one of the {} brokers can be switched off.", many.len())
+            format!("Any one of the {} brokers can be shut down.", many.len())
         }
-        many => format!("Brokers {} can be switched off, one at a time.", join_and(many)),
+        many => format!("Brokers {} can be shut down, one at a time.", join_and(many)),
     };
     (text, Tone::Heading)
 }
@@ -86,9 +86,9 @@ fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
 fn broker_row(outage: &Outage<'_>) -> Row {
     let mut text = describe_impact(outage);
     if outage.includes_fenced_broker() {
-        text = format!("down already; if its disk is lost: {text}");
+        text = format!("already down; if its data is lost, {text}");
     }
-    Row::new(format!("broker {}", part_name(outage)), text)
+    Row::new(format!("Broker {}", part_name(outage)), text)
         .with_tone(outage.is_harmful().then_some(Tone::Warning))
 }
 
@@ -100,31 +100,31 @@ fn controllers_row(quorum: &QuorumOutcome) -> Row {
         count
             if count > quorum.majority + quorum.broken.len() && quorum.shared_address.is_none() =>
         {
-            format!("any one of {voters} can be switched off, if the others are healthy")
+            format!("any one of {voters} can be shut down, if the others are healthy")
         }
-        _ => format!("none can be switched off (voters {voters})"),
+        _ => format!("none can be shut down (voters {voters})"),
     };
-    Row::new("controllers", text)
+    Row::new("Controllers", text)
 }
 
 /// The impact in a few words, worst first.
 pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
     let partitions = outage.counts_by_impact.iter().map(|(impact, count)| {
-        let (one, many) = match impact {
-            Impact::UncleanElection => ("loses records", "lose records"),
-            Impact::NoLeader => ("goes offline", "go offline"),
-            Impact::LosesLastReplica => (
-                "that is offline loses the replica that it needs",
-                "that are offline lose the replicas that they need",
-            ),
-            Impact::UnderMinIsr => ("refuses writes with acks=all", "refuse writes with acks=all"),
-        };
-        counted(Thousands(*count), &format!("partition {one}"), &format!("partitions {many}"))
+        let partitions = counted(Thousands(*count), "partition", "partitions");
+        match impact {
+            Impact::UncleanElection => format!("{partitions} would lose messages"),
+            Impact::NoLeader => format!("{partitions} would go offline"),
+            Impact::LosesLastReplica => {
+                let offline = counted(Thousands(*count), "offline partition", "offline partitions");
+                format!("{offline} would lose the last complete replica")
+            }
+            Impact::UnderMinIsr => format!("{partitions} would reject writes with acks=all"),
+        }
     });
     let mut harms: Vec<String> = partitions.collect();
     let quorum = &outage.quorum;
     if quorum.has_majority == Some(false) {
-        harms.push("the controllers lose their majority".to_owned());
+        harms.push("the controllers would lose their majority".to_owned());
     } else if quorum.is_at_risk() {
         harms.push("the controllers may not elect a new leader".to_owned());
     }
@@ -136,21 +136,21 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
         return join_and(harms);
     }
 
-    let mut text = "nothing stops".to_owned();
+    let mut text = "nothing would stop".to_owned();
     if quorum.has_majority.is_none() && !quorum.voters_with_unknown_rack.is_empty() {
         text += " if most controllers are in other racks";
     } else if quorum.relies_on_unseen_voters() {
         let is = if quorum.not_seen.len() == 1 { "is" } else { "are" };
         text = format!(
-            "the quorum survives if {} {is} healthy, which these files do not show",
+            "the quorum would survive if {} {is} healthy, which these files do not show",
             join_with_noun("voter", &quorum.not_seen)
         );
     }
     match outage.new_leaders_by_broker.values().sum() {
         0 => text,
         count => format!(
-            "{text}; {} another leader",
-            counted(Thousands(count), "partition gets", "partitions get")
+            "{text}; {} would get a new leader",
+            counted(Thousands(count), "partition", "partitions")
         ),
     }
 }
@@ -161,7 +161,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
     page.line(
         format!(
-            "Without {}: {}.",
+            "Without {}, {}.",
             join_and(&outage.failed.requested_names),
             describe_impact(outage)
         ),
@@ -170,8 +170,8 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut rows = capped_rows(
         outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)),
     );
-    rows.extend(outage_summary_rows(outage));
     rows.push(quorum_row(&outage.quorum));
+    rows.extend(outage_summary_rows(outage));
     page.paragraph(rows);
     page
 }
@@ -190,9 +190,10 @@ pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
                 .is_empty()
     };
     if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
-        let text = "whether unclean.leader.election.enable is set on the controllers; if so, \
-             others lead and records are lost: add --server-properties FILE";
-        rows.push(Row::new("unknown", text).with_tone(Tone::Warning));
+        let text = "If unclean.leader.election.enable is set on the controllers, other replicas \
+             would take over and messages would be lost. To confirm, pass --server-properties \
+             FILE.";
+        rows.push(Row::note(text).with_tone(Tone::Warning));
     }
     if !outage.new_leaders_by_broker.is_empty() {
         let leaders =
@@ -200,7 +201,7 @@ pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
                 .into_iter();
         let leaders =
             leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
-        rows.push(Row::new("new leaders", join_and(leaders)));
+        rows.push(Row::new("New leaders", join_and(leaders)));
     }
     rows
 }
@@ -211,17 +212,22 @@ pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_
     let complete = &outcome.candidates.electable_once_active;
     let text = match affected.leader_after {
         Some(leader) if affected.impact == Impact::UncleanElection => match complete.as_slice() {
-            [] => format!("broker {leader} leads, and may lack records"),
-            others => format!("broker {leader} leads; what only {} had is lost", join_or(others)),
+            [] => format!("broker {leader} would lead, and may lack messages"),
+            others => format!(
+                "broker {leader} would lead; messages that only {} had would be lost",
+                join_or(others)
+            ),
         },
         Some(leader) => {
             let count = outcome.isr.len();
             let min = affected.min_isr.0;
-            format!("broker {leader} leads, with {count} in sync; min.insync.replicas is {min}")
+            format!(
+                "broker {leader} would lead with {count} in the ISR; min.insync.replicas is {min}"
+            )
         }
         None => {
             let until = match complete.as_slice() {
-                [] => "offline: no replica is known to have all records".to_owned(),
+                [] => "offline: no replica is known to have all messages".to_owned(),
                 others
                     if outage.count_electable_on_return(affected, others.len()) < others.len() =>
                 {
@@ -234,7 +240,7 @@ pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_
             };
             match outcome.candidates.out_of_sync_active.as_slice() {
                 [] => until,
-                others => format!("{until}; broker {} lacks records", join_or(others)),
+                others => format!("{until}; broker {} lacks messages", join_or(others)),
             }
         }
     };
@@ -256,10 +262,10 @@ fn quorum_row(voters: &QuorumOutcome) -> Row {
     let all = counted(voters.all.len(), "voter", "voters");
     let counts = format!("{left} of {all} left, {} needed", voters.majority);
     match voters.has_majority {
-        None if voters.all.is_empty() => Row::new("quorum", "unknown: the log names no voters"),
+        None if voters.all.is_empty() => Row::new("Quorum", "unknown: the log names no voters"),
         None if voters.is_at_risk() => {
             let address = voters.shared_address.as_deref().unwrap_or_default();
-            Row::new("quorum", format!("{counts}, but several have the address {address}"))
+            Row::new("Quorum", format!("{counts}, but several have the address {address}"))
                 .with_tone(Tone::Error)
         }
         None => {
@@ -269,14 +275,14 @@ fn quorum_row(voters: &QuorumOutcome) -> Row {
                 "unknown: the metadata has no racks for controllers. If {unplaced} run in that \
                  rack, add them: rack:NAME,controller:{first}"
             );
-            Row::new("quorum", text).with_tone(Tone::Warning)
+            Row::new("Quorum", text).with_tone(Tone::Warning)
         }
         Some(true) if voters.leader_gone == Some(true) => {
-            Row::new("quorum", format!("{counts}; it elects a new leader"))
+            Row::new("Quorum", format!("{counts}; a new leader would be elected"))
         }
-        Some(true) => Row::new("quorum", counts),
+        Some(true) => Row::new("Quorum", counts),
         Some(false) => Row::new(
-            "quorum",
+            "Quorum",
             format!("{counts}: the metadata cannot change until a majority is back"),
         )
         .with_tone(Tone::Error),

@@ -40,8 +40,8 @@ fn tone_class(tone: Option<Tone>) -> &'static str {
 pub(super) fn page_to_html(page: &Page) -> Markup {
     html! { @for block in &page.blocks { @match block {
         Block::Text(sentence, tone) => p.(tone_class(*tone)) { (text_to_html(sentence)) },
-        Block::ProblemHeading(row, code) => h4.(tone_class(row.tone)) {
-            b { (row.label) } " " span { (text_to_html(&row.text)) } " " code { (code) }
+        Block::ProblemHeading(row) => h4.(tone_class(row.tone)) {
+            b { (row.label) } " " span { (text_to_html(&row.text)) }
         },
         Block::Rows(_, all) => (rows_to_html(all)),
         Block::Note(_) | Block::Line(_) | Block::Lanes(_) | Block::Section(_) => pre {
@@ -55,8 +55,10 @@ pub(super) fn page_to_html(page: &Page) -> Markup {
 
 pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
     html! { dl { @for row in rows {
-        @if !row.label.is_empty() { dt { (text_to_html(&row.label)) } }
-        dd.(tone_class(row.tone)) {
+        @let is_prose = row.prose_indent.is_some();
+        @if !row.label.is_empty() && !is_prose { dt { (text_to_html(&row.label)) } }
+        dd.(tone_class(row.tone)).prose[is_prose] {
+            @if !row.label.is_empty() && is_prose { b { (row.label) } " " }
             @if row.is_command {
                 pre { (escape_keeping_shell_quotes(&row.text)) }
             } @else {

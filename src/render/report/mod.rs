@@ -19,6 +19,7 @@ use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds};
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
+use crate::plan::InstructionOptions;
 use markup::{MAX_ROWS, object_table, page_to_html, table, text_to_html, truncation_note};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use std::collections::BTreeMap;
@@ -239,7 +240,7 @@ impl ClusterReport<'_> {
                 }
             }
             (self.verdict(report, &caveats))
-            (markup::rows_to_html(&cluster_summary_rows(self.assessment, 6)))
+            (markup::rows_to_html(&cluster_summary_rows(self.assessment)))
             @for ((nodes, _), timeline) in self.histories_by_lineage.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline {
                     figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) }
@@ -295,7 +296,7 @@ impl ClusterReport<'_> {
         let steps = if plan.has_only_advice_steps() {
             Vec::new()
         } else {
-            step_rows(assessment, &|_| true)
+            step_rows(assessment, InstructionOptions::brief(&|_| true))
         };
         let plan_rows: Vec<Row> = [loss_on_start_rows(assessment), steps].concat();
         let (problems, notes): (Vec<_>, Vec<_>) =
@@ -366,7 +367,7 @@ impl ClusterReport<'_> {
     fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
         let mut gaps: Vec<String> =
-            diagnosis.evidence_gaps.iter().map(|what| format!("Not checked: {what}.")).collect();
+            diagnosis.not_checked.iter().map(|what| format!("Not checked: {what}.")).collect();
         for (nodes, history) in &self.histories_by_lineage {
             let source = if self.histories_by_lineage.len() > 1 {
                 format!("On {}: ", cluster.node_names(nodes))

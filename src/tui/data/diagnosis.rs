@@ -3,14 +3,14 @@
 
 use super::context::Context;
 use crate::base::problem::{AffectedObjects, Code, Severity};
-use crate::base::text::{Thousands, capitalize, to_sentence};
+use crate::base::text::{Thousands, capitalize};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
-use crate::plan::{Assessment, Premises, assess, assess_until_confirmed};
+use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
 use crate::render::{
-    Link, Page, Row, Tone, evidence_gaps_row, evidence_rows, fix_rows, loss_on_start_rows,
-    partition_filter_for, step_rows,
+    Link, Page, Row, consequence_row, describe_not_checked, evidence_rows, fix_rows,
+    loss_on_start_rows, partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -53,12 +53,11 @@ impl DiagnosisSummary {
             IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
         let is_cluster_stopped =
             matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let not_seen =
-            evidence_gaps_row(&assessment).map(|row| format!("Not checked: {}.", row.text));
+        let not_checked = describe_not_checked(&assessment.diagnosis.not_checked);
         let hints = is_cluster_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()
-            .chain(not_seen);
+            .chain(not_checked);
         let (status, verdict) = match &incomplete {
             Some(summary) => (Status::Error, summary.clone()),
             None => verdict(&assessment, ctx),
@@ -136,29 +135,29 @@ fn is_about_partitions(cause: &Cause) -> bool {
 
 /// The evidence of the cause with this index, in which each count leads to a list.
 fn linked_evidence_rows(causes: &[Cause], index: usize, cause: &Cause) -> Vec<Row> {
-    let mut rows = evidence_rows(cause);
+    let mut rows = Vec::new();
 
     // A table can be sorted, but its filter would also select the partitions of another cause.
     let has_rival = causes.iter().any(|other| {
         !std::ptr::eq(other, cause) && other.needs_action() && is_about_partitions(other)
     });
-    for row in &mut rows {
-        let count = cause.problem.consequences.iter().position(|it| it.kind.label() == row.label);
-        if let Some(consequence) = count
-            && (has_rival || row.link.is_none())
-        {
-            row.link = Some(Link::Counted(index, consequence).into());
+    for (position, consequence) in cause.problem.consequences.iter().enumerate() {
+        let mut row = consequence_row(consequence);
+        if has_rival || row.link.is_none() {
+            row.link = Some(Link::Counted(index, position).into());
         }
+        rows.push(row);
     }
+    rows.extend(evidence_rows(cause));
 
     let Some(affected) = &cause.problem.affected else { return rows };
     if affected.count > 1 {
-        let label = format!("all {}", Thousands(affected.count));
-        rows.push(Row::new(label, "as a list").with_link(Link::Affected(index)));
+        let text = format!("List all {}.", Thousands(affected.count));
+        rows.push(Row::prose("", text).with_link(Link::Affected(index)));
     }
     // Unlike that list, a table has no limit, and can be sorted.
     if let Some(condition) = partition_filter_for(cause.problem.code) {
-        let row = Row::new("table", "all such partitions, whatever the cause");
+        let row = Row::prose("", "Open a table of all such partitions, whatever the cause.");
         rows.push(row.with_link(Link::Partitions(condition)));
     }
     rows
@@ -192,20 +191,18 @@ fn verdict(assessment: &Assessment, ctx: &Context) -> (Status, String) {
 fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
     let problem = &cause.problem;
-    let title = cause.title(cluster);
+    let title = cause.standalone_title(cluster);
     let mut details = Page::default();
-    details
-        .line(to_sentence(&title), Tone::from_severity(problem.severity).unwrap_or(Tone::Heading));
-    details.blank_line();
+    details.add_cause_heading(assessment, cause);
     let mut rows = linked_evidence_rows(&assessment.diagnosis.causes, index, cause);
-    rows.extend(problem.kafka_behavior.as_ref().map(|kafka| Row::new("Kafka", kafka)));
+
     if plan.has_only_advice_steps() || !cause.needs_action() {
         rows.extend(fix_rows(assessment, index));
     } else {
         rows.extend(loss_on_start_rows(assessment));
-        rows.extend(step_rows(assessment, &|candidate| candidate == index));
+        rows.extend(step_rows(assessment, InstructionOptions::brief(&|other| other == index)));
     }
-    rows.extend(find_rule(problem.code).map(|rule| Row::new("means", rule.meaning)));
+    rows.extend(find_rule(problem.code).map(|rule| Row::note(rule.meaning)));
     let objects = problem.affected.iter().flat_map(|evidence| &evidence.first_objects);
     let others = objects
         .filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.tree_path)));

@@ -122,11 +122,11 @@ fn what_happens_without_broker_1() {
         keys(&mut model, "p");
         let replicas = row_count(&model);
         keys(&mut model, "<Esc>");
-        line_with(&model, &[&format!("{replicas} partitions refuse writes")]);
+        line_with(&model, &[&format!("{replicas} partitions would reject")]);
 
-        click_on(&mut model, "refuse writes", true);
+        click_on(&mut model, "would reject", true);
         assert_eq!(row_count(&model), replicas);
-        line_with(&model, &["broker 3 leads, with 1 in sync"]);
+        line_with(&model, &["broker 3 would lead with 1 in the ISR"]);
     }
 }
 
@@ -189,7 +189,9 @@ fn pages_name_what_they_assume_without_static_configs() {
 #[test]
 fn counts_in_a_problem_open_their_lists() {
     let idle = vec![record("NoOpRecord", 0)];
-    for (label, count) in [("20 partitions, the first", 20), ("80 partitions", 80), ("all 3 ", 3)] {
+    for (label, count) in
+        [("20 partitions are offline", 20), ("80 partitions", 80), ("List all 3", 3)]
+    {
         let (mut model, _dir) = open_log(&[busy_cluster(50, 3), idle.clone()], (120, 40));
         keys(&mut model, "9/broker-down<Enter>d");
         click_on(&mut model, label, true);
@@ -202,7 +204,7 @@ fn a_count_leaves_out_the_partitions_of_another_cause() {
     // Its broker is up, so this partition only waits for an election.
     let partition = record("PartitionRecord", 0).set("TopicId", TOPIC).set("PartitionId", 1000);
     let offline = partition.set("Leader", -1).set("Replicas", vec![9]).set("Isr", vec![9]);
-    for (label, count) in [("20 partitions, the first", 20), ("80 partitions", 80)] {
+    for (label, count) in [("20 partitions are offline", 20), ("80 partitions", 80)] {
         let (mut model, _dir) = open_log(&[busy_cluster(50, 3), vec![offline.clone()]], (120, 40));
         keys(&mut model, "9/broker-down<Enter>d");
         click_on(&mut model, label, true);

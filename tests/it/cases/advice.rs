@@ -93,11 +93,11 @@ fn commands_name_their_objects() {
 fn commands_suggested_by_info_run() {
     for case in ["copies/two-histories", "migration/broker-left-in-zookeeper-mode"] {
         let output = kraftlens(["info", arg(&input(case))]).out;
-        let (_, more) = output.split_once("More: ").unwrap();
+        let (_, more) = output.split_once("For details, run ").unwrap();
         let commands = more.split('`').filter_map(|part| part.strip_prefix("kraftlens "));
         let commands: Vec<Vec<&str>> =
             commands.map(|command| command.split(' ').collect()).collect();
-        assert_eq!(commands.len(), 2, "{more}");
+        assert_eq!(commands.len(), 1, "{more}");
         for command in commands {
             assert_ne!(kraftlens(command.iter().copied()).status, 2, "{command:?}");
         }
@@ -196,7 +196,7 @@ fn first_line_counts_partitions_offline_at_log_end() {
             dir.path(),
         );
         let out = kraftlens(["info", arg(dir.path())]).out;
-        out.lines().next().unwrap_or_default().to_owned()
+        out.lines().take(2).collect::<Vec<_>>().join(" ")
     };
     assert!(first("controller-3003").contains("1 partition"), "{}", first("controller-3003"));
     assert!(!first("controller-3001").contains("partition"), "{}", first("controller-3001"));
@@ -208,5 +208,5 @@ fn first_line_counts_partitions_offline_at_log_end() {
 fn files_renamed_to_deleted_are_readable() {
     let text =
         kraftlens(["info", "-v", arg(&samples().join("kafka-4.3.1-dynamic/controller-3001"))]).out;
-    assert!(has_facts(&text, &["--at takes", "offset 0", "offset 9016"]), "{text}");
+    assert!(has_facts(&text, &["Range of --at", "offset 0", "offset 9016"]), "{text}");
 }

@@ -316,7 +316,7 @@ fn log_with_deleted_old_segments_is_complete() {
         case.context("kraft.version")
     );
     case.assert_info_codes(&[]);
-    case.assert_info_shows(&["log offsets 57054787 to", "node 102"]);
+    case.assert_info_shows(&["Log offsets 57054787-", "node 102"]);
 }
 
 #[test]

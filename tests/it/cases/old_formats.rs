@@ -35,7 +35,7 @@ fn kafka_3_0_log_has_no_metadata_version() {
     assert_eq!(producer.trim(), "1000", "{}", case.context("next producer id"));
     case.assert_info_shows(&[
         "metadata.version not recorded: Kafka 3.x assumes 3.0-IV1",
-        "controller of 4.x stops",
+        "4.x controller would fail to start",
     ]);
 }
 

@@ -124,7 +124,7 @@ fn fenced_brokers_stay_registered() {
             assert_eq!(p[key], value, "{}", case.context(key));
         }
     }
-    case.assert_info_shows(&["1002 and 1003: down", "0 offline, 2 out of sync"]);
+    case.assert_info_shows(&["1002 and 1003: down", "0 offline, 2 under-replicated"]);
 }
 
 #[test]

@@ -237,6 +237,6 @@ fn oversized_batch_is_reported() {
     let ran = kraftlens(["info", "-v", arg(dir.path())]);
     assert_eq!(ran.status, 0, "a large batch is valid");
     let output = ran.out.split_whitespace().collect::<Vec<_>>().join(" ");
-    let parts = [" 0 to 17445 ", "byte 0", "17,446 records", "10,000"];
+    let parts = [" 0-17445,", "byte 0", "17,446 records", "10,000"];
     assert!(contains_all(&output, &parts), "the batch is reported: {}", ran.out);
 }

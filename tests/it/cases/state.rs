@@ -301,5 +301,5 @@ fn fresh_cluster_shows_empty_dirs() {
         assert_eq!(case.tree().find(path).len(), 1, "{}", case.context(&format!("{path} opens")));
     }
     case.assert_info_codes(&[]);
-    case.assert_info_shows(&["topics none"]);
+    case.assert_info_shows(&["Topics none"]);
 }

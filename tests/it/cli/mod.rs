@@ -1,5 +1,6 @@
 //! Runs the commands and checks their stdout, stderr and exit status.
 
+mod answers;
 mod arguments;
 pub(crate) mod commands;
 mod exit_status;

@@ -283,7 +283,7 @@ fn record_of_a_newer_release_names_the_nodes_that_stop() {
     let path = case(CASE).join("nodes-on-4.2");
     let verified = kraftlens(["verify", path.to_str().unwrap()]);
     assert_eq!(verified.status, 1);
-    assert!(!verified.out.contains("loads everything"), "{}", verified.out);
+    assert!(!verified.out.contains("load all records"), "{}", verified.out);
     assert_eq!(kraftlens(["audit", path.to_str().unwrap(), "--release=4.4"]).status, 0);
 }
 

@@ -81,15 +81,15 @@ fn cloned_broker_disk_is_reported_beside_its_original() {
 }
 
 #[test]
-fn typo_in_log_dirs_is_not_seen_and_hides_no_other_setting() {
+fn typo_in_log_dirs_is_not_checked_and_hides_no_other_setting() {
     let drill = Drill::healthy();
     let broker = drill.path("broker-4");
-    let is_not_seen = |key: &str| audit(&broker)["notSeen"].to_string().contains(key);
-    assert!(!is_not_seen("log.dirs") && !is_not_seen("process.roles"));
+    let is_not_checked = |key: &str| audit(&broker)["notSeen"].to_string().contains(key);
+    assert!(!is_not_checked("log.dirs") && !is_not_checked("process.roles"));
     drill.edit(CONFIG, |text| {
         text.replace("/data", "/dta").replace("process.roles", "proces.roles")
     });
-    assert!(is_not_seen("log.dirs") && is_not_seen("process.roles"));
+    assert!(is_not_checked("log.dirs") && is_not_checked("process.roles"));
     drill.edit(CONFIG, |text| text + "\nnum.io.threads=8x\n");
     assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
 }
@@ -294,7 +294,7 @@ fn steps_name_each_node_and_info_leaves_none_out() {
     assert_eq!(ids, [4, 5]);
     let info = kraftlens(["info", arg(drill.root())]).out;
     assert!(
-        info.contains("step 1") && info.contains("on node 4: ") && info.contains("on node 5: "),
+        info.contains("  1. ") && info.contains("On node 4, ") && info.contains("On node 5, "),
         "{info}"
     );
 }

@@ -415,7 +415,7 @@ fn suggested_commands_keep_the_server_properties() {
     let dir = drill.path("broker-5/data");
     let file = drill.path("broker-4/server.properties");
     let flag = format!("--server-properties {}", arg(&file));
-    for (command, count) in [("whatif", 1), ("info", 2)] {
+    for (command, count) in [("whatif", 1), ("info", 1)] {
         let ran = kraftlens([command, arg(&dir), "--server-properties", arg(&file)]);
         let suggestion = ran.out.lines().rfind(|line| line.contains("`kraftlens ")).unwrap();
         assert_eq!(suggestion.matches(&flag).count(), count, "{}", ran.out);

@@ -53,11 +53,11 @@ fn min_isr_in_the_file_beside_the_data_counts() {
 
 /// Voter 0 runs on a disk that has no vote, and the files of voter 1 are gone.
 #[test]
-fn majority_is_not_promised_for_voters_that_were_not_seen() {
+fn majority_is_not_promised_for_voters_that_were_not_checked() {
     let node = case("quorum/two-of-three-run-and-none-leads/node-2");
     let args = ["whatif", arg(&node), "2"];
     assert_eq!(run_json(&args)["answers"][0]["voters"]["notSeen"], json!([0, 1]));
-    assert!(!kraftlens(args).out.contains("nothing stops"));
+    assert!(!kraftlens(args).out.contains("nothing would stop"));
 
     let broken = node.with_file_name("node-0");
     assert_eq!(

@@ -12,5 +12,3 @@ pub(crate) mod layers;
 pub(crate) mod module_list;
 pub(crate) mod runbook;
 mod samples;
-#[cfg(feature = "cli")]
-pub(crate) mod wording;

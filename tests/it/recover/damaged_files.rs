@@ -65,7 +65,7 @@ fn high_watermark_outlives_its_directory() {
             });
         }
     }
-    assert_eq!(details(&drill.recover(&none()), NoteCode::ShortLog), ["offsets 60 to 69"]);
+    assert_eq!(details(&drill.recover(&none()), NoteCode::ShortLog), ["offsets 60-69"]);
 }
 
 #[test]

@@ -99,10 +99,13 @@ fn apply_refuses_ids_that_the_disk_would_not_have() {
 fn suggested_diff_shows_the_changes_to_a_damaged_copy() {
     let temp = tempfile::tempdir().unwrap();
     let broken = project().join("sample-snapshots/broken");
-    let page = kraftlens(["recover", arg(&broken), "--out", arg(&temp.path().join("plan"))]).out;
+    let page =
+        kraftlens(["recover", "-v", arg(&broken), "--out", arg(&temp.path().join("plan"))]).out;
 
-    let line = page.lines().find(|line| line.contains("kraftlens diff")).unwrap();
-    assert!(kraftlens(line.split_whitespace().skip(1)).out.contains("retention.ms"));
+    let line = page.lines().find_map(|line| line.split_once("kraftlens diff")).unwrap().1;
+    assert!(
+        kraftlens(["diff"].into_iter().chain(line.split_whitespace())).out.contains("retention.ms")
+    );
 }
 
 #[test]

@@ -83,7 +83,7 @@ fn given_config_leads_from_one_disk_to_the_others() {
 }
 
 #[test]
-fn disk_that_only_the_config_knows_is_not_seen() {
+fn disk_that_only_the_config_knows_is_not_checked() {
     let drill = Drill::new("several-disks");
     let audit = || only_cluster(&["audit", arg(&drill.path("broker-6"))]);
     assert!(!lacks_log_dirs(&audit()));

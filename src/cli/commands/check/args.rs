@@ -205,7 +205,7 @@ impl AuditArgs {
         let Some(path) = &self.server_log else { return Ok(None) };
         if path == Path::new(STDIN) && self.check_args.paths.contains(path) {
             return Err(usage_error(
-                "standard input can be read only once: give the server log as a file",
+                "standard input can be read only once: pass the server log as a file",
             ));
         }
         Ok(Some(explain::read_server_log(path)?))

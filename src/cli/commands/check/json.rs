@@ -55,7 +55,8 @@ struct ClusterEntry<'a> {
     start: StartEntry<'a>,
     plan: PlanEntry<'a>,
     /// What the files could not show.
-    not_seen: &'a [String],
+    #[serde(rename = "notSeen")]
+    not_checked: &'a [String],
     /// The index of the copy to keep. The state of the cluster is read from it.
     best: NodeIndex,
     /// How many older copies were given too, and were not judged.
@@ -181,7 +182,7 @@ impl<'a> ClusterEntry<'a> {
                 loss: &diagnosis.outcome.loss,
             },
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
-            not_seen: &diagnosis.evidence_gaps,
+            not_checked: &diagnosis.not_checked,
             best: cluster.best_node_index,
             superseded_copies: cluster.superseded_copy_count,
             voters: cluster.voters().ids,

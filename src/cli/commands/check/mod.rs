@@ -200,8 +200,8 @@ fn check_for_running_data_disk(clusters: &[Cluster]) -> Result<(), Failure> {
         for node in &cluster.nodes {
             if node.is_running() && node.may_have_metadata_elsewhere() {
                 return Err(usage_error(format!(
-                    "{} is a data disk of a running node. Give the log directory that has \
-                     __cluster_metadata-0 too",
+                    "{} holds only partition data of a running node. Also pass the log \
+                     directory that contains __cluster_metadata-0",
                     node.path().display()
                 )));
             }

@@ -7,7 +7,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis};
 use crate::plan::{Assessment, Premises};
-use crate::render::{Page, Row, Tone};
+use crate::render::{Page, Tone, describe_not_checked};
 use std::path::Path;
 
 /// The cluster that a question about a step is asked of.
@@ -55,14 +55,17 @@ impl CheckedCluster {
             without_given_files(global).suggested_command(&["audit", &path.to_string_lossy()]);
         if prevents_answer(&assessment.diagnosis) {
             let message = format!("no prediction is possible. {}", Escaped(&assessment.headline()));
-            return Err(Failure::Other { message, hint: Some(format!("see `{audit}`")) });
+            return Err(Failure::Other {
+                message,
+                hint: Some(format!("for details, run `{audit}`")),
+            });
         }
 
         let premises = Premises::new(&assessment, &global.server_properties);
         if let Some(error) = &premises.error
             && premises.unsafe_because.is_none()
         {
-            global.warnings.push_unique(format!("`{audit}` finds an error: {error}"));
+            global.warnings.push_unique(format!("`{audit}` reports an error: {error}"));
         }
         Ok(Self { assessment, premises, audit_command: audit })
     }
@@ -72,12 +75,13 @@ impl CheckedCluster {
         if let Some(reason) = &self.premises.unsafe_because {
             let mut page = Page::default();
             page.line(format!("No: repair this cluster first. {reason}"), Tone::Error);
-            page.line(format!("`{}` has the steps.", self.audit_command), None);
+            page.line(format!("For the steps, run `{}`.", self.audit_command), None);
             return page;
         }
 
-        if !self.premises.not_seen.is_empty() {
-            answer.paragraph(vec![Row::new("not seen", self.premises.not_seen.join("; "))]);
+        if let Some(text) = describe_not_checked(&self.premises.not_checked) {
+            answer.blank_line();
+            answer.line(text, Tone::Dim);
         }
         answer
     }

@@ -38,7 +38,7 @@ pub(super) fn add_receipt(receipt: &Receipt, is_verbose: bool, page: &mut Page) 
         if bundled < receipt.copies.len() {
             text += &format!(", in {bundled} of {copies}");
         }
-        rows.push(Row::new("hashes", text));
+        rows.push(Row::new("Hashes", text));
     }
     for copy in &receipt.copies {
         if receipt.copies.len() <= limit || copy.problem.is_some() {
@@ -48,7 +48,7 @@ pub(super) fn add_receipt(receipt: &Receipt, is_verbose: bool, page: &mut Page) 
     page.rows(rows);
 
     if receipt.copies.len().max(receipt.gaps.len()) > limit {
-        page.line("-v lists every copy and every gap.", Tone::Dim);
+        page.line("Use -v to list every copy and every gap.", Tone::Dim);
     }
 }
 
@@ -61,16 +61,16 @@ fn coverage_rows(receipt: &Receipt, limit: usize) -> Vec<Row> {
         };
         let text =
             format!("{} to {}, {gaps}", HumanTime(first.start.time), HumanTime(last.end.time));
-        rows.push(Row::new("period", text));
+        rows.push(Row::new("Period", text));
     }
     for gap in receipt.gaps.iter().take(limit) {
-        rows.push(Row::new("gap", gap.to_string()).with_tone(Tone::Warning));
+        rows.push(Row::new("Gap", gap.to_string()).with_tone(Tone::Warning));
     }
     rows
 }
 
 fn add_copy_rows(copy: &CopyReceipt, rows: &mut Vec<Row>) {
-    let label = copy.node_id.map_or_else(|| "copy".to_owned(), |id| format!("node {id}"));
+    let label = copy.node_id.map_or_else(|| "Copy".to_owned(), |id| format!("Node {id}"));
     rows.push(Row::new(&label, copy.path.clone()));
 
     let packed = copy.packed.as_ref().map(|time| format!(", packed {time}"));

@@ -30,7 +30,7 @@ pub(super) struct ServerLogAnswer {
 impl ServerLogAnswer {
     pub(super) fn new(log: ServerLog, clusters: &[Assessment]) -> Self {
         let headline = match log.failures.first() {
-            None if log.has_log_entries => "The server log has no error, and no known warning.",
+            None if log.has_log_entries => "The server log has no errors and no known warnings.",
             Some(LoggedFailure { message: Some(_), .. }) => {
                 "The files do not explain the error in the server log."
             }
@@ -132,17 +132,17 @@ fn add_unexplained_failure(failure: &LoggedFailure, clusters: &[Assessment], pag
     page.add_logged_failure(failure);
 
     let Some(message) = failure.message else { return };
-    page.add_possible_causes(message, ", not seen in these files");
+    page.add_possible_causes(message, ", not found in these files");
 
     let mut nodes = clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
     let next = match failure.logged_by {
         _ if message.codes().next().is_none() => return,
         Some(id) if !nodes.any(|node| may_be_node(node, id)) => {
-            format!("Add the log directories of node {id}, which wrote this log.")
+            format!("Add the log directories of node {id}, which wrote this log, and audit again.")
         }
-        _ => "Check that these are the files of all nodes, with their server.properties, from the \
-              time of the error. A copy does not show free space or owners."
+        _ => "Check that you passed the files of all nodes, with their server.properties, from \
+             the time of the error. A copy does not show free space or file owners."
             .to_owned(),
     };
-    page.paragraph(vec![Row::new("next", next)]);
+    page.paragraph(vec![Row::prose("help:", next)]);
 }

@@ -5,12 +5,11 @@ use crate::base::problem::ConsequenceKind;
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::diagnosis::{Cause, Situation};
-use crate::plan::Assessment;
+use crate::plan::{Assessment, InstructionOptions};
+use crate::render::pages::info::SummaryFrame;
 use crate::render::{self, Page, Row, Tone, partition_filter_for};
 use std::path::Path;
 
-/// With the two lines that suggest what to run next, `info` has 15.
-const MAX_INFO_LINES: usize = 13;
 /// How many causes are shown without `-v`.
 const MAX_SHOWN_CAUSES: usize = 10;
 
@@ -33,7 +32,7 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
     super::receipt::add_headline(&report.receipts, &mut page);
     if report.clusters.len() > 1 {
         page.line(
-            format!("These are {} different clusters.", report.clusters.len()),
+            format!("These paths hold {} different clusters.", report.clusters.len()),
             Tone::Warning,
         );
         render::describe_id_collisions(&report.clusters, &report.cluster_id_collisions)
@@ -63,26 +62,31 @@ fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArg
 
 fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
     let errors = report.read_errors.iter().take(super::MAX_LISTED_UNREADABLE);
-    errors.map(|error| Row::new("not read", error.to_string()).with_tone(Tone::Error)).collect()
+    errors.map(|error| Row::new("Not read", error.to_string()).with_tone(Tone::Error)).collect()
 }
 
 fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page) {
     let check_args = report.request.check_args;
-    let mut lines = if check_args.verbose { usize::MAX } else { MAX_INFO_LINES };
     if let Some((first, rest)) = global.warnings.take_new().split_first() {
         page.line(first, Tone::Error);
         page.line(rest.join(" "), None);
-        lines -= 2;
     }
+
+    let has_problem = report.clusters.iter().any(|it| it.diagnosis.worst_severity().is_some());
+    // Stdin cannot be read again.
+    let can_read_again = check_args.paths.iter().all(|path| path != Path::new("-"));
+    let mut footer = None;
+    if has_problem && can_read_again && !check_args.verbose {
+        let audit = command_for_paths(report, &["audit"], global);
+        footer = Some(format!("For details, run `{audit}`."));
+    }
+    let frame =
+        SummaryFrame { notes: unreadable_rows(report), footer, is_short: !check_args.verbose };
     match report.clusters.as_slice() {
-        [assessment] => page.add_summary(assessment, unreadable_rows(report), lines),
-        all => page.add_clusters_summary(
-            all,
-            &report.cluster_id_collisions,
-            unreadable_rows(report),
-            lines,
-        ),
+        [assessment] => page.add_summary(assessment, frame),
+        all => page.add_clusters_summary(all, &report.cluster_id_collisions, frame),
     }
+
     if check_args.verbose {
         for assessment in &report.clusters {
             page.add_verbose_info(assessment);
@@ -91,19 +95,6 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
                 page.add_verbose_cause(assessment, index);
             }
         }
-    // Stdin cannot be read again.
-    } else if check_args.paths.iter().all(|path| path != Path::new("-")) {
-        page.blank_line();
-        let command = |name: &[&str]| command_for_paths(report, name, global);
-        // `recover` takes the nodes of one cluster.
-        let next = if matches!(report.clusters.as_slice(), [only] if only.offers_recover())
-            && global.at.is_none()
-        {
-            format!("plan a repair with `{}`", command(&["recover"]))
-        } else {
-            format!("browse with `{}`", command(&[]))
-        };
-        page.line(format!("More: -v, `{}`, or {next}", command(&["audit"])), Tone::Dim);
     }
 }
 
@@ -116,15 +107,17 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
         // An all-clear would contradict the error that the user is looking at.
         _ if report.server_log.is_some() => situation,
         _ if !report.read_errors.is_empty() => {
-            "No problem found in the files that could be read.".to_owned()
+            "No problems found in the files that could be read.".to_owned()
         }
         CheckCommand::Verify if !is_empty && assessment.diagnosis.no_problem_caveat().is_none() => {
             intact_files_headline(assessment)
         }
-        _ if !filter.only_codes.is_empty() => format!("{situation} It has none of these problems."),
-        _ if !filter.ignored_codes.is_empty() => format!("{situation} No other problem found."),
+        _ if !filter.only_codes.is_empty() => {
+            format!("None of the selected problems were found. {situation}")
+        }
+        _ if !filter.ignored_codes.is_empty() => format!("No other problems found. {situation}"),
         _ if report.baseline_accepted_count(assessment) > 0 => {
-            format!("{situation} No new problem found.")
+            format!("No new problems found. {situation}")
         }
         CheckCommand::Verify if assessment.diagnosis.worst_severity().is_some() => {
             intact_files_headline(assessment)
@@ -134,7 +127,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
 }
 
 fn intact_files_headline(assessment: &Assessment) -> String {
-    let headline = "No problem found in these files.";
+    let headline = "No problems found in these files.";
     if assessment.cluster.nodes.len() == 1 {
         return headline.to_owned();
     }
@@ -152,35 +145,26 @@ fn add_check_page(
     let verbose = report.request.check_args.verbose;
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
-    let offline = assessment.diagnosis.offline_partition_count();
-    match (problems.first(), command) {
-        (None, _) => page.line(no_problem_headline(report, assessment), Tone::Heading),
-        (Some((_, worst)), CheckCommand::Audit) => page.line(
-            assessment.diagnosis.problems_heading(problems.len()),
-            Tone::from_severity(worst.problem.severity),
-        ),
-        (Some((_, worst)), _) => page.line(
-            worst.describe(&assessment.cluster, offline),
-            Tone::from_severity(worst.problem.severity),
-        ),
-    }
+    let causes: Vec<&Cause> = problems.iter().map(|(_, cause)| *cause).collect();
+    add_heading(report, assessment, &causes, page);
     if command == CheckCommand::Verify
         && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
     {
         page.line(
-            "Masked files are not a backup, and Kafka refuses them. This answer is about their \
-             originals.",
+            "Masked files are not a backup, and Kafka would reject them. This answer applies to \
+             the originals.",
             Tone::Heading,
         );
     }
 
     let hidden: Vec<&Cause> = report.causes_hidden_by_filter(assessment).collect();
     if let Some(worst) = hidden.first() {
-        let count = counted(hidden.len(), "other problem", "other problems");
+        let count = counted(hidden.len(), "other problem is", "other problems are");
+        let which = if hidden.len() == 1 { "" } else { "the worst: " };
         let text = format!(
-            "`{}` finds {count}: {}",
+            "{count} not shown ({which}{}). Run `{}`.",
+            worst.title(&assessment.cluster),
             command_for_paths(report, &["audit"], global),
-            worst.describe(&assessment.cluster, offline)
         );
         page.line(text, Tone::from_severity(worst.problem.severity));
     }
@@ -214,32 +198,53 @@ fn add_check_page(
     }
 
     let disproved = assessment.diagnosis.disproved.iter();
-    page.paragraph(
-        disproved.map(|it| Row::new("disproved", it.describe(&assessment.cluster))).collect(),
-    );
+    page.paragraph(disproved.map(|it| Row::note(&it.describe(&assessment.cluster))).collect());
 
-    let is_wanted = !problems.is_empty() || !hidden.is_empty() || compares_copies;
-    let mut plan = render::loss_on_start_rows(assessment);
-    if is_wanted && !assessment.plan.has_only_advice_steps() {
-        let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
-        plan.extend(render::step_rows_with_shell_lines(assessment, &is_shown, verbose));
+    let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
+    if verbose || !assessment.only_cause_of_loss().is_some_and(is_shown) {
+        page.paragraph(render::loss_on_start_rows(assessment));
     }
-    if !plan.is_empty() {
+    let is_wanted = !problems.is_empty() || !hidden.is_empty() || compares_copies;
+    if is_wanted && !assessment.plan.has_only_advice_steps() {
         page.blank_line();
-        if is_wanted && let Some(warning) = assessment.plan.summary(&assessment.cluster) {
-            page.line(warning, Tone::Heading);
+        if problems.is_empty() {
+            let warning = assessment.plan.do_not_start_warning(&assessment.cluster);
+            page.optional_line(warning, Some(Tone::Error));
         }
-        page.rows(plan);
+        page.line(assessment.plan.steps_heading(&assessment.cluster), Tone::Heading);
+        let options = InstructionOptions {
+            is_shown: &is_shown,
+            has_shell_lines: true,
+            has_replaced_steps: verbose,
+        };
+        page.rows(render::step_rows(assessment, options));
     }
 
     if command == CheckCommand::Verify {
         page.add_verified_files(assessment);
     }
-    page.paragraph(
-        [unreadable_rows(report), render::evidence_gaps_row(assessment).into_iter().collect()]
-            .concat(),
-    );
+    page.paragraph(unreadable_rows(report));
     add_footer(report, assessment, page);
+}
+
+/// `Found 1 error as of TIME. Do not start node 1.`
+fn add_heading(
+    report: &CheckReport<'_>,
+    assessment: &Assessment,
+    problems: &[&Cause],
+    page: &mut Page,
+) {
+    let Some(severity) = problems.iter().map(|cause| cause.problem.severity).max() else {
+        page.line(no_problem_headline(report, assessment), Tone::Heading);
+        return;
+    };
+
+    let (mut heading, situation) = assessment.diagnosis.problems_heading(problems);
+    if let Some(warning) = assessment.plan.do_not_start_warning(&assessment.cluster) {
+        heading = format!("{heading} {warning}");
+    }
+    page.line(heading, Tone::from_severity(severity));
+    page.optional_line(situation, None);
 }
 
 /// Says what the page leaves out, and where to read on.
@@ -252,27 +257,28 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         more.push(counted(problems.len() - MAX_SHOWN_CAUSES, "more problem", "more problems"));
     }
     if !notes.is_empty() {
-        more.push(counted(notes.len(), "info-level note", "info-level notes"));
+        more.push(counted(notes.len(), "more note", "more notes"));
     }
 
-    let mut lines = Vec::new();
+    let mut left_out =
+        Vec::from_iter(render::describe_not_checked(&assessment.diagnosis.not_checked));
     if !more.is_empty() && !report.request.check_args.verbose {
-        lines.push(format!("-v also shows {}.", more.join(" and ")));
+        left_out.push(format!("Use -v to see {}.", more.join(" and ")));
+    }
+    if let accepted @ 1.. = report.baseline_accepted_count(assessment) {
+        let subject = counted(Thousands(accepted), "known problem is", "known problems are");
+        left_out.push(format!("{subject} accepted by the baseline."));
+    }
+
+    if !left_out.is_empty() || !problems.is_empty() {
+        page.blank_line();
+    }
+    if !left_out.is_empty() {
+        page.line(left_out.join(" "), Tone::Dim);
     }
     if let Some((_, worst)) = problems.first() {
         let code = worst.problem.code;
-        lines.push(format!("`kraftlens explain {code}` says how Kafka behaves here."));
-    }
-    let accepted = report.baseline_accepted_count(assessment);
-    if accepted > 0 {
-        lines.push(format!("{} accepted by the baseline", Thousands(accepted)));
-    }
-
-    if !lines.is_empty() {
-        page.blank_line();
-    }
-    for line in lines {
-        page.line(line, Tone::Dim);
+        page.line(format!("For more information, run `kraftlens explain {code}`."), Tone::Dim);
     }
 }
 

@@ -50,14 +50,12 @@ impl Explanation {
         page.line(format!("{}: {}", self.severity, self.title), tone);
         page.blank_line();
         page.line(self.meaning, None);
-        let rows = [
-            ("Kafka", self.behaviour),
-            ("what to do", Some(&*self.advice)),
-            ("in Kafka", self.kafka_references),
-        ];
-        page.paragraph(
-            rows.into_iter().filter_map(|(label, text)| Some(Row::new(label, text?))).collect(),
-        );
+        let mut rows = Vec::from_iter(self.behaviour.map(Row::note));
+        rows.extend(Row::instruction("help:", &self.advice, Vec::new()));
+        if let Some(references) = self.kafka_references {
+            rows.push(Row::note(&format!("In Kafka, see {references}")));
+        }
+        page.paragraph(rows);
         page
     }
 }
@@ -84,8 +82,8 @@ impl ExplainDocument {
     fn list_page(&self) -> Page {
         let mut page = Page::default();
         for (heading, all) in [
-            ("Problems of the cluster", &self.rules),
-            ("Problems of the files", &self.file_problems),
+            ("Problems in the cluster", &self.rules),
+            ("Problems in the files", &self.file_problems),
         ] {
             page.blank_line();
             page.line(heading, Tone::Heading);
@@ -118,8 +116,9 @@ fn failures_page(failures: &[LoggedFailure], file: &str) -> Page {
             Command::needing_no_cluster(["kraftlens", "audit", "DIR", "--server-log", file]);
         page.paragraph(vec![Row::command("next", audit)]);
         page.blank_line();
-        let advice = "DIR is the node's log directory; add the other nodes and --server-properties \
-             if you can. The audit says what is safe to do. Until then, delete and format nothing.";
+        let advice = "DIR is the node's log directory. Add the other nodes and --server-properties \
+             if you can. Do not delete or format anything until the audit has shown what is \
+             safe.";
         page.line(advice, Tone::Dim);
     }
     page
@@ -178,7 +177,8 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
         return Ok(log.failures);
     }
     Err(usage_error(if log.has_log_entries {
-        "this log has no error, and no known warning. `kraftlens audit DIR` checks the files"
+        "this log has no errors and no known warnings. To check the files, run `kraftlens audit \
+         DIR`"
     } else {
         "this message is not known. Try the whole log (`kraftlens explain server.log`), or check \
          the files with `kraftlens audit DIR`"
@@ -221,7 +221,7 @@ pub(crate) fn check_code_exists(code: &str) -> Result<(), Failure> {
     let nearest =
         nearest.map_or_else(String::new, |(_, nearest)| format!("Did you mean {nearest}? "));
     Err(usage_error(format!(
-        "no problem has the code {code}. {nearest}`kraftlens explain` lists all"
+        "no problem has the code {code}. {nearest}To list all codes, run `kraftlens explain`"
     )))
 }
 

@@ -113,8 +113,8 @@ fn read_plan(path: &Path) -> Result<RecoveryPlan, Failure> {
     }
     if bytes.is_empty() {
         return Err(usage_error(
-            "there is no plan on standard input: add `< PLAN`, and give kubectl or docker -i \
-             without -t",
+            "there is no plan on standard input: add `< PLAN`, and run kubectl or docker with \
+             -i but without -t",
         ));
     }
     Ok(RecoveryPlan::parse(&bytes)?)
@@ -122,7 +122,9 @@ fn read_plan(path: &Path) -> Result<RecoveryPlan, Failure> {
 
 fn ask_for_consent(global: &GlobalArgs, console: &mut Console<'_>) -> Result<bool, Failure> {
     if global.quiet || !std::io::stdin().is_terminal() {
-        return Err(usage_error("nothing was changed: without a terminal to ask on, add --yes"));
+        return Err(usage_error(
+            "nothing was changed: there is no terminal to confirm on, so add --yes",
+        ));
     }
 
     write!(console.err, "\nType yes to continue: ")?;

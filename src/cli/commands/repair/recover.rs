@@ -117,12 +117,14 @@ pub(crate) fn run(
         || global.schema.is_some()
     {
         return Err(usage_error(
-            "recover only writes intact records that it knows: leave out the options that change \
-             how files are read",
+            "recover only writes intact records that it understands: remove the options that \
+             change how files are read",
         ));
     }
     if args.out.as_deref() == Some(Path::new("-")) {
-        return Err(usage_error("a plan contains secrets and is not printed: give --out a file"));
+        return Err(usage_error(
+            "a plan contains secrets and cannot be printed: pass a file to --out",
+        ));
     }
 
     let progress = start_spinner("planning");

@@ -8,15 +8,15 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
     title: "Brokers that are down",
     summary: SummaryTemplate::WithNames("broker", "{is|are} down"),
     meaning:
-        "The controllers fenced the broker: it has stopped, or it cannot reach them. Partitions \
-         are offline when all their complete replicas are on brokers that are down. The others \
-         continue with fewer copies, and refuse producers with acks=all when fewer than \
-         min.insync.replicas are left.",
+        "The controllers have fenced the broker, because it stopped or cannot reach them. A \
+         partition goes offline if all of its in-sync replicas are on brokers that are down. The \
+         others become under-replicated, and reject writes with acks=all once the ISR is smaller \
+         than min.insync.replicas.",
     advice:
-        "The brokers have to return with their existing disks. `kraftlens audit` on the \
-         directories of all nodes says whether that is safe, and in which order. A broker that \
-         is to be removed has to run until its replicas are reassigned. Do not unregister or \
-         format a broker that offline partitions depend on.",
+        "The brokers need to come back with their existing data. To check whether that is safe, and in \
+         which order, run `kraftlens audit` on the log directories of all nodes. If you want to \
+         remove a broker, keep it running until its replicas have been reassigned. Do not \
+         unregister or format a broker that offline partitions depend on.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
 });
 
@@ -42,17 +42,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let starting = is_starting(context, broker);
         is_expected =
             is_expected && (starting || is_restarting(context, broker, has_quorum, &longest_up));
-        down.push((broker, placement, downtime_verb_and_phrase(context, broker, starting)));
+        down.push((broker, placement, Downtime::new(context, broker, starting)));
     }
     let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
     let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
     let waits = stalled
         .first()
-        .map(|first| format!(", and the move of {} waits for it", first.partition_name));
+        .map(|first| format!(", blocking the reassignment of {}", first.partition_name));
     let waits = waits.unwrap_or_default();
-    for (broker, placement, (verb, state)) in &down {
-        violations.set_full_summary_if_one(format!("broker {} {verb}{state}{waits}", broker.id));
-        let detail = format!("{state}; {}", describe_impact(placement));
+    for (broker, placement, downtime) in &down {
+        let state = downtime.describe("down");
+        violations.set_full_summary_if_one(format!("broker {} {state}{waits}", broker.id));
+        if down.len() == 1 {
+            let state = downtime.describe("down (fenced)");
+            violations.set_standalone_summary(format!("broker {} {state}{waits}", broker.id));
+        }
+        let detail = format!("it {state}; {}", describe_impact(placement));
         violations.add(Id::Broker(broker.id), broker.fenced_change_record, detail);
     }
     let offline = down.iter().filter_map(|(_, placement, _)| placement.first_offline_until_start);
@@ -77,7 +82,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     {
         violations.set_summary_template(SummaryTemplate::WithNames(
             "broker",
-            "{is down|are down, and none of them was shut down cleanly}",
+            "{is down|are down after an unclean shutdown}",
         ));
     }
     // A snapshot in which all brokers are fenced could show either an outage or a start.
@@ -127,25 +132,44 @@ fn is_lasting_outage(context: &Context<'_>, PartitionName(topic, id): PartitionN
         })
 }
 
-fn downtime_verb_and_phrase(
-    context: &Context<'_>,
-    broker: &Broker,
-    starting: bool,
-) -> (&'static str, String) {
-    let fenced_by = broker.fenced_change_record;
-    // A newly registered broker is fenced until it has caught up.
-    let has_registered = context.image().records().broker_record(fenced_by).is_some()
-        && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
+/// How long a broker has been fenced. The times are phrases such as `since TIME`.
+enum Downtime {
+    Down { since: String },
+    Starting { since: String },
+    Restarting { down_since: String },
+    NeverUnfenced { registered_at: String },
+}
 
-    if starting && fenced_by != broker.registration {
-        let registered = context.format_since(broker.registration);
-        ("is ", format!("down {}, and starting {registered}", context.format_since(fenced_by)))
-    } else if starting {
-        ("is ", format!("starting {}", context.format_since(fenced_by)))
-    } else if has_registered {
-        ("", format!("has not come up since it registered {}", context.format_at(fenced_by)))
-    } else {
-        ("is ", format!("down {}", context.format_since(fenced_by)))
+impl Downtime {
+    fn new(context: &Context<'_>, broker: &Broker, starting: bool) -> Self {
+        let fenced_by = broker.fenced_change_record;
+        // A newly registered broker is fenced until it has caught up.
+        let has_registered = context.image().records().broker_record(fenced_by).is_some()
+            && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
+
+        if starting && fenced_by != broker.registration {
+            Self::Restarting { down_since: context.format_since(fenced_by) }
+        } else if starting {
+            Self::Starting { since: context.format_since(fenced_by) }
+        } else if has_registered {
+            Self::NeverUnfenced { registered_at: context.format_at(fenced_by) }
+        } else {
+            Self::Down { since: context.format_since(fenced_by) }
+        }
+    }
+
+    /// What follows the name of the broker. `down` is the word for a fenced one.
+    fn describe(&self, down: &str) -> String {
+        match self {
+            Self::Down { since } => format!("has been {down} {since}"),
+            Self::Starting { since } => format!("has been starting {since}"),
+            Self::Restarting { down_since } => {
+                format!("has been {down} {down_since}, and is starting again")
+            }
+            Self::NeverUnfenced { registered_at } => {
+                format!("registered {registered_at}, but has not finished starting")
+            }
+        }
     }
 }
 
@@ -156,7 +180,7 @@ fn add_fixes(
     offline: Option<PartitionName<'_>>,
     violations: &mut Violations<'_>,
 ) {
-    let disks = if ids.len() == 1 { "its disk" } else { "their disks" };
+    let data = if ids.len() == 1 { "its existing data" } else { "their existing data" };
     let behind: Vec<i32> = ids
         .iter()
         .copied()
@@ -181,9 +205,10 @@ fn add_fixes(
     let brokers = join_with_noun("broker", ids);
     let retired = find_possibly_retired(context, ids);
     let replacements = find_possible_replacements(context, ids);
-    let mut start = format!("start {brokers} with {disks}");
-    if retired.is_empty() && replacements.is_empty() {
-        start.push_str("; nothing needs to be reassigned");
+    let mut start = format!("start {brokers} with {data}");
+    let is_reassigning = ids.iter().any(|id| context.broker_partition_counts(*id).reassigning > 0);
+    if retired.is_empty() && replacements.is_empty() && !is_reassigning {
+        start.push_str(". No reassignment is needed");
     }
     violations.add_fix(Fix::new(start).with_nodes_to_start(ids.iter().map(|id| NodeId(*id))));
 
@@ -196,16 +221,17 @@ fn add_fixes(
         && offline.is_none()
         && stopped_voters_if_no_quorum(context.image()).is_none()
     {
-        let action = "move their replicas to other brokers first, and only then unregister them";
+        let action = "reassign their replicas to other brokers before you unregister them";
         violations.add_fix_when("if they are only controllers now", action);
     } else if !retired.is_empty() {
         add_scale_down_fix(context, &retired, violations);
     } else if !replacements.is_empty() && offline.is_none() {
         let action = format!(
-            "move the replicas to {} with kafka-reassign-partitions.sh, then unregister {brokers}",
+            "reassign the replicas to {} with kafka-reassign-partitions.sh, then unregister \
+             {brokers}",
             join_with_noun("broker", &replacements)
         );
-        violations.add_fix_when("after a replacement", action);
+        violations.add_fix_when("if you are replacing a broker", action);
     }
 
     let Some(name @ PartitionName(topic, id)) = offline else { return };
@@ -215,21 +241,28 @@ fn add_fixes(
     let alive = view.replicas.iter().any(|id| context.brokers.state(id) == BrokerState::Active);
     // With several ELR members, other complete replicas are down as well.
     let is_only_one = view.elr.len() < 2;
-    let when = if is_only_one { "if a disk is lost" } else { "if all disks are lost" };
+    let when = if is_only_one {
+        "if a broker's data is lost"
+    } else {
+        "if the data of all these brokers is lost"
+    };
     let fix = if alive {
         let election = context.admin_command(AdminCommand::ElectUnclean {
             topic: topic.name().to_string(),
             partition: id,
         });
-        Fix::new("elect another replica, which loses any records it lacks").command(election)
+        Fix::new("run an unclean election, which loses any messages that the new leader lacks")
+            .command(election)
     } else if partition.replica_count() > 1 {
         Fix::new(format!(
-            "start the other replicas of {name} first: one of them can lead, without the records \
-             that it lacks"
+            "start the other replicas of {name} first. One of them can become the leader, but \
+             the messages that it lacks would be lost"
         ))
         .with_nodes_to_start(view.replicas.iter().map(NodeId))
     } else {
-        Fix::new(format!("the records of {name} are lost: there is no other replica"))
+        let holder = join_with_noun("broker", &view.replicas.iter().collect::<Vec<_>>());
+        let fix = Fix::new(format!("restore {name} from a backup, since it has no other replica"));
+        Fix { note: Some(format!("{holder} holds the only replica of {name}")), ..fix }
     };
     violations.add_fix(fix.when(when));
 }
@@ -267,13 +300,16 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
     let mut targets = "other brokers".to_owned();
     if !empty.is_empty() {
         targets = join_with_noun("broker", &empty);
-        violations.add_fact("shut down", format!("{names}, before the replicas were moved"));
+        violations.add_fact(
+            "shut down",
+            format!("The replicas were not reassigned before the shutdown of {names}."),
+        );
         add_empty_brokers_fact(context, violations);
     }
 
     let action = format!(
-        "after that start, move the replicas to {targets} with kafka-reassign-partitions.sh. When \
-         that has finished, stop and unregister {names}"
+        "first start {names}, and reassign the replicas to {targets} with \
+         kafka-reassign-partitions.sh. When that has finished, stop and unregister {names}"
     );
     violations.add_fix_when("to scale down", action);
 }
@@ -284,9 +320,12 @@ fn add_consumer_groups_fact(context: &Context<'_>, violations: &mut Violations<'
     let text = match topic.partitions().iter().filter(|partition| partition.is_offline()).count() {
         0 => return,
         count if count == topic.partitions().len() => {
-            "no group works on any topic, because __consumer_offsets is offline"
+            "All consumer groups are failing, because __consumer_offsets is offline."
         }
-        _ => "some groups fail on every topic, because __consumer_offsets is partly offline",
+        _ => {
+            "Some consumer groups are failing on every topic, because __consumer_offsets is \
+             partly offline."
+        }
     };
     violations.add_fact("consumers", text);
 }
@@ -358,16 +397,19 @@ fn describe_impact(placement: &BrokerPartitionCounts<'_>) -> String {
     let offline =
         placement.first_offline_until_start.map(|name| match placement.offline_until_start {
             1 => format!("{name} is offline"),
-            many => format!("{} partitions are offline, the first is {name}", Thousands(many)),
+            many => format!("{} partitions are offline, including {name}", Thousands(many)),
         });
     let out_of_sync = (placement.online_out_of_sync > 0).then(|| {
-        format!("{} out of sync", counted(placement.online_out_of_sync, "replica", "replicas"))
+        format!(
+            "{} not in the ISR",
+            counted(placement.online_out_of_sync, "replica is", "replicas are")
+        )
     });
     let parts: Vec<String> = [offline, out_of_sync].into_iter().flatten().collect();
     if !parts.is_empty() {
         parts.join("; ")
     } else if placement.replicas > 0 {
-        "it has replicas, but no partition needs it to get a leader".to_owned()
+        "no partition needs it as a leader".to_owned()
     } else {
         "no partition needs it".to_owned()
     }

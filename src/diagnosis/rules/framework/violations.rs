@@ -76,6 +76,8 @@ pub struct Violations<'a> {
     summary_template: SummaryTemplate,
     kafka_behavior: Option<&'static str>,
     first_ids: Vec<Id>,
+    standalone_summary: Option<String>,
+    explanation: Option<String>,
 }
 
 impl<'a> Violations<'a> {
@@ -104,6 +106,8 @@ impl<'a> Violations<'a> {
             summary_template: rule.summary,
             kafka_behavior: None,
             first_ids: Vec::new(),
+            standalone_summary: None,
+            explanation: None,
         }
     }
 
@@ -286,6 +290,16 @@ impl<'a> Violations<'a> {
         self.kafka_behavior = Some(behavior);
     }
 
+    /// Sets [`Problem::standalone_summary`].
+    pub(crate) fn set_standalone_summary(&mut self, summary: String) {
+        self.standalone_summary = Some(summary);
+    }
+
+    /// Sets [`Problem::explanation`].
+    pub(crate) fn set_explanation(&mut self, sentences: String) {
+        self.explanation = Some(sentences);
+    }
+
     /// Records what brokers that are down or unreachable do to partitions that still have a leader.
     pub(crate) fn add_isr_consequences(&mut self, impact: PartitionImpact) {
         self.add_consequence(ConsequenceKind::UnderMinIsr, impact.under_min_isr, None);
@@ -360,6 +374,8 @@ impl<'a> Violations<'a> {
             consequences: self.consequences,
             fixes: self.fixes,
             labeled_facts: self.labeled_facts,
+            standalone_summary: self.standalone_summary,
+            explanation: self.explanation,
             ..problem
         })
     }

@@ -8,18 +8,17 @@ use crate::model::effective_configs::{BrokersWithValue, ConfigAgreement, KeyComp
 use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
-    title: "Brokers whose configuration files differ from the others",
+    title: "Static configs that differ between brokers",
     summary: SummaryTemplate::WithCount(
         "static config(s) {differs|differ} from most other brokers",
     ),
     meaning:
-        "Each broker reports its configuration file when it registers (RegisterBrokerRecord \
+        "Each broker reports its static configs when it registers (RegisterBrokerRecord \
          version 5, a draft). Only brokers on the same release are compared. Per-node configs \
          (node.id, listeners, log.dirs, ...) and dynamically overridden ones are ignored, and \
          secrets are not compared.",
     advice:
-        "Align the files and restart the brokers that differ. If all brokers should use one \
-         value and the config can be changed at run time, set it as the cluster default with \
+        "Correct server.properties before the next restart, or set a cluster-wide default with \
          kafka-configs.sh.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
 });
@@ -81,22 +80,44 @@ fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Values
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let mut reported = Vec::new();
     for (key, releases) in differing_static_configs(context) {
         for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
-            for (broker, value) in
-                others.iter().flat_map(|group| group.brokers.iter().map(|id| (*id, &group.value)))
-            {
+            let mut is_reported = false;
+            for BrokersWithValue { value, brokers } in others {
                 let detail = format!(
-                    "it is {value}, but on {} it is {}",
-                    other_brokers(common.brokers.len()),
-                    common.value
+                    "it is {value}, but {} on {}",
+                    common.value,
+                    other_brokers(common.brokers.len())
                 );
-                violations.add(
-                    Id::StaticConfig(broker, Arc::clone(&key)),
-                    context.broker_registration(broker),
-                    detail,
-                );
+                for &broker in brokers {
+                    is_reported |= violations.add_lazy(|| {
+                        let id = Id::StaticConfig(broker, Arc::clone(&key));
+                        (id, context.broker_registration(broker), detail.clone())
+                    });
+                }
+            }
+            if is_reported {
+                reported.push((Arc::clone(&key), describe_values(common, others)));
             }
         }
     }
+
+    if let [(key, values)] = reported.as_slice() {
+        violations.set_summary(format!("{key} differs between brokers"));
+        violations.set_explanation(values.clone());
+    }
+}
+
+/// `It is 2 on broker 3, but 8 on brokers 1 and 2.`
+fn describe_values(common: &BrokersWithValue, others: &[BrokersWithValue]) -> String {
+    format!(
+        "It is {}, but {}.",
+        join_and(others.iter().map(describe_group)),
+        describe_group(common)
+    )
+}
+
+fn describe_group(group: &BrokersWithValue) -> String {
+    format!("{} on {}", group.value, join_with_noun("broker", &group.brokers))
 }

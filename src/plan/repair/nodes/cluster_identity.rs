@@ -26,9 +26,10 @@ pub(in crate::plan::repair) fn choose_cluster_id(
     let of_data = cluster_ids(disks.iter().filter(|disk| !disk.dir.partitions.is_empty()));
     if of_data.len() > 1 {
         let ids = of_data.iter().join(", ");
-        let message = format!("these disks have partitions of several clusters: {ids}");
-        let hint = "give the nodes of one cluster. If partitions were restored to a disk that was \
-             formatted with another id, correct the cluster.id in its meta.properties";
+        let message = format!("these log directories hold partitions of several clusters: {ids}");
+        let hint = "pass the nodes of only one cluster. If partitions were restored to a log \
+             directory that was formatted with another ID, correct the cluster.id in its \
+             meta.properties";
         return Err(Reason::Inconsistent.refuse(message, hint));
     }
 
@@ -47,7 +48,8 @@ pub(in crate::plan::repair) fn choose_cluster_id(
         Some(id) if id.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\\') => Ok(id),
         None if copies.source().is_none() && disks.iter().all(|disk| disk.dir.is_empty()) => {
             let hint = "check that the right volumes are mounted, or restore them from a backup";
-            Err(Reason::MissingNodeOrDisk.refuse("all disks are empty: nothing is left", hint))
+            Err(Reason::MissingNodeOrDisk
+                .refuse("all log directories are empty, so there is nothing to recover", hint))
         }
         _ => Err(refuse_unknown_id(disks)),
     }
@@ -57,8 +59,8 @@ pub(in crate::plan::repair) fn choose_cluster_id(
 /// Kubernetes operators insist on the old one.
 fn refuse_unknown_id(disks: &[Disk<'_>]) -> Refusal {
     let mut hint =
-        "find it after \"Cluster ID\" in the log of a client, or in your deployment; if \
-         nothing records it, a new random id works too"
+        "look for \"Cluster ID\" in a client's log, or in your deployment. If it is not \
+         recorded anywhere, a new random ID works too"
             .to_owned();
     if let Some(Disk { node_id, dir, .. }) = disks.first() {
         let path = dir.path.join(META_PROPERTIES);
@@ -213,13 +215,13 @@ fn check_backup(
             "the backup {path} is from cluster {id}, but the nodes belong to cluster {}",
             ids.iter().join(", ")
         );
-        let hint = if shares_topic { OVERRULE } else { "give a backup of this cluster, or none" };
+        let hint = if shares_topic { OVERRULE } else { "pass a backup of this cluster, or none" };
         return Err(Reason::Inconsistent.refuse(message, hint));
     }
 
     if !dirs.is_empty() && !shares_topic && !is_chosen {
         let message = format!(
-            "the backup {path} has none of the topic ids that are on the disks, so it may be from \
+            "the backup {path} has none of the topic IDs that are on disk, so it may be from \
              another cluster"
         );
         return Err(Reason::NeedsOption.refuse(message, OVERRULE));

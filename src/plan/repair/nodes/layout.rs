@@ -78,7 +78,7 @@ impl<'a> NodeDisks<'a> {
         // A meta.properties that was cut short has version 0 too, but no id.
         if disks.iter().any(|disk| disk.node.uses_zookeeper() && disk.dir.node_id().is_some()) {
             let message = format!("node {id} uses ZooKeeper");
-            return Err(Reason::Unsupported.refuse(message, "only KRaft can be repaired"));
+            return Err(Reason::Unsupported.refuse(message, "only KRaft clusters can be recovered"));
         }
 
         for Disk { node, dir, .. } in disks {
@@ -86,7 +86,7 @@ impl<'a> NodeDisks<'a> {
             let mut claimed = configured.into_iter().chain(node.id().map(|id| id.0));
             if let Some(other) = claimed.find(|other| *other != id) {
                 let message = format!(
-                    "{} is a disk of node {id}, but it is among the files of node {other}",
+                    "{} belongs to node {id}, but it is among the files of node {other}",
                     dir.path.display()
                 );
                 let hint = "put each disk back into its own machine, and do not change node.id";
@@ -96,8 +96,9 @@ impl<'a> NodeDisks<'a> {
 
         let log_count = disks.iter().filter(|disk| disk.dir.metadata_dir.is_some()).count();
         if log_count > 1 || !disks.iter().filter_map(|disk| disk.dir.directory_id()).all_unique() {
-            let message = format!("{} cannot all be the present disks of node {id}", self.paths());
-            let hint = "give each node once, and older copies with --backup";
+            let message =
+                format!("{} cannot all be current log directories of node {id}", self.paths());
+            let hint = "pass each node once, and older copies with --backup";
             return Err(Reason::Inconsistent.refuse(message, hint));
         }
         Ok(())
@@ -116,7 +117,7 @@ impl<'a> NodeDisks<'a> {
                 counted(configured, "log directory", "log directories"),
                 self.paths()
             );
-            let hint = "give exactly those in its server.properties; remove a lost disk from \
+            let hint = "pass exactly those in its server.properties. Remove a lost directory from \
                  log.dirs, or format a new one";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
@@ -134,8 +135,8 @@ impl<'a> NodeDisks<'a> {
             join_and(absent),
             self.paths()
         );
-        let hint = "give all its log directories. If a disk is lost, give the broker's present \
-             server.properties too";
+        let hint = "pass all of its log directories. If one is lost, also pass the broker's \
+             current server.properties";
         Err(Reason::MissingNodeOrDisk.refuse(message, hint))
     }
 
@@ -154,11 +155,14 @@ impl<'a> NodeDisks<'a> {
         }
 
         let message = format!(
-            "nothing shows which of {} is for the metadata of node {}",
+            "it is unknown which of {} holds the metadata of node {}",
             self.paths(),
             self.id
         );
-        let hint = format!("give its --server-properties, or create an empty {METADATA_DIR} there");
+        let hint = format!(
+            "pass its configuration with --server-properties, or create an empty {METADATA_DIR} \
+             there"
+        );
         Err(Reason::NeedsOption.refuse(message, hint))
     }
 }

@@ -46,7 +46,7 @@ impl Members {
         if members.controllers.is_empty() || members.brokers.is_empty() {
             let message =
                 "a cluster needs a controller and a broker, and these nodes do not include both";
-            let hint = "give the log directories of all nodes, each with its server.properties";
+            let hint = "pass the log directories of all nodes, each with its server.properties";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
         Ok(members)
@@ -63,9 +63,10 @@ impl Members {
         }
 
         if !is_broker && (has_partitions || !is_controller) {
-            let message =
-                format!("node {id} has no known role, or has partitions although it is no broker");
-            let hint = "give its present file with --server-properties";
+            let message = format!(
+                "node {id} has no known role, or has partitions although it is not a broker"
+            );
+            let hint = "pass its current configuration with --server-properties";
             return Err(Reason::NeedsOption.refuse(message, hint));
         }
         if is_broker {
@@ -115,24 +116,26 @@ impl FormerMembers {
                      {missing}",
                     path.display()
                 );
-                let hint = "give each node's whole log directories, with its server.properties \
-                     beside them. For a node that will never return, use --lost-node ID";
+                let hint = "pass each node's complete log directories, with its \
+                     server.properties next to them. For a node that will never return, use \
+                     --lost-node ID";
                 return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
             }
 
-            let message = format!("the log directories of these nodes are not here: {missing}");
-            let hint = "they may have the newest data: give them too. For a replacement, give its \
-                 formatted disk. For a node that will never return, use --lost-node ID";
+            let message = format!("the log directories of these nodes are missing: {missing}");
+            let hint = "pass them too, since they may have the newest data. For a replacement \
+                 node, pass its formatted log directory. For a node that will never return, use \
+                 --lost-node ID";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
 
         for id in lost_nodes {
             if given.contains(id) {
                 let message = format!("node {id} is declared lost, but its log directory is here");
-                let hint = "leave out the option or the directory";
+                let hint = "remove either the option or the directory";
                 return Err(Reason::InvalidOption.refuse(message, hint));
             }
-            let detail = if all.contains(id) { "" } else { "no metadata has this id" };
+            let detail = if all.contains(id) { "" } else { "no metadata has this ID" };
             notes.add(NoteCode::LostNode, format!("node {id}"), detail);
         }
         Ok(())

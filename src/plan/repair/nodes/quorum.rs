@@ -55,10 +55,10 @@ impl Members {
         self.controllers.retain(|id| voters.contains(id));
         if self.controllers.len() <= voters.len() / 2 {
             let absent = join_and(voters.iter().filter(|id| !self.controllers.contains(id)));
-            let message = format!("without {absent} the static quorum has no majority");
+            let message = format!("without {absent}, the static quorum has no majority");
             let hint = format!(
-                "give formatted disks for new voters, or shorten {STATIC_VOTERS_KEY} on all nodes \
-                 and give the files"
+                "pass formatted log directories for the new voters, or shorten \
+                 {STATIC_VOTERS_KEY} on all nodes and pass those files"
             );
             return Err(Reason::WouldNotStart.refuse(message, hint));
         }
@@ -79,9 +79,10 @@ fn agreed_static_voters(disks: &Disks<'_>) -> Result<BTreeSet<i32>, Refusal> {
             agreed = voters;
         } else if !voters.is_empty() && voters != agreed {
             let path = file.path.display();
-            let message =
-                format!("{path} has other voters in {STATIC_VOTERS_KEY} than the other nodes");
-            let hint = "they would form two quorums: give all the same list";
+            let message = format!(
+                "{path} lists different voters in {STATIC_VOTERS_KEY} than the other nodes"
+            );
+            let hint = "use the same list on all nodes, or they would form two quorums";
             return Err(Reason::Inconsistent.refuse(message, hint));
         }
     }
@@ -104,7 +105,7 @@ fn choose_endpoints(
     }
     if endpoints.is_empty() {
         let message = format!("the address of voter {id} is unknown");
-        let hint = "give its --server-properties, with the controller's host in \
+        let hint = "pass its configuration with --server-properties, with the controller's host in \
              advertised.listeners";
         return Err(Reason::NeedsOption.refuse(message, hint));
     }

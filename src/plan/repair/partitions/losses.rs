@@ -17,7 +17,7 @@ impl PartitionPlanner<'_, '_> {
     ) -> OffsetSet {
         let Some(leader) = leader else {
             let detail = match ranking.required.end() {
-                Some(end) => format!("it had reached offset {} at least", end.plus(-1)),
+                Some(end) => format!("it had reached at least offset {}", end.plus(-1)),
                 None => String::new(),
             };
             self.notes.add(NoteCode::NoReplica, &self.subject, detail);

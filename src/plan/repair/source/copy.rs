@@ -132,8 +132,8 @@ impl<'a> MetadataCopy<'a> {
         if has_unknown_fields || state.newer_kafka_records().count > 0 {
             let path = self.node.path().display();
             let message = format!("{path} has records that kraftlens does not understand");
-            let hint = "a repair would drop what they mean; `kraftlens audit -v` shows them, and a \
-                 newer kraftlens may know them";
+            let hint = "recovery would drop them. To see them, run `kraftlens audit -v`. A newer \
+                 kraftlens may understand them";
             return Err(Reason::Unsupported.refuse(message, hint));
         }
         Ok(())

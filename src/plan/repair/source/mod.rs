@@ -133,8 +133,8 @@ impl<'a> MetadataCopies<'a> {
 
         if end.0 > i64::MAX / 2 || epoch.0 > i32::MAX / 2 {
             let message =
-                format!("a copy has reached offset {end} or epoch {epoch}, which must be damage");
-            let hint = "`kraftlens verify` shows the file: move it away";
+                format!("a copy has reached offset {end} or epoch {epoch}, so it must be damaged");
+            let hint = "run `kraftlens verify` to find the file, and move it away";
             return Err(Reason::Inconsistent.refuse(message, hint));
         }
         Ok((end.plus(OFFSET_MARGIN), Epoch(epoch.0 + EPOCH_MARGIN)))
@@ -143,16 +143,16 @@ impl<'a> MetadataCopies<'a> {
     pub(super) fn source_summary(&self) -> Option<SourceCopy> {
         let source = self.source()?;
         let why = match self.branch_tips.get(1) {
-            _ if self.has_explicit_source => "--source names it",
+            _ if self.has_explicit_source => "it was passed to --source",
             Some(next) if next.known_disk_topic_count < source.known_disk_topic_count => {
-                "no other copy knows as many topics"
+                "no other copy has as many topics"
             }
             Some(_) => "no other copy is complete up to a later epoch and offset",
             None if self.superseded.is_empty() => "it is the only copy",
-            None => "it has all that the other copies have",
+            None => "it has everything that the other copies have",
         };
         let reason = format!(
-            "{why}; it knows {} of the {} topics on the disks",
+            "{why}; it has {} of the {} topics on disk",
             source.known_disk_topic_count, self.disk_topic_count
         );
 
@@ -165,10 +165,10 @@ impl<'a> MetadataCopies<'a> {
     pub(super) fn note_source_damage(&self, notes: &mut Notes) {
         let Some(source) = self.source() else { return };
         for defect in &source.lost_records {
-            notes.add(NoteCode::MissingRecords, &defect.location, &defect.summary);
+            notes.add_defect(NoteCode::MissingRecords, defect);
         }
         for defect in &source.skipped_records {
-            notes.add(NoteCode::SkippedRecord, &defect.location, &defect.summary);
+            notes.add_defect(NoteCode::SkippedRecord, defect);
         }
         if source.node.state().open_transaction().is_some() {
             notes.add(NoteCode::SkippedRecord, "the last transaction", "it never ended");
@@ -198,7 +198,7 @@ fn most_complete_first<'a>(
         && all.iter().filter(|copy| is_chosen(copy, options)).count() != 1
     {
         let message = format!("--source {} is not exactly one of the copies", path.display());
-        let hint = "give the directory of one node or backup, as in PATH";
+        let hint = "pass the directory of one node or backup, as in PATH";
         return Err(Reason::InvalidOption.refuse(message, hint));
     }
 

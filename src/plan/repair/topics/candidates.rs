@@ -102,8 +102,9 @@ impl TopicPlanner<'_, '_> {
     fn check_options_match(&self, wanted: &[Candidate<'_>]) -> Result<(), Refusal> {
         for name in &self.options.topics_to_undelete {
             if !wanted.iter().any(|topic| topic.was_deleted_anywhere() && topic.is_called(name)) {
-                let message =
-                    format!("--undelete {name}: no disk has a deleted topic with this name or id");
+                let message = format!(
+                    "--undelete {name}: no log directory has a deleted topic with this name or ID"
+                );
                 let hint = "without the option, the plan lists the deleted topics, and what an \
                      earlier plan has set aside";
                 return Err(Reason::InvalidOption.refuse(message, hint));
@@ -213,7 +214,7 @@ impl<'a> Candidate<'a> {
         let partitions = self.dirs.chunk_by(|a, b| a.dir.partition == b.dir.partition);
         let sizes = partitions.filter_map(|dirs| dirs.iter().map(FoundDir::offset_count).max());
         let total = Thousands(sizes.fold(0, u64::saturating_add));
-        format!("id {}, up to {}", self.topic.id, counted(total, "message", "messages"))
+        format!("ID {}, up to {}", self.topic.id, counted(total, "message", "messages"))
     }
 
     fn check_dir_names(&self) -> Result<(), Refusal> {
@@ -221,7 +222,7 @@ impl<'a> Candidate<'a> {
         let Some(found) = self.dirs.iter().find(|found| found.dir.topic() != name) else {
             return Ok(());
         };
-        let message = format!("{} has the id of topic {name}", found.path().display());
+        let message = format!("{} has the ID of topic {name}", found.path().display());
         let hint = "correct its name or its partition.metadata, or move it away";
         Err(Reason::Inconsistent.refuse(message, hint))
     }

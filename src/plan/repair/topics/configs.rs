@@ -95,7 +95,7 @@ impl TopicPlanner<'_, '_> {
                 || candidates.iter().any(|candidate| candidate.topic.configs.contains_key(key));
             if !is_set {
                 let message = format!("--drop-config {key}: no dynamic config has this key");
-                let hint = "`kraftlens list PATH configs` shows them";
+                let hint = "to list them, run `kraftlens list PATH configs`";
                 return Err(Reason::InvalidOption.refuse(message, hint));
             }
         }
@@ -108,8 +108,8 @@ impl TopicPlanner<'_, '_> {
         candidates: &[Candidate<'_>],
         is_stale: bool,
     ) -> Result<(), Refusal> {
-        let hint = "a repair is not proven with it, and could delete remote segments; `kraftlens \
-             audit` has the steps by hand";
+        let hint = "recovery has not been tested with tiered storage, and could delete remote \
+             segments. For the manual steps, run `kraftlens audit`";
         for Candidate { topic, .. } in candidates {
             if topic.config_equals("remote.storage.enable", "true") == Some(true) {
                 let message = format!("topic {} uses tiered storage", topic.name);

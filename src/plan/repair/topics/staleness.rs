@@ -68,7 +68,7 @@ impl TopicPlanner<'_, '_> {
         if highest < self.copies.next_producer_id() {
             return None;
         }
-        Some(format!("producer id {highest}, which the metadata has not given out"))
+        Some(format!("producer ID {highest}, which the metadata has not allocated"))
     }
 
     fn find_later_messages(&self) -> Option<String> {

@@ -2,6 +2,7 @@
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, shows, start_order};
 use crate::support::{all_cases, case, samples, subdirs, sweep};
+use kraftlens::internal::cli::run_in_process;
 
 #[test]
 fn healthy_cluster_fits_fifteen_lines() {
@@ -23,7 +24,7 @@ fn healthy_cluster_fits_fifteen_lines() {
 
 /// Runs on every case and sample, and on each of their direct subdirectories.
 #[test]
-fn every_case_and_sample_fits_fifteen_lines() {
+fn every_case_and_sample_fits_on_a_screen() {
     let cases = [all_cases(), subdirs(&samples())].concat();
     let parts = cases
         .iter()
@@ -32,6 +33,14 @@ fn every_case_and_sample_fits_fifteen_lines() {
     for path in sweep::one_in(15, parts.chain(cases.iter().cloned())) {
         let ran = kraftlens(["info", arg(&path)]);
         assert!(ran.out.lines().count() <= 15, "{}:\n{}", path.display(), ran.out);
+
+        let first_line = ran.out.lines().next().unwrap_or_default();
+        let first_sentence = first_line.split(". ").next().unwrap();
+        assert!(first_sentence.split(' ').count() <= 25, "{}: {first_line}", path.display());
+
+        let (_, screen, _) = run_in_process(["info", arg(&path)], true);
+        let screen = String::from_utf8(screen).unwrap();
+        assert!(screen.lines().count() <= 24, "{}:\n{screen}", path.display());
     }
 }
 
@@ -60,7 +69,11 @@ fn copies_are_grouped_by_their_records() {
             found.push((best, items(&cluster["nodes"]).len(), is_split));
             assert!(shows(&text, &cluster["headline"]), "{text}");
             assert!(
-                !is_split || shows(text.lines().next().unwrap(), &cluster["headline"]),
+                !is_split
+                    || shows(
+                        text.lines().next().unwrap(),
+                        &cluster["problems"][0]["problem"]["summary"]
+                    ),
                 "{text}"
             );
         }

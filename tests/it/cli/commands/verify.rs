@@ -9,13 +9,7 @@ fn damage_is_reported_with_location_and_loss() {
     let path = case("segments/crc-mismatch");
     let ran = kraftlens(["verify", arg(&path), "-v"]);
     assert_eq!(ran.status, 1, "{}", ran.err);
-    for facts in [
-        &["crc-mismatch"][..],
-        &["1531973259"],
-        &["3200845775"],
-        &["6 batches"],
-        &["offsets 6 to 12"],
-    ] {
+    for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["offsets 6-12"]] {
         assert!(has_facts(&ran.out, facts), "{facts:?}:\n{}", ran.out);
     }
     let cluster = only_cluster(&["verify", arg(&path)]);
@@ -41,8 +35,7 @@ fn intact_files_pass_together_and_alone() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let snapshot = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
     // One segment and three snapshots. The newest one has 5677 bytes.
-    for (path, checked) in
-        [(node, &["checked", "4 files"][..]), (snapshot, &["1 file", "5.5 KiB", "3 batches"])]
+    for (path, checked) in [(node, &["Checked", "4 files"][..]), (snapshot, &["1 file", "5.5 KiB"])]
     {
         let ran = kraftlens(["verify", arg(&path)]);
         assert_eq!((ran.status, ran.err.as_str()), (0, ""), "{}", ran.out);

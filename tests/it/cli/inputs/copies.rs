@@ -259,7 +259,7 @@ fn older_metadata_dir_is_moved_away() {
         json!({"kind": "move-away", "paths": [older]})
     );
     assert!(text.contains(&format!(" '{}' ", older.display())), "{text}");
-    assert!(text.contains(&format!(" {}/node-1/disk-b\n", path.display())), "{text}");
+    assert!(text.contains(&format!(" {}/node-1/disk-b.\n", path.display())), "{text}");
 }
 
 const SEGMENT: &str = "__cluster_metadata-0/00000000000000000000.log";

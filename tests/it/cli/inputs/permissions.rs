@@ -167,7 +167,7 @@ fn denied_nodes_are_named_and_no_best_copy_is_chosen() {
     let text = unwrap_lines(&compared.out);
     assert_eq!(compared.status, 2, "{text}");
     assert!(text.contains("node-3: permission denied"), "{text}");
-    assert!(!text.contains("copies agree") && !text.contains("start all"), "{text}");
+    assert!(!text.contains("is consistent") && !text.contains("Start all"), "{text}");
     let info = unwrap_lines(&run_unprivileged(&["info", arg(&path)]).out);
     assert!(info.contains("node-3: permission denied"), "{info}");
     // If only one node is readable, it is not treated as the only node: the denied ones are still

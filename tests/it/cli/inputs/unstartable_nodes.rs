@@ -113,7 +113,7 @@ fn readable_part_of_only_snapshot_is_shown() {
     for name in ["checkpoint-without-footer", "checkpoint-cut"] {
         let text = verbose_info(name);
         assert!(
-            has_facts(&text, &["read", "00000000000000000020-0000000001.checkpoint", "20"]),
+            has_facts(&text, &["Note", "00000000000000000020-0000000001.checkpoint", "20"]),
             "{text}"
         );
         assert!(text.contains("metadata.version 4.0-IV3"), "{text}");

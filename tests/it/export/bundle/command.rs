@@ -95,7 +95,7 @@ fn names_that_mean_something_to_a_reader_are_not_misread() {
 }
 
 #[test]
-fn masked_config_that_a_check_needs_is_reported_as_not_seen() {
+fn masked_config_that_a_check_needs_is_reported_as_not_checked() {
     for (voters, is_masked) in [("1@user:hunter2@host:9093", true), ("1@host:9093", false)] {
         let temp = tempfile::tempdir().unwrap();
         node(temp.path());
@@ -105,12 +105,12 @@ fn masked_config_that_a_check_needs_is_reported_as_not_seen() {
         );
         fs::write(temp.path().join("node/server.properties"), config).unwrap();
         let bundle = pack(&temp.path().join("node"), &temp.path().join("b.tgz"), false);
-        let not_seen = only_cluster(&["info", arg(&bundle)])["notSeen"].to_string();
+        let not_checked = only_cluster(&["info", arg(&bundle)])["notSeen"].to_string();
         assert_eq!(
-            (not_seen.contains("controller.quorum.voters"), not_seen.contains("ssl.key")),
+            (not_checked.contains("controller.quorum.voters"), not_checked.contains("ssl.key")),
             (is_masked, false)
         );
-        assert!(not_seen.contains(login));
+        assert!(not_checked.contains(login));
     }
 }
 

@@ -94,8 +94,8 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
     let expected = assess_paths(&[first, second]);
     assert_eq!(mixed.cluster.nodes.iter().filter(|node| node.log.is_masked()).count(), 1);
     assert_eq!(codes(&mixed), codes(&expected));
-    assert_eq!(mixed.diagnosis.evidence_gaps.len(), expected.diagnosis.evidence_gaps.len() + 1);
-    let unchecked: Vec<&str> = mixed.diagnosis.evidence_gaps[0]
+    assert_eq!(mixed.diagnosis.not_checked.len(), expected.diagnosis.not_checked.len() + 1);
+    let unchecked: Vec<&str> = mixed.diagnosis.not_checked[0]
         .split([' ', ','])
         .filter(|word| word.contains('-'))
         .collect();

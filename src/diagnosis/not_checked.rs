@@ -1,4 +1,4 @@
-//! What the files could not show, so that "no problem found" claims no more than was checked.
+//! What the files could not show, so that "No problems found" claims no more than was checked.
 
 use super::rule_runner::Audit;
 use crate::base::text::{join_and, join_with_noun};
@@ -23,17 +23,13 @@ const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
     "split-brain",
 ];
 
-pub(super) fn find_evidence_gaps(
-    cluster: &Cluster,
-    audit: &Audit,
-    outcome: &Outcome,
-) -> Vec<String> {
+/// The entry for a cluster that comes without any configuration file.
+pub(crate) const SERVER_PROPERTIES_NOT_CHECKED: &str = "server.properties";
+
+pub(super) fn find_not_checked(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push(format!(
-            "the masked values, for which {} were not checked",
-            join_and(CHECKS_SKIPPED_IF_MASKED)
-        ));
+        phrases.push(format!("masked values (for {})", join_and(CHECKS_SKIPPED_IF_MASKED)));
     }
 
     let unknown = unknown_config_keys(cluster);
@@ -42,10 +38,10 @@ pub(super) fn find_evidence_gaps(
     }
 
     if Gap::after_cutoff(&cluster.best_node().log).is_some() {
-        phrases.push("the state at that time, which is in a gap between two copies".to_owned());
+        phrases.push("the state at that time (it falls in a gap between two copies)".to_owned());
     }
     if cluster.best_node().log.cutoff_offset().is_some() {
-        phrases.push("the other nodes and the partition directories at that time".to_owned());
+        phrases.push("other nodes and partition data at that time".to_owned());
         return phrases;
     }
 
@@ -58,10 +54,10 @@ pub(super) fn find_evidence_gaps(
     }
     if cluster.nodes.iter().all(|node| node.config.is_none()) {
         if cluster.other_configs.is_empty() {
-            phrases.push("server.properties".to_owned());
+            phrases.push(SERVER_PROPERTIES_NOT_CHECKED.to_owned());
         } else {
             let nodes: Vec<NodeIndex> = cluster.node_indexes().collect();
-            phrases.push(format!("the server.properties of {}", cluster.node_names(&nodes)));
+            phrases.push(format!("server.properties of {}", cluster.node_names(&nodes)));
         }
     }
     phrases
@@ -97,14 +93,14 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
 
     if cluster.is_series() {
         phrases.push(
-            "the disks as they are now: of several copies of a node, the newest was judged"
+            "the current log directories (only the newest copy of each node was checked)"
                 .to_owned(),
         );
     }
 
     let absent = cluster.absent_voters();
     if !absent.is_empty() {
-        phrases.push(format!("the metadata of {}", join_with_noun("voter", &absent)));
+        phrases.push(format!("metadata on {}", join_with_noun("node", &absent)));
     }
 
     let has_partitions = |id: i32| {
@@ -116,7 +112,11 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
     let brokers: Vec<i32> =
         image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
     if !brokers.is_empty() && !image.topics().is_empty() {
-        phrases.push(format!("the partitions on {}", join_with_noun("broker", &brokers)));
+        if brokers.len() == image.cluster().brokers().len() {
+            phrases.push("partition data".to_owned());
+        } else {
+            phrases.push(format!("partition data on {}", join_with_noun("broker", &brokers)));
+        }
     }
 
     let lacks_dirs = |index: &NodeIndex| {
@@ -144,7 +144,7 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
     let renamed: Vec<i32> = renamed.dedup().collect();
     if !renamed.is_empty() {
         phrases.push(format!(
-            "whether log.dirs leads to the files of {}",
+            "whether log.dirs points to the files of {}",
             join_with_noun("node", &renamed)
         ));
     }
@@ -159,8 +159,8 @@ fn unseen_link_targets(cluster: &Cluster) -> Option<String> {
         Some(disk.path.join(&*dir.name).join(name))
     })?;
     Some(format!(
-        "the segments that are broken links or not files, such as {} (first mount or copy what it \
-         points to)",
+        "segments that are broken links or not regular files (such as {}; mount or copy its \
+         target first)",
         path.display()
     ))
 }
@@ -172,12 +172,12 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
     if partitions
         .any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink))
     {
-        phrases.push("the partition directories that are links or not readable".to_owned());
+        phrases.push("partition directories that are links or unreadable".to_owned());
     }
     if cluster.log_dirs().any(|dir| dir.has_other_owner_than_its_files()) {
         phrases.push(
-            "whether Kafka's user may write to its files (they and their directory have \
-             different owners)"
+            "whether Kafka can write to its files (they have a different owner than their \
+             directory)"
                 .to_owned(),
         );
     }
@@ -194,10 +194,11 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
     } else {
         let depth = with_messages().filter_map(|dir| Some(dir.loaded_summary()?.depth)).min();
         match depth {
-            Some(ReadDepth::Listing | ReadDepth::NewestSegment) => phrases
-                .push("the older segments on running brokers, which `verify` reads".to_owned()),
+            Some(ReadDepth::Listing | ReadDepth::NewestSegment) => {
+                phrases.push("older segments on running brokers (use `verify`)".to_owned())
+            }
             Some(ReadDepth::SegmentEnds) => {
-                phrases.push("the inside of the topics' segments, which --deep reads".to_owned())
+                phrases.push("the contents of topic segments (use --deep)".to_owned())
             }
             Some(ReadDepth::EveryBatch) | None => {}
         }

@@ -1,0 +1,63 @@
+//! What a problem does to partitions, in English.
+
+use crate::base::problem::{Consequence, ConsequenceKind, Problem};
+use crate::base::text::{Thousands, counted, join_and, to_sentence};
+
+/// `1 partition is offline (audit-0) and 112 are under-replicated.` Leaves out the counts that are
+/// particular to one rule. `total_offline_partitions` replaces a smaller count of offline ones.
+pub(crate) fn describe_consequences(
+    problem: &Problem,
+    total_offline_partitions: u64,
+) -> Option<String> {
+    let mut clauses = Vec::new();
+    for consequence in &problem.consequences {
+        let mut count = consequence.partition_count;
+        if consequence.kind == ConsequenceKind::Offline {
+            count = count.max(total_offline_partitions);
+        }
+        let Some(predicate) = predicate(consequence.kind, count) else { continue };
+
+        let subject = if clauses.is_empty() {
+            counted(Thousands(count), "partition", "partitions")
+        } else {
+            Thousands(count).to_string()
+        };
+        clauses.push(format!("{subject} {predicate}{}", example(consequence, count)));
+    }
+    (!clauses.is_empty()).then(|| to_sentence(&join_and(clauses)))
+}
+
+/// One consequence as a sentence.
+pub(crate) fn describe_consequence(consequence: &Consequence) -> String {
+    let count = consequence.partition_count;
+    let partitions = counted(Thousands(count), "partition", "partitions");
+    let example = example(consequence, count);
+    to_sentence(&match predicate(consequence.kind, count) {
+        Some(predicate) => format!("{partitions} {predicate}{example}"),
+        None => format!("{}: {partitions}{example}", consequence.kind.label()),
+    })
+}
+
+fn predicate(kind: ConsequenceKind, count: u64) -> Option<String> {
+    let be = if count == 1 { "is" } else { "are" };
+    let have = if count == 1 { "has" } else { "have" };
+    Some(match kind {
+        ConsequenceKind::Offline => format!("{be} offline"),
+        ConsequenceKind::UnderMinIsr => format!("{be} under min ISR (writes with acks=all fail)"),
+        ConsequenceKind::UnderReplicated => format!("{be} under-replicated"),
+        ConsequenceKind::LeaderDown => format!("{have} a leader that is not running"),
+        ConsequenceKind::ReplicasBelowMinIsr => {
+            format!("{have} fewer replicas than min.insync.replicas")
+        }
+        ConsequenceKind::ReplicaDown => format!("{have} a replica on a broker that is down"),
+        ConsequenceKind::Custom(_) => return None,
+    })
+}
+
+fn example(consequence: &Consequence, count: u64) -> String {
+    match &consequence.first_partition {
+        Some(name) if count == 1 => format!(" ({name})"),
+        Some(name) => format!(" (including {name})"),
+        None => String::new(),
+    }
+}
