@@ -197,21 +197,18 @@ fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason:
         return defect(format!("no valid batch was found {in_tail} ({reason})"));
     };
     let batches = match file.salvageable_count {
-        1 => format!("a batch with a valid CRC ({applied}) follows"),
-        n => format!("{n} batches with a valid CRC ({applied}) follow"),
+        1 => format!("a valid batch ({applied}) follows"),
+        n => format!("{n} valid batches ({applied}) follow"),
     };
     let more =
         if file.salvageable_count > file.first_salvageable.len() as u64 { " and more" } else { "" };
     let next = first.first_and_last_offset.0;
     let end = last.first_and_last_offset.1;
-    let found =
-        format!("{batches} at byte {} (offsets {next}-{end}{more}) {in_tail}", first.position);
+    let found = format!("{batches} at byte {} (offsets {next}-{end}{more})", first.position);
     let Some(expected) = location.offset.filter(|expected| next > *expected) else {
         return defect(format!("these bytes are not a batch ({reason}), but {found}"));
     };
-    let summary = format!(
-        "offsets {expected}-{} are missing: these bytes are not a batch ({reason}), but {found}",
-        next.plus(-1)
-    );
+    let summary =
+        format!("offsets {expected}-{} are missing ({reason}), but {found}", next.plus(-1));
     defect(summary).lost(DataLoss::from_offsets(expected..next))
 }

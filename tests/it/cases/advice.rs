@@ -53,7 +53,7 @@ fn plan_omits_steps_that_do_not_help() {
         "{one_address}"
     );
     let migration = |part: &str| steps(&format!("migration/skipped-steps/{part}"), None);
-    let finish = "Do not finalize";
+    let finish = "do not finalize";
     assert!(
         !migration("finished-at-once").contains(finish)
             && migration("state-without-a-copy").contains(finish)

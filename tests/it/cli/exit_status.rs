@@ -59,7 +59,7 @@ fn exit_status_and_stderr() {
     let table: Vec<(Vec<String>, i32, &[&str])> = vec![
         (ls(&intact), 0, &[]),
         (with(&intact, &["--strict"]), 0, &[]),
-        (ls(&flipped), 0, &["00000000000000000000.log, byte ", ": error: ", "[crc-mismatch]"]),
+        (ls(&flipped), 0, &["00000000000000000000.log, byte ", "error[crc-mismatch]: "]),
         (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict:"]),
         (ls(&truncated), 0, &[": warning: ", "[cut-batch]"]),
         (with(&truncated, &["--strict"]), 2, &["[cut-batch]", "--strict"]),

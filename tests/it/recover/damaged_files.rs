@@ -78,7 +78,7 @@ fn leader_keeps_the_batches_behind_a_corrupt_one_and_every_step_can_be_undone() 
         drill.remove(&format!("broker-{broker}/data/orders-1/partition.metadata"));
     }
     let recovery = drill.recover(&none());
-    assert_eq!(details(&recovery, NoteCode::CorruptBatch), ["offsets 20 to 29"]);
+    assert_eq!(details(&recovery, NoteCode::CorruptBatch), ["offsets 20-29"]);
 
     let [leader] = isr(&recovery).try_into().unwrap();
     let plan = RecoveryPlan::parse(&recovery.plan.to_bytes()).unwrap();
@@ -118,7 +118,7 @@ fn plan_from_a_deep_read_can_be_applied() {
     let deep = LogOptions { partition_depth: ReadDepth::EveryBatch, ..LogOptions::default() };
     let evidence = collect(&[drill.root().into()], &[], &deep);
     let recovery = recover(&evidence, &Evidence::default(), &none()).unwrap();
-    assert_eq!(details(&recovery, NoteCode::CorruptBatch), ["offsets 0 to 9"]);
+    assert_eq!(details(&recovery, NoteCode::CorruptBatch), ["offsets 0-9"]);
     drill.apply(&recovery.plan);
 }
 

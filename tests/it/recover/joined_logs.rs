@@ -85,7 +85,7 @@ fn bundles_and_the_replica_that_they_ask_for_give_the_same_plan() {
     let lossy = recover(&evidence, &Evidence::default(), &none()).unwrap();
     assert_eq!(
         details(&lossy, NoteCode::OnlyInOtherReplica),
-        ["offsets 40 to 49, 60 to 69 in orders-1 on broker 4"]
+        ["offsets 40-49, 60-69 in orders-1 on broker 4"]
     );
     let donor = lossy.plan.disks.iter().find(|disk| disk.node == 4).unwrap();
     assert_eq!(donor.set_aside, ["orders-1"]);

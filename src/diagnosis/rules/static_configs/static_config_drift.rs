@@ -86,9 +86,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let mut is_reported = false;
             for BrokersWithValue { value, brokers } in others {
                 let detail = format!(
-                    "it is {value}, but {} on {}",
-                    common.value,
-                    other_brokers(common.brokers.len())
+                    "it is {value}, but on {} it is {}",
+                    other_brokers(common.brokers.len()),
+                    common.value
                 );
                 for &broker in brokers {
                     is_reported |= violations.add_lazy(|| {
