@@ -35,7 +35,7 @@ pub(crate) fn step_rows(assessment: &Assessment, options: InstructionOptions<'_>
                 marker = format!("{number}.");
                 text
             }
-            Some(_) if alternative == last_alternative => with_condition("after that", &text),
+            Some(_) if alternative == last_alternative => with_condition("if you did that", &text),
             Some(condition) => with_condition(condition, &text),
         };
         rows.extend(Row::instruction(&marker, &text, commands));
