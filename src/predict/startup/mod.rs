@@ -281,9 +281,7 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     let mut local = format!("On startup, Kafka would truncate this segment{later_segments}.");
     if index.is_none() {
         description = format!("{description} {loss}");
-        if lost.as_ref().is_none_or(|lost| lost.first_and_last_offset.is_none()) {
-            local = format!("{local} {loss}");
-        }
+        local = format!("{local} {loss}");
     }
     let event = StartupEvent::new(
         StartupEffect::Truncates,

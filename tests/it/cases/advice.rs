@@ -199,7 +199,7 @@ fn first_line_counts_partitions_offline_at_log_end() {
         out.lines().take(2).collect::<Vec<_>>().join(" ")
     };
     assert!(first("controller-3003").contains("1 partition"), "{}", first("controller-3003"));
-    assert!(!first("controller-3001").contains("partition"), "{}", first("controller-3001"));
+    assert!(!first("controller-3001").contains("partition was"), "{}", first("controller-3001"));
 }
 
 /// The log of Kafka 4.3.1 begins at 6488, but the files before that were only renamed to

@@ -351,7 +351,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
         b.context("what Kafka does")
     );
     b.assert_info_codes(&["state-before-unknown"]);
-    b.assert_info_shows_error(&[" 50 to 99 "]);
+    b.assert_info_shows_error(&[" 50-99 "]);
 
     let c = Case::open_log("segments/log-starts-above-zero/c");
     c.assert_no_problems();

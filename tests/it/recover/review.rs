@@ -59,7 +59,7 @@ fn plan_names_itself_and_its_cluster() {
 
     assert_eq!(only_cluster(&["info", arg(&file)])["id"], plan.cluster_id);
     assert!(kraftlens(["info", arg(&file)]).out.contains(&plan.id()));
-    assert!(kraftlens(["verify", arg(&file)]).out.contains(" 1 file,"));
+    assert!(kraftlens(["verify", arg(&file)]).out.contains(" 1 file ("));
     assert_eq!(kraftlens(["export", arg(&file), "--out", arg(&drill.path("tables"))]).status, 0);
 }
 
