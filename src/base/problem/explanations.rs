@@ -170,7 +170,8 @@ impl Code {
             Self::EmptyLog => help(
                 "The node has never seen a leader, or it has lost its log.",
                 "Kafka starts with an empty log and fetches the records from the leader.",
-                "No action is needed for a new node. If the node used to have a log, the other voters must be running before it starts.",
+                "No action is needed for a new node. If the node used to have a log, the other \
+                 voters must be running before it starts.",
             ),
             Self::EmptySnapshot => help(
                 "The data was lost, or another program wrote the snapshot.",

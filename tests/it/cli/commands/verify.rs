@@ -9,7 +9,7 @@ fn damage_is_reported_with_location_and_loss() {
     let path = case("segments/crc-mismatch");
     let ran = kraftlens(["verify", arg(&path), "-v"]);
     assert_eq!(ran.status, 1, "{}", ran.err);
-    for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["offsets 6-12"]] {
+    for facts in [&["crc-mismatch"][..], &["1531973259"], &["3200845775"], &["Offsets 6-12"]] {
         assert!(has_facts(&ran.out, facts), "{facts:?}:\n{}", ran.out);
     }
     let cluster = only_cluster(&["verify", arg(&path)]);
