@@ -1,7 +1,8 @@
-//! What a problem does to partitions, in English.
+//! What a problem does to partitions and other objects, in English.
 
 use crate::base::problem::{Consequence, ConsequenceKind, Problem};
-use crate::base::text::{Thousands, counted, join_and, to_sentence};
+use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
+use itertools::Itertools as _;
 
 /// `1 partition is offline (audit-0) and 112 are under-replicated.` Leaves out the counts that are
 /// particular to one rule. `total_offline_partitions` replaces a smaller count of offline ones.
@@ -34,7 +35,7 @@ pub(crate) fn describe_consequence(consequence: &Consequence) -> String {
     let example = example(consequence, count);
     to_sentence(&match predicate(consequence.kind, count) {
         Some(predicate) => format!("{partitions} {predicate}{example}"),
-        None => format!("{}: {partitions}{example}", consequence.kind.label()),
+        None => format!("this affects {partitions} {}{example}", consequence.kind.label()),
     })
 }
 
@@ -60,4 +61,28 @@ fn example(consequence: &Consequence, count: u64) -> String {
         Some(name) => format!(" (including {name})"),
         None => String::new(),
     }
+}
+
+/// Names the topics and users among objects such as `topic:orders`, and counts the rest, whose
+/// IDs mean nothing to a reader. The objects must be sorted.
+pub(crate) fn describe_objects(objects: &[String]) -> String {
+    let mut phrases = Vec::new();
+    let split: Vec<_> = objects.iter().filter_map(|object| object.split_once(':')).collect();
+    for group in split.chunk_by(|(kind, _), (other, _)| kind == other) {
+        let names: Vec<&str> = group.iter().map(|(_, name)| *name).collect();
+        phrases.push(match group[0].0 {
+            "topic" => join_with_noun("topic", &names),
+            "user" => join_with_noun("user", &names),
+            "scram" => {
+                let users =
+                    names.iter().map(|name| name.rsplit_once('/').map_or(*name, |(user, _)| user));
+                let users: Vec<&str> = users.dedup().collect();
+                let noun = if names.len() == 1 { "credential" } else { "credentials" };
+                format!("the SCRAM {noun} of {}", join_with_noun("user", &users))
+            }
+            "acl" => counted(names.len(), "ACL", "ACLs"),
+            kind => counted(names.len(), kind, &format!("{kind}s")),
+        });
+    }
+    join_and(phrases)
 }

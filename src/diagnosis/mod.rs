@@ -35,7 +35,7 @@ use crate::history::PointInTime;
 use crate::image::{Progress, State};
 use crate::predict::{Outcome, QuorumElection, Scenario, StartCondition, has_majority};
 use causes::{cause, disproved, links, severity_ranking};
-pub(crate) use consequences::{describe_consequence, describe_consequences};
+pub(crate) use consequences::{describe_consequence, describe_consequences, describe_objects};
 use cross_node::too_new_records;
 pub(crate) use headline::count_strayed_messages;
 use node_files::{denied, liveness, metadata_files};

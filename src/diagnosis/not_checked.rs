@@ -1,7 +1,7 @@
 //! What the files could not show, so that "No problems found" claims no more than was checked.
 
 use super::rule_runner::Audit;
-use crate::base::text::{join_and, join_with_noun};
+use crate::base::text::{join_all, join_and, join_with_noun};
 
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{Cluster, Node, NodeIndex};
@@ -29,7 +29,7 @@ pub(crate) const SERVER_PROPERTIES_NOT_CHECKED: &str = "server.properties";
 pub(super) fn find_not_checked(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        phrases.push(format!("masked values (for {})", join_and(CHECKS_SKIPPED_IF_MASKED)));
+        phrases.push(format!("masked values (for {})", join_all(CHECKS_SKIPPED_IF_MASKED)));
     }
 
     let unknown = unknown_config_keys(cluster);

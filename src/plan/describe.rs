@@ -3,9 +3,9 @@
 use super::{Action, Condition, FileEdit, Plan, Preparation, Safety, Step};
 use crate::base::problem::{Command, Fix};
 use crate::base::text::{
-    Thousands, counted, join_and, join_with_noun, sentence_to_clause, shell_quote,
+    Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause, shell_quote,
 };
-use crate::diagnosis::count_strayed_messages;
+use crate::diagnosis::{count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{Loss, MessageLoss, ReplicaFate};
 use itertools::Itertools as _;
@@ -18,7 +18,7 @@ fn quote(path: &Path) -> String {
 
 /// Every path: a step that leaves one out cannot be followed.
 fn quote_all(paths: &[PathBuf]) -> String {
-    paths.iter().map(|path| quote(path)).collect::<Vec<_>>().join(", ")
+    join_all(paths.iter().map(|path| quote(path)))
 }
 
 /// `if it never comes back, unregister broker 2`. The instruction may be a full sentence.
@@ -34,9 +34,8 @@ pub(super) fn format_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String 
         _ if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() => {
             "all nodes".to_owned()
         }
-        Some([id]) => format!("node {id}"),
-        Some([first @ .., last]) => format!("nodes {} and {last}", first.join(", ")),
-        _ => cluster.node_names(nodes),
+        Some(ids @ [_, ..]) => join_all_with_noun("node", ids),
+        _ => cluster.all_node_names(nodes),
     }
 }
 
@@ -74,12 +73,12 @@ impl Action {
             Self::AuditWithVoters { voters } => {
                 format!(
                     "add the metadata of {} and run `kraftlens audit` again",
-                    join_with_noun("voter", voters)
+                    join_all_with_noun("voter", voters)
                 )
             }
             Self::AuditWithBrokers { brokers } => format!(
                 "add the metadata of {}, which may be newer, and run `kraftlens audit` again",
-                join_with_noun("broker", brokers)
+                join_all_with_noun("broker", brokers)
             ),
             Self::FindCopy => {
                 "if a broker or backup has intact metadata, add its path and audit again".to_owned()
@@ -96,7 +95,7 @@ impl Action {
             Self::Start { nodes } => format!("start {}", format_node_ids(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
                 format!(
-                    "wait until there is a leader, and a majority of the voters is past offset \
+                    "wait until there is a leader and a majority of the voters are past offset \
                      {offset}"
                 )
             }
@@ -114,7 +113,7 @@ impl Action {
                 fix.action.clone()
             }
             Self::Fix { fix, nodes, .. } => {
-                with_condition(&format!("on {}", cluster.node_names(nodes)), &fix.action)
+                with_condition(&format!("on {}", cluster.all_node_names(nodes)), &fix.action)
             }
         }
     }
@@ -173,7 +172,7 @@ impl FileEdit {
                 )
             }
             Self::WriteMetaProperties { path, lines } => {
-                format!("write {} with one line each for {}", quote(path), join_and(lines))
+                format!("write {} with one line each for {}", quote(path), join_all(lines))
             }
             Self::ChangeOwner { path, uid } => {
                 format!("make the Kafka user the owner again with `chown -R {uid} {}`", quote(path))
@@ -189,10 +188,10 @@ impl Condition {
             Self::HasLeader => "once there is a leader".to_owned(),
             Self::LeaderHasOffset { offset } => format!("if a running leader has offset {offset}"),
             Self::VotersLost { voters } if voters.len() == 1 => {
-                format!("if {} is permanently lost", join_with_noun("voter", voters))
+                format!("if {} is permanently lost", join_all_with_noun("voter", voters))
             }
             Self::VotersLost { voters } => {
-                format!("if {} are permanently lost", join_with_noun("voter", voters))
+                format!("if {} are permanently lost", join_all_with_noun("voter", voters))
             }
             Self::LossAccepted => "if you accept the loss".to_owned(),
         }
@@ -392,28 +391,4 @@ fn describe_messages_at_risk(all: &[MessageLoss]) -> Option<String> {
         counted(Thousands(count), "message", "messages"),
         join_and(each)
     ))
-}
-
-/// Names the topics and users among objects such as `topic:orders`, and counts the rest, whose
-/// ids mean nothing to a reader.
-fn describe_objects(objects: &[String]) -> String {
-    let mut phrases = Vec::new();
-    let split: Vec<_> = objects.iter().filter_map(|object| object.split_once(':')).collect();
-    for group in split.chunk_by(|(kind, _), (other, _)| kind == other) {
-        let names: Vec<&str> = group.iter().map(|(_, name)| *name).collect();
-        phrases.push(match group[0].0 {
-            "topic" => join_with_noun("topic", &names),
-            "user" => join_with_noun("user", &names),
-            "scram" => {
-                let users =
-                    names.iter().map(|name| name.rsplit_once('/').map_or(*name, |(user, _)| user));
-                let users: Vec<&str> = users.dedup().collect();
-                let noun = if names.len() == 1 { "credential" } else { "credentials" };
-                format!("the SCRAM {noun} of {}", join_with_noun("user", &users))
-            }
-            "acl" => counted(names.len(), "ACL", "ACLs"),
-            kind => counted(names.len(), kind, &format!("{kind}s")),
-        });
-    }
-    join_and(phrases)
 }

@@ -116,14 +116,19 @@ pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> 
 
 /// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.
 pub(crate) fn short_event_time(when: EventTime, reference_time: Option<Timestamp>) -> String {
+    format_event_time(when, |time| short_time(time, reference_time))
+}
+
+/// `T`, `before T` or `between S and T`, depending on how exactly the time is known.
+pub(crate) fn format_event_time(when: EventTime, format: impl Fn(Timestamp) -> String) -> String {
     if when.time.0 < 0 {
         return "unknown".to_owned();
     }
 
-    let time = short_time(when.time, reference_time);
+    let time = format(when.time);
     match when.after {
         _ if when.is_exact => time,
-        Some(after) => format!("between {} and {time}", short_time(after, reference_time)),
+        Some(after) => format!("between {} and {time}", format(after)),
         None => format!("before {time}"),
     }
 }

@@ -141,7 +141,7 @@ pub enum ConsequenceKind {
     ReplicasBelowMinIsr,
     /// They have a replica on a broker that is down.
     ReplicaDown,
-    /// Some of a rule's partitions, counted under a label that only people read.
+    /// Some of a rule's partitions, counted under a label that follows "3 partitions".
     Custom(&'static str),
 }
 
@@ -150,9 +150,9 @@ impl ConsequenceKind {
     pub fn label(self) -> &'static str {
         match self {
             Self::Offline => "offline",
-            Self::UnderMinIsr => "too few in sync",
-            Self::UnderReplicated => "out of sync",
-            Self::LeaderDown => "led by it",
+            Self::UnderMinIsr => "under min ISR",
+            Self::UnderReplicated => "under-replicated",
+            Self::LeaderDown => "leader is down",
             Self::ReplicasBelowMinIsr => "too few replicas",
             Self::ReplicaDown => "a replica is down",
             Self::Custom(label) => label,

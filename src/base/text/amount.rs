@@ -53,8 +53,22 @@ pub(crate) fn join_with_noun(noun: &str, items: &[impl fmt::Display]) -> String 
     format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, join_and(items))
 }
 
-/// A number of bytes: `1.4 MiB (1,467,392 bytes)`, with `{:#}` the short form `1.4 MiB`; below 1024
-/// just `331 B`.
+/// Like [`join_and`], but never cut. For instructions, which cannot be followed with "and 9 more".
+pub(crate) fn join_all(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
+    let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+    match items.as_slice() {
+        [] => String::new(),
+        [only] => only.clone(),
+        [others @ .., last] => format!("{} and {last}", others.join(", ")),
+    }
+}
+
+/// Like [`join_with_noun`], but never cut.
+pub(crate) fn join_all_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
+    format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, join_all(items))
+}
+
+/// A number of bytes: `1.4 MiB`, or below 1024 `331 B`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ByteSize(pub u64);
 
@@ -74,11 +88,7 @@ impl fmt::Display for ByteSize {
         let Some(unit) = unit else {
             return write!(f, "{bytes} B");
         };
-        write!(f, "{size:.1} {unit}")?;
-        if !f.alternate() {
-            write!(f, " ({} bytes)", Thousands(bytes))?;
-        }
-        Ok(())
+        write!(f, "{size:.1} {unit}")
     }
 }
 
@@ -139,9 +149,9 @@ pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
             ))
         }
         1024.. if key.ends_with("byte_rate") => {
-            Some(format!("{:#}/s", ByteSize(number.unsigned_abs())))
+            Some(format!("{}/s", ByteSize(number.unsigned_abs())))
         }
-        1024.. if is_size => Some(format!("{:#}", ByteSize(number.unsigned_abs()))),
+        1024.. if is_size => Some(ByteSize(number.unsigned_abs()).to_string()),
         _ => None,
     }
 }
@@ -176,22 +186,22 @@ mod tests {
         assert_eq!(join_and(1..=5), "1, 2, 3, 4 and 5");
         assert_eq!(join_and(1..=6), "1, 2, 3 and 3 more");
         assert_eq!(join_and(1..=1203), "1, 2, 3 and 1,200 more");
+        assert_eq!(join_all(1..=6), "1, 2, 3, 4, 5 and 6");
     }
 
     #[test]
-    fn sizes_have_both_forms() {
+    fn sizes_have_one_decimal() {
         for (n, text) in [
             (0, "0 B"),
             (1, "1 B"),
             (1023, "1023 B"),
-            (1024, "1.0 KiB (1,024 bytes)"),
-            (1_467_392, "1.4 MiB (1,467,392 bytes)"),
-            (1_048_575, "1.0 MiB (1,048,575 bytes)"),
-            (u64::MAX, "16.0 EiB (18,446,744,073,709,551,615 bytes)"),
+            (1024, "1.0 KiB"),
+            (1_467_392, "1.4 MiB"),
+            (1_048_575, "1.0 MiB"),
+            (u64::MAX, "16.0 EiB"),
         ] {
             assert_eq!(ByteSize(n).to_string(), text);
         }
-        assert_eq!(format!("{:#}", ByteSize(1_467_392)), "1.4 MiB");
     }
 
     #[test]

@@ -20,7 +20,8 @@ pub(crate) mod tree_path;
 mod width;
 
 pub(crate) use amount::{
-    ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_and, join_with_noun,
+    ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_all,
+    join_all_with_noun, join_and, join_with_noun,
 };
 pub(crate) use append::{Append, lookup_padded_digits};
 pub(crate) use encoded::{Base64, Hex};

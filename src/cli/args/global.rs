@@ -25,7 +25,7 @@ use std::sync::{Arc, Mutex};
 
 /// Options that every command takes.
 #[derive(Clone, Debug, Args)]
-#[command(next_help_heading = "Options of all commands")]
+#[command(next_help_heading = "Options for all commands")]
 pub(crate) struct GlobalArgs {
     /// Show passwords, SCRAM keys and other secrets instead of [redacted]
     #[arg(long, global = true)]

@@ -12,7 +12,7 @@ pub(crate) struct SelectionArgs {
     #[arg(long, value_name = "WHAT,...")]
     pub(crate) only: Vec<String>,
 
-    /// Leave these out; takes the same values as --only
+    /// Exclude these; takes the same values as --only
     #[arg(long, value_name = "WHAT,...")]
     pub(crate) ignore: Vec<String>,
 }

@@ -76,7 +76,7 @@ pub(crate) struct PreflightArgs {
     #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
     release: Option<Release>,
 
-    /// The ids in controller.quorum.voters; `none` when it is not set
+    /// The IDs in controller.quorum.voters; `none` when it is not set
     #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
     voters: Option<Voters>,
 

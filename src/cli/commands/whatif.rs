@@ -23,9 +23,9 @@ use itertools::Itertools as _;
 use serde::{Serialize, Serializer};
 use std::path::PathBuf;
 
-/// Show which brokers can be switched off, and the impact
+/// Show which brokers can be shut down, and the impact
 ///
-/// A PART is a node id, broker:ID, controller:ID, rack:NAME, directory:ID, or the path of a log
+/// A PART is a node ID, broker:ID, controller:ID, rack:NAME, directory:ID, or the path of a log
 /// directory, with a / in it. If several nodes have that path in log.dirs, write ID:PATH. The
 /// metadata has racks only for brokers, so list a rack's controllers too.
 ///
@@ -44,7 +44,7 @@ pub(crate) struct WhatifArgs {
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
-    /// What is switched off or lost [default: each broker and each rack in turn]
+    /// What is shut down or lost [default: each broker and each rack in turn]
     #[arg(value_name = "PART,...", value_parser = parse_components)]
     parts: Option<Components>,
 

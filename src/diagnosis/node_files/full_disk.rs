@@ -39,7 +39,7 @@ impl Usage {
 
     fn describe(&self) -> String {
         let replicas = counted(Thousands(self.replica_count), "replica", "replicas");
-        format!("{:#} in {replicas}", ByteSize(self.bytes))
+        format!("{} in {replicas}", ByteSize(self.bytes))
     }
 }
 
@@ -83,7 +83,7 @@ pub(super) fn explain_full_disk(
     let notable_bytes = volume.used_bytes / NOTABLE_FRACTION;
     let mut known_bytes = total.bytes.saturating_add(leftovers.bytes);
     for (bytes, name) in find_large_files(full, notable_bytes) {
-        let text = format!("The file {name} uses {:#}.", ByteSize(bytes));
+        let text = format!("The file {name} uses {}.", ByteSize(bytes));
         facts.push((format!("file {name}"), text));
         known_bytes = known_bytes.saturating_add(bytes);
     }
@@ -114,12 +114,12 @@ pub(super) fn explain_full_disk(
     let mut disks = node.log_dirs.iter();
     if disks.any(|disk| disk.metadata_dir.is_some() && disk.volume == full.volume) {
         let size = ByteSize(log_and_snapshots_size(&node.log));
-        facts.push(("the metadata".to_owned(), format!("The metadata uses {size:#}.")));
+        facts.push(("the metadata".to_owned(), format!("The metadata uses {size}.")));
         known_bytes = known_bytes.saturating_add(size.0);
     }
     let rest = ByteSize(volume.used_bytes.saturating_sub(known_bytes));
     if rest.0 > notable_bytes {
-        let text = format!("Other files on the volume use {rest:#}. To find them, run `du -x`.");
+        let text = format!("Other files on the volume use {rest}. To find them, run `du -x`.");
         facts.push(("the rest".to_owned(), text));
     }
 

@@ -5,7 +5,7 @@ use crate::base::problem::{
     Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect,
 };
 use crate::base::sort::sort_by_key;
-use crate::base::text::{join_and, to_sentence};
+use crate::base::text::to_sentence;
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
@@ -180,13 +180,8 @@ pub(crate) fn list_admin_changes(
     from: Offset,
     other: Option<&State>,
 ) -> Option<String> {
-    // The id of an ACL means nothing to a reader.
-    let all = admin_changes_since(node, from, other).into_iter().rev();
-    let (acls, mut objects): (Vec<_>, Vec<_>) = all.partition(|name| name.starts_with("acl:"));
-    if !acls.is_empty() {
-        objects.push(crate::base::text::counted(acls.len(), "ACL", "ACLs"));
-    }
-    (!objects.is_empty()).then(|| join_and(objects))
+    let objects = Vec::from_iter(admin_changes_since(node, from, other));
+    (!objects.is_empty()).then(|| crate::diagnosis::describe_objects(&objects))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.

@@ -96,5 +96,8 @@ fn each_list_has_as_many_partitions_as_were_counted() {
             }
         }
     }
-    assert!(kinds.contains("offline") && kinds.contains("stalled moves"), "{kinds:?}");
+    assert!(
+        kinds.contains("offline") && kinds.contains("with a stalled reassignment"),
+        "{kinds:?}"
+    );
 }

@@ -1,6 +1,6 @@
 //! What the nodes of a cluster are called in messages.
 
-use crate::base::text::{join_and, join_with_noun};
+use crate::base::text::{join_all, join_all_with_noun, join_and, join_with_noun};
 use crate::evidence::{Cluster, NodeIndex};
 use std::path::Path;
 
@@ -25,16 +25,30 @@ impl Cluster {
         self.names_with_noun("controller", nodes)
     }
 
-    fn names_with_noun(&self, noun: &str, nodes: &[NodeIndex]) -> String {
+    /// Like [`Self::node_names`], for instructions: the list is never cut.
+    pub(crate) fn all_node_names(&self, nodes: &[NodeIndex]) -> String {
+        match self.sorted_unique_ids(nodes) {
+            Some(ids) => join_all_with_noun("node", &ids),
+            None if self.nodes.len() == 1 => "this node".to_owned(),
+            None => join_all(nodes.iter().map(|&node| self.path_label(node))),
+        }
+    }
+
+    /// `None` if one of the nodes has no ID, or shares it with another copy.
+    fn sorted_unique_ids(&self, nodes: &[NodeIndex]) -> Option<Vec<i32>> {
         let unique_id = |&node: &NodeIndex| {
             let id = self.nodes[node].id()?;
-            (self.nodes.iter().filter(|other| other.id() == Some(id)).count() == 1).then_some(id)
+            let copies = self.nodes.iter().filter(|other| other.id() == Some(id));
+            (copies.count() == 1).then_some(id.0)
         };
-        match nodes.iter().map(unique_id).collect::<Option<Vec<_>>>() {
-            Some(mut ids) => {
-                ids.sort_unstable();
-                join_with_noun(noun, &ids)
-            }
+        let mut ids = nodes.iter().map(unique_id).collect::<Option<Vec<_>>>()?;
+        ids.sort_unstable();
+        Some(ids)
+    }
+
+    fn names_with_noun(&self, noun: &str, nodes: &[NodeIndex]) -> String {
+        match self.sorted_unique_ids(nodes) {
+            Some(ids) => join_with_noun(noun, &ids),
             None if self.nodes.len() == 1 => "this node".to_owned(),
             None => join_and(nodes.iter().map(|&node| self.path_label(node))),
         }

@@ -174,7 +174,7 @@ fn find_value_error(definition: &ConfigKey, value: &str, validator: &Validator) 
     // Java trims every character up to the space.
     let value = value.trim_matches(|c| c <= ' ');
     let integer = |bits: u8, parsed: Option<f64>| {
-        parsed.ok_or_else(|| format!("it must be a whole number of {bits} bits"))
+        parsed.ok_or_else(|| format!("it must be a {bits}-bit integer"))
     };
     let number = match definition.kind {
         Type::Short => integer(16, value.parse::<i16>().ok().map(f64::from)),

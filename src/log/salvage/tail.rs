@@ -167,18 +167,18 @@ fn truncated_batch_defect(
         }
         None => counted(rest.len(), "byte", "bytes"),
     };
-    let lost = match offsets {
-        Some((first, last)) if first == last => format!(", offset {first} is lost"),
-        Some((first, last)) => format!(", offsets {first}-{last} are lost"),
+    let place = match offsets {
+        Some((first, last)) if first == last => format!(" at offset {first}"),
+        Some((first, last)) => format!(" at offsets {first}-{last}"),
         None => String::new(),
     };
     let complete = match file.first_salvageable.first().map(|batch| batch.complete_record_count) {
         None => String::new(),
-        Some(1) => format!("; 1 record is intact ({applied})"),
-        Some(n) => format!("; {n} records are intact ({applied})"),
+        Some(1) => format!(", with 1 intact record ({applied})"),
+        Some(n) => format!(", with {n} intact records ({applied})"),
     };
-    let normal = if may_grow { "; normal for a running node" } else { "" };
-    let summary = format!("the last batch is incomplete ({present}){lost}{complete}{normal}");
+    let normal = if may_grow { ", which is normal on a running node" } else { "" };
+    let summary = format!("the last batch{place} is incomplete ({present}){complete}{normal}");
     let found = base
         .zip(epoch)
         .map(|(base, epoch)| format!("the start of a batch at offset {base}, epoch {epoch}"));

@@ -151,9 +151,6 @@ impl ValueSink for ValueWriter<'_> {
                 &mut *self.out
             }
             Value::Count(number) => out.add(&Thousands(*number).to_string()),
-            Value::Size(bytes) if format == ValueFormat::Cell => {
-                out.add(&format!("{:#}", ByteSize(*bytes)))
-            }
             Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
             // Quotas are doubles, but people set whole numbers.
             Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 && !is_machine_readable => {

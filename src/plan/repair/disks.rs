@@ -191,7 +191,7 @@ impl<'a> Disk<'a> {
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         };
         if dir.is_copy_without_segments {
-            let reason = "this copy lacks the segments of its partitions";
+            let reason = "the segments of its partitions are missing from this copy";
             return Err(refuse_unreadable(&dir.path, reason));
         }
         read_summaries(dir)?;

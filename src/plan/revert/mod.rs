@@ -70,7 +70,7 @@ named! {
     /// The phases of a restore, in execution order.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
     pub(crate) enum RevertPhase {
-        RestoreNodesByHand = "nodes to restore by hand",
+        RestoreNodesByHand = "nodes to restore manually",
         RaiseFeatures = "feature levels to raise",
         DeleteTopics = "topics to delete",
         CreateTopics = "topics and partitions to create",

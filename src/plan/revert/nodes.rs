@@ -64,7 +64,7 @@ impl RevertPlanner<'_> {
                 self.add_destructive(UnregisterNodes, AdminCommand::UnregisterBroker(NodeId(id)));
             }
             Action::Removed => {
-                self.add_note(RestoreNodesByHand, difference, "start it, and it registers itself")
+                self.add_note(RestoreNodesByHand, difference, "start it so that it registers")
             }
             _ => {
                 if difference.became_true("fenced") {
@@ -127,14 +127,14 @@ impl RevertPlanner<'_> {
                 }
             }
             Action::Removed => {
-                self.add_note(RestoreNodesByHand, difference, "start it, and it registers itself")
+                self.add_note(RestoreNodesByHand, difference, "start it so that it registers")
             }
             _ => {
                 if difference.became_true("decommissioned") {
                     self.add_note(
                         RestoreNodesByHand,
                         difference,
-                        "it was decommissioned: start it, and it registers itself",
+                        "it was decommissioned: start it so that it registers again",
                     );
                 } else if difference.field("decommissioned").is_some() {
                     let command =

@@ -46,7 +46,7 @@ impl RevertPlanner<'_> {
                 AdminCommand::AlterConfigs(ConfigChange::delete("users", Some(user), name)),
             );
         } else {
-            let message = "the password, of which the log has only a hash; set it again with \
+            let message = "the password (the log has only a hash); set it again with \
                  kafka-configs.sh";
             self.add_note(Unrestorable, difference, message);
         }

@@ -33,9 +33,9 @@ const CAPABILITY_BY_LEVEL: &[(&str, i16, &str)] = &[
     (ELR_VERSION, 1, "eligible leader replicas (KIP-966)"),
     ("group.version", 1, "the consumer group protocol of KIP-848"),
     ("share.version", 1, "share groups (KIP-932)"),
-    ("share.version", 2, "what 4.4 added to share groups"),
+    ("share.version", 2, "the share group changes in 4.4"),
     ("streams.version", 1, "streams groups (KIP-1071)"),
-    ("transaction.version", 1, "tagged fields in the records of transactions"),
+    ("transaction.version", 1, "tagged fields in transaction records"),
     ("transaction.version", 2, "the transaction protocol of KIP-890"),
 ];
 

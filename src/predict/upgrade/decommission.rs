@@ -81,7 +81,8 @@ impl Retirement {
                 "it is a static voter: upgrades would fail until it registers again".to_owned()
             }
             _ if voter == Some(true) => {
-                "it is a voter: a level that it cannot read could then be finalized".to_owned()
+                "it is a voter: Kafka could then finalize a level that it does not support"
+                    .to_owned()
             }
             Outcome::Decommissions => {
                 "a RegisterControllerRecord would mark it as decommissioned".to_owned()

@@ -1,6 +1,6 @@
 //! Brokers and controllers as a feature update sees them: by the ranges that they registered.
 
-use crate::base::text::{Thousands, join_with_noun};
+use crate::base::text::{Thousands, join_all_with_noun};
 use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
 use crate::kafka::features;
 use crate::kafka::levels::{self, METADATA_VERSION};
@@ -142,7 +142,7 @@ pub(crate) fn format_nodes(nodes: impl IntoIterator<Item = BlockingNode>) -> Str
     }
     let name = |role: &str, ids: Vec<i32>| match ids.len() {
         0 => None,
-        1..=7 => Some(join_with_noun(role, &ids)),
+        1..=7 => Some(join_all_with_noun(role, &ids)),
         many => Some(format!("{} {role}s", Thousands(many as u64))),
     };
     let all = [active, name("broker", brokers), name("controller", controllers)];

@@ -140,7 +140,7 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
         more => format!("and {} more have values", Thousands(more as u64)),
     };
     Some(format!(
-        "{} of topic {} {others} at which brokers of the newest 4.x do not start: `audit --only \
+        "{} of topic {} {others} that would prevent the latest 4.x brokers from starting: `audit --only \
          refused-topic-config` lists them",
         first.key, first.resource.name
     ))
@@ -196,7 +196,7 @@ fn candidate_levels_note(
     });
     let others: Vec<_> = others.collect();
     let message = format!(
-        "Kafka {} is not released, and its level may change: {}",
+        "Kafka {} is not released yet, so its level may change: {}",
         levels::NEXT_RELEASE,
         others.join(", ")
     );

@@ -154,10 +154,10 @@ fn parse_change(arg: &str, kind: UpgradeType) -> Result<FeatureChange, String> {
     let level = match value.parse() {
         Ok(level) => level,
         Err(_) if feature == METADATA_VERSION => parse_release(value)?.level,
-        Err(_) => return Err(format!("{arg}: a level is a number, as in group.version=1")),
+        Err(_) => return Err(format!("{arg}: the level must be a number, as in group.version=1")),
     };
     if feature.is_empty() {
-        return Err(format!("{arg}: no feature is named"));
+        return Err(format!("{arg}: the feature name is missing"));
     }
     Ok(FeatureChange { feature: feature.into(), level, kind })
 }

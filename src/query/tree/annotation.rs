@@ -228,7 +228,7 @@ impl Tree<'_> {
                 ),
             },
             ObjectData::EpochLeader(leader) => Annotation::plain(format!("node {}", leader.leader)),
-            ObjectData::File(file) => Annotation::plain(format!("{:#}", ByteSize(file.size))),
+            ObjectData::File(file) => Annotation::plain(ByteSize(file.size).to_string()),
             ObjectData::IgnoredFile(file) => Annotation::plain(format!("ignored: {}", file.reason)),
             ObjectData::SingleRecord(_) if matches!(object.id(), Id::Acl(_)) => {
                 let fields =

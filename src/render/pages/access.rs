@@ -1,6 +1,6 @@
 //! Who may do what, as `access`, the report and the browser show it.
 
-use crate::base::text::{HumanTime, Thousands, counted, join_and, to_sentence, truncate_end};
+use crate::base::text::{HumanTime, Thousands, counted, join_all, to_sentence, truncate_end};
 use crate::history::HistoryBounds;
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclResourceType};
@@ -277,6 +277,6 @@ fn cluster_permission_note(authorizer: &Authorizer, filter: &AccessFilter) -> Op
     Some(format!(
         "{} can also be done through the same right on the cluster, for every topic: see \
          `kraftlens access PATH cluster`.",
-        join_and(operations)
+        join_all(operations)
     ))
 }

@@ -194,7 +194,7 @@ impl Page {
         let Some((worst, cause)) =
             worst.and_then(|worst| Some((worst, worst.diagnosis.actionable_causes().next()?)))
         else {
-            self.line(format!("No problems found in any of these {count}."), Tone::Heading);
+            self.line(format!("No problems found in these {count}."), Tone::Heading);
             return;
         };
 

@@ -4,7 +4,7 @@ use super::info::bootstrap_metadata_version;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{ByteSize, HumanTime, Thousands, counted, join_and};
+use crate::base::text::{ByteSize, HumanTime, Thousands, counted, join_all, join_and};
 use crate::diagnosis::BackupStatus;
 use crate::evidence::Node;
 use crate::image::{
@@ -92,7 +92,7 @@ fn node_rows(node: &Node) -> Vec<Row> {
         };
         Row::new(
             "Snapshot",
-            format!("{}: {content}, {:#}", file_name(&file.path), ByteSize(file.size)),
+            format!("{}: {content}, {}", file_name(&file.path), ByteSize(file.size)),
         )
     }));
     let first = log.segments().iter().find_map(|file| log.file_batches(file).next());
@@ -101,7 +101,7 @@ fn node_rows(node: &Node) -> Vec<Row> {
         let size = ByteSize(log.segments().iter().map(|file| file.size).sum());
         let first = first.header.base_offset;
         let last = end.plus(-1);
-        rows.push(Row::new("Log", format!("offsets {first}-{last}, {size:#} in {segments}")));
+        rows.push(Row::new("Log", format!("offsets {first}-{last}, {size} in {segments}")));
         // A snapshot is made of committed records, and a single voter commits without waiting for
         // anyone.
         let from = log.first_applied_offset();
@@ -171,7 +171,7 @@ fn describe_oversized_batch(batch: &Batch<'_>) -> Option<String> {
     let last = header.last_offset();
     let size = ByteSize(header.length.into());
     Some(format!(
-        "batch at offsets {first}-{last}, byte {}: {size:#}, {records}; {limit}",
+        "batch at offsets {first}-{last}, byte {}: {size}, {records}; {limit}",
         batch.position()
     ))
 }
@@ -203,7 +203,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
     let mut rows = vec![Row::new("Quorum", kind)];
     let voter_ids = quorum.voter_ids();
     if quorum.voters().is_none() && !voter_ids.is_empty() {
-        rows.push(Row::new("Voters", join_and(&voter_ids)));
+        rows.push(Row::new("Voters", join_all(&voter_ids)));
     }
     let leader = quorum.leader_history().last();
     rows.extend(leader.map(|last| {
@@ -229,7 +229,7 @@ fn quorum_rows(image: &Image) -> Vec<Row> {
         let directory = reserved_directory_name(voter.directory_id)
             .map_or_else(|| voter.directory_id.to_string(), str::to_owned);
         let endpoints = voter.endpoints.iter().map(|e| format!("{} {}:{}", e.name, e.host, e.port));
-        format!("{}  {directory}  {}", voter.id, join_and(endpoints))
+        format!("{}  {directory}  {}", voter.id, join_all(endpoints))
     };
     let note =
         |voter: &Voter| if controllers.contains_key(&voter.id.0) { "" } else { ", not registered" };
@@ -417,7 +417,7 @@ fn record_type_table(state: &State) -> Vec<Vec<String>> {
         sorted_by_key(types, |(_, [snapshot, log])| std::cmp::Reverse(snapshot.bytes + log.bytes));
     let row = |(name, tallies): (String, [TypeTally; 2])| {
         let cells = |tally: TypeTally| {
-            [Thousands(tally.records).to_string(), format!("{:#}", ByteSize(tally.bytes))]
+            [Thousands(tally.records).to_string(), ByteSize(tally.bytes).to_string()]
         };
         let share = (tallies[1].records > 0)
             .then(|| format!("{:.1}%", 100.0 * tallies[1].bytes as f64 / total as f64));

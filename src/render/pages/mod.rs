@@ -6,7 +6,7 @@ pub(crate) mod cluster_names;
 pub(crate) mod details;
 pub(crate) mod info;
 pub(crate) mod info_verbose;
-mod node_start;
+pub(super) mod node_start;
 pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;

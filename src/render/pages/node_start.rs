@@ -6,7 +6,7 @@ use crate::predict::{ConditionStatus, Outcome, StartCondition};
 use crate::render::Row;
 use itertools::Itertools as _;
 
-/// What Kafka does with a node's files. If it simply loads them, also what that assumes.
+/// What Kafka would do with a node's files on startup.
 pub(super) fn start_rows(cluster: &Cluster, outcome: &Outcome, index: NodeIndex) -> Vec<Row> {
     let mishaps = describe_mishaps(outcome, index);
     if !mishaps.is_empty() {
@@ -20,16 +20,19 @@ pub(super) fn start_rows(cluster: &Cluster, outcome: &Outcome, index: NodeIndex)
         return vec![Row::new("Startup", "Kafka would load what is left of the metadata.")];
     }
 
-    let start = &outcome.nodes[index];
-    let unseen = StartCondition::ALL
-        .into_iter()
-        .filter(|&condition| start.status(condition) == ConditionStatus::NotSeen);
-    let assumed = unseen.map(StartCondition::label).join(", ");
-    let mut rows = vec![Row::new("Startup", "Kafka would load all records.")];
-    if !assumed.is_empty() {
-        rows.push(Row::new("Not checked", assumed));
+    vec![Row::new("Startup", "Kafka would load all records.")]
+}
+
+/// What a successful startup also depends on, but the files of some node cannot show. Leaves out
+/// the files themselves, which the diagnosis already lists if they are missing.
+pub(crate) fn unchecked_start_conditions(outcome: &Outcome) -> Vec<String> {
+    let mut labels = Vec::new();
+    for condition in [StartCondition::SpaceAndRights, StartCondition::Release] {
+        if outcome.nodes.iter().any(|start| start.status(condition) == ConditionStatus::NotSeen) {
+            labels.push(condition.label().to_owned());
+        }
     }
-    rows
+    labels
 }
 
 /// Each is a sentence.
@@ -38,6 +41,12 @@ fn describe_mishaps(outcome: &Outcome, index: NodeIndex) -> Vec<String> {
     let events = start.metadata.events.iter();
     let mut texts: Vec<String> = events.map(|event| event.description.clone()).dedup().collect();
     texts.extend(start.release_caveat.clone());
+    // The row's label already says so.
+    for text in &mut texts {
+        if let Some(rest) = text.strip_prefix("On startup, ") {
+            *text = rest.to_owned();
+        }
+    }
 
     let obstacles = start.obstacles.iter();
     let others = obstacles.filter(|obstacle| obstacle.condition != StartCondition::MetadataLog);

@@ -1,6 +1,8 @@
 //! The pages of `recover` and `apply`.
 
-use crate::base::text::{HumanTime, Thousands, counted, join_and, sentence_to_clause, shell_quote};
+use crate::base::text::{
+    HumanTime, Thousands, counted, join_all, join_and, sentence_to_clause, shell_quote,
+};
 use crate::query::tree::metadata_version_name;
 use crate::recover::{
     DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan, SimplerRepair,
@@ -67,7 +69,7 @@ fn summarize_note(note: &Note, recovery: &Recovery) -> Option<(String, String)> 
             ))
         }
         (NoteCode::RetentionOff, items) => {
-            let topics = join_and(items.iter().filter_map(|it| it.subject.strip_prefix("topic:")));
+            let topics = join_all(items.iter().filter_map(|it| it.subject.strip_prefix("topic:")));
             Some((format!("the plan disables retention for {topics}"), note.detail.to_owned()))
         }
         _ => None,
@@ -120,7 +122,7 @@ fn next_step_rows(Recovery { plan, source, .. }: &Recovery, path: &str, verbose:
         rows.push(Row::prose("3.", format!("Start node {node}, then restart the clients.")));
     } else {
         let command = format!("kraftlens apply {path} --node ID LOG_DIR...");
-        let text = format!("on nodes {}, without starting any yet, run", join_and(node_ids(plan)));
+        let text = format!("on nodes {}, without starting any yet, run", join_all(node_ids(plan)));
         rows.extend(Row::instruction("2.", &text, vec![command]));
         rows.push(Row::prose("3.", "Start all nodes together, then restart the clients."));
     }
@@ -334,7 +336,7 @@ pub(crate) fn apply_result_page(plan: &RecoveryPlan, node: i32, is_undo: bool) -
         page.line(format!("Applied plan {} to node {node}.", plan.id()), Tone::Heading);
         let nodes = node_ids(plan);
         if nodes.len() > 1 {
-            let nodes = join_and(&nodes);
+            let nodes = join_all(&nodes);
             page.line(
                 format!("Do not start any node until this plan has been applied to nodes {nodes}."),
                 None,

@@ -77,7 +77,7 @@ impl Page {
             let size =
                 ByteSize(crate::evidence::snapshots_and_epochs::log_and_snapshots_size(&node.log));
 
-            let checked = format!("{} ({size:#})", counted(files, "file", "files"));
+            let checked = format!("{} ({size})", counted(files, "file", "files"));
             let mut rows = vec![Row::new("Checked", checked)];
             rows.extend(super::node_start::start_rows(cluster, &diagnosis.outcome, index));
             for (dir, classifications) in

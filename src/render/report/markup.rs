@@ -1,7 +1,7 @@
 //! Pages, rows and tables as HTML.
 
 use crate::base::problem::Severity;
-use crate::base::text::{BareTime, Thousands, capitalize, escape_keeping_shell_quotes};
+use crate::base::text::{HumanTime, Thousands, capitalize, escape_keeping_shell_quotes};
 use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
 use crate::record::schema::snake_case;
 use crate::render::{Block, Page, Row, Tone};
@@ -102,12 +102,12 @@ pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
     let row = |cells: &Vec<(&str, Value)>| {
         let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));
         html! { tr { @for (_, value) in shown { @match value {
-            Value::Time(time) if time.0 >= 0 => td.time { (BareTime(*time)) },
+            Value::Time(time) if time.0 >= 0 => td.time { (HumanTime(*time)) },
             Value::TimeAtOrBefore(time, Some(after)) if time.0 >= 0 => td {
-                "between " (BareTime(*after)) " and " (BareTime(*time))
+                "between " (HumanTime(*after)) " and " (HumanTime(*time))
             },
             Value::TimeAtOrBefore(time, None) if time.0 >= 0 => td.time {
-                "before " (BareTime(*time))
+                "before " (HumanTime(*time))
             },
             _ if value.is_empty() => td { "–" },
             _ => td { (value.format(ValueFormat::Inline)) },

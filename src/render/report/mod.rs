@@ -12,7 +12,9 @@ use super::pages::info::cluster_summary_rows;
 use super::{Page, Row, loss_on_start_rows, step_rows};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
-use crate::base::text::{BareTime, Thousands, capitalize, counted, escape, to_sentence, zone_name};
+use crate::base::text::{
+    HumanTime, Thousands, capitalize, counted, escape, to_sentence, zone_name,
+};
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds};
@@ -234,7 +236,7 @@ impl ClusterReport<'_> {
                 h1 { (text_to_html(&self.title())) }
                 p.intro {
                     @if end.time.0 > 0 {
-                        "State on " (BareTime(end.time)) ", up to offset " (end.offset) ". "
+                        "State as of " (HumanTime(end.time)) ", up to offset " (end.offset) ". "
                     }
                     "All times are in " (zone_name(end.time)) "."
                 }
@@ -340,7 +342,7 @@ impl ClusterReport<'_> {
             [..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
-                td.time { (BareTime(point.time)) }
+                td.time { (HumanTime(point.time)) }
                 td.number { (point.offset) }
                 td.what { (text_to_html(&capitalize(summary))) }
                 @if head.len() > 3 {
@@ -412,7 +414,7 @@ fn event_table(history: &ClusterHistory, from_offset: Option<Offset>) -> Markup 
     let events: Vec<_> = history.events.iter().filter(is_listed).collect();
     let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {
         html! { tr.(markup::severity_class(event.severity())) {
-            td.time { (BareTime(event.start.time)) } td.number { (event.start.offset) }
+            td.time { (HumanTime(event.start.time)) } td.number { (event.start.offset) }
             td.what { (text_to_html(&capitalize(&event.summary()))) }
         } }
     });

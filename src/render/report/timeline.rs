@@ -4,7 +4,9 @@ use super::is_access_change;
 use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::{sort_by_key, sorted_by_key};
-use crate::base::text::{BareTime, DAY_MS, capitalize, escape, named, wall_clock, zone_offset_ms};
+use crate::base::text::{
+    BareTime, DAY_MS, HumanTime, capitalize, escape, named, wall_clock, zone_offset_ms,
+};
 use crate::history::{BrokerPhase, ClusterHistory, Elapsed, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
@@ -202,8 +204,8 @@ impl Timeline {
             lanes.values().flatten().any(|span| span.severity == *severity)
         };
         let Self { from_ms, to_ms, .. } = *self;
-        let from = BareTime(Timestamp(from_ms));
-        let to = BareTime(Timestamp(to_ms));
+        let from = HumanTime(Timestamp(from_ms));
+        let to = HumanTime(Timestamp(to_ms));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
             div.wide { (Picture { from_ms, to_ms, width: WIDE }.draw(&lanes)) }
@@ -234,7 +236,7 @@ impl Timeline {
             html! { tr.(span.severity.name()) {
                 td.time {
                     @if span.interval.began_before_log { "before " }
-                    (BareTime(span.interval.start.time))
+                    (HumanTime(span.interval.start.time))
                 }
                 td.number { (span.interval.start.offset) }
                 td.what {
@@ -381,7 +383,7 @@ impl Picture {
                 rect.(span.severity.name()) x=(bar.left) y=(top + margin)
                     width=(width) height=(height - 2 * margin) {
                     title {
-                        (BareTime(span.interval.start.time)) " " (escape(&span.title))
+                        (HumanTime(span.interval.start.time)) " " (escape(&span.title))
                         @if span.severity != BarSeverity::AccessChange {
                             " (" (span.duration_text()) ")"
                         }

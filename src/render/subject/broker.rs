@@ -225,9 +225,9 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut rows = address_rows(object);
         let fields = [
             ("Rack", "rack"),
-            ("release", "release"),
+            ("Release", "release"),
             ("Directories", "logDirs"),
-            ("cordoned", "cordonedLogDirs"),
+            ("Cordoned", "cordonedLogDirs"),
         ];
         rows.extend(field_rows(object, &fields));
 

@@ -13,7 +13,6 @@ use crate::model::nodes::EventTime;
 use crate::model::{Kind, Object, Selector};
 use crate::query::tree::Secrets;
 use crate::render::lanes::{Lane, LaneState, Lanes};
-use crate::render::time_axis::short_time;
 use crate::render::{Link, Page, Row, Tone};
 
 const MAX_EVENTS: usize = 50;
@@ -106,7 +105,7 @@ impl<'a> PageBuilder<'_, 'a> {
             }
 
             let count = Thousands(run.iter().map(|event| event.effects.leader_changes).sum());
-            let end = short_time(run[run.len() - 1].end.time, Some(self.image().provenance().time));
+            let end = self.timestamp(run[run.len() - 1].end.time);
             let text = format!("{count} planned leader changes, until {end}");
             rows.push(Row { text, ..self.event_row(&run[0]) });
         }
@@ -119,7 +118,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
     fn event_row(&self, event: &ClusterEvent) -> Row {
         let text = event.summary();
-        Row::new(short_time(event.start.time, Some(self.image().provenance().time)), text)
+        Row::new(self.timestamp(event.start.time), text)
             .with_tone(event.severity().and_then(Tone::from_severity))
             .with_link(Link::Event(event.start.offset))
     }

@@ -14,8 +14,9 @@ mod user;
 pub(crate) use broker::{LeaderBalance, simulate_stop};
 pub(crate) use name::Subject;
 
-use super::time_axis::short_event_time;
+use super::time_axis::{format_event_time, short_time};
 use super::{Link, Page, Row, Tone, stopped_cluster_note};
+use crate::base::ids::Timestamp;
 use crate::base::text::HumanTime;
 use crate::base::text::to_sentence;
 use crate::history::{BrokerChange, ClusterEventKind};
@@ -38,6 +39,8 @@ pub(crate) struct PageOptions<'a> {
     /// Whether it has what costs a pass for each page: its events and its lanes.
     pub(crate) has_slow_sections: bool,
     pub(crate) lists_all_rows: bool,
+    /// The date is shown above the page, as in the browser, so times may leave it out.
+    pub(crate) has_date_heading: bool,
     /// With these, the page of a broker says what stopping it would do.
     pub(crate) premises: Option<&'a Premises>,
 }
@@ -157,16 +160,29 @@ impl<'a> PageBuilder<'_, 'a> {
         if self.options.lists_all_rows { usize::MAX } else { MAX_ROWS }
     }
 
-    /// `10:52:40` or `before 09:00:00`, with as much of the date as differs from that of the state.
+    /// A full time, or under a date heading only as much of the date as differs from it.
+    fn timestamp(&self, time: Timestamp) -> String {
+        if self.options.has_date_heading {
+            short_time(time, Some(self.image().provenance().time))
+        } else {
+            HumanTime(time).to_string()
+        }
+    }
+
+    /// `10:52:40` or `before 09:00:00`, in the form of [`Self::timestamp`].
     fn time(&self, time: EventTime) -> String {
-        short_event_time(time, Some(self.image().provenance().time))
+        format_event_time(time, |time| self.timestamp(time))
     }
 
     /// ` since 10:52:40`, or nothing if the time is unknown.
     fn since(&self, time: Option<EventTime>) -> String {
         match time {
-            Some(time) if time.time.0 >= 0 => format!(" since {}", self.time(time)),
-            _ => String::new(),
+            Some(time) if time.time.0 < 0 => String::new(),
+            Some(time) if !time.is_exact && time.after.is_none() => {
+                format!(" since at least {}", self.timestamp(time.time))
+            }
+            Some(time) => format!(" since {}", self.time(time)),
+            None => String::new(),
         }
     }
 

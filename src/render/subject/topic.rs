@@ -30,7 +30,7 @@ impl<'a> PageBuilder<'_, 'a> {
         if let Some(lifetime) = self.derived.lifetime(&object) {
             facts.push(format!("created {}", self.time(lifetime.created)));
         }
-        facts.push(format!("id {}", topic.id()));
+        facts.push(format!("ID {}", topic.id()));
         page.line(facts.join(", "), None);
 
         page.section("Effective configs", self.topic_configs(topic).into());

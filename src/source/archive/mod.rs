@@ -273,7 +273,7 @@ impl Archive {
             return Ok(());
         }
         Err(io::Error::other(format!(
-            "it unpacks to more than {:#}, which is suspicious for its size; if you trust it, \
+            "it unpacks to more than {}, which is suspicious for its size; if you trust it, \
              raise the limit with --max-unpacked SIZE",
             ByteSize(self.max_unpacked_bytes)
         )))

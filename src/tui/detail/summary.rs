@@ -39,6 +39,7 @@ pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Cont
                 secrets: ctx.secrets,
                 has_slow_sections: false,
                 lists_all_rows: false,
+                has_date_heading: true,
                 premises: None,
             };
             subject_page(subject, &derived, options, &()).unwrap_or_default()

@@ -95,7 +95,7 @@ pub(super) fn steps<'a>(cluster: &'a Value, kind: &str) -> Vec<&'a Value> {
     items(&cluster["plan"]["steps"]).iter().filter(|step| step["action"]["kind"] == kind).collect()
 }
 
-/// The ids of the nodes that each start step of a plan names.
+/// The IDs of the nodes that each start step of a plan names.
 pub(super) fn start_order(cluster: &Value) -> Vec<Vec<i64>> {
     let id = |index: &Value| {
         cluster["nodes"][index.as_u64().unwrap() as usize]["nodeId"].as_i64().unwrap()

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::fs;
 
-/// The id of the message for the fault that was put in, and Kafka's output.
+/// The ID of the message for the fault that was put in, and Kafka's output.
 fn recordings() -> Vec<(String, String)> {
     let mut all = Vec::new();
     for group in ["settings", "disks", "requests", "cluster"] {

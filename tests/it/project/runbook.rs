@@ -20,7 +20,7 @@ fn commands_report_their_codes() {
         let ran = kraftlens(command.split_whitespace());
         assert!(!ran.out.is_empty(), "{line}: {}", ran.err);
         for code in codes.split_whitespace() {
-            assert!(ran.out.lines().any(|row| row.ends_with(code)), "{line}\n{}", ran.out);
+            assert!(ran.out.contains(&format!("[{code}]:")), "{line}\n{}", ran.out);
         }
     }
 }

@@ -215,7 +215,7 @@ impl Session {
         self.child.process_id().unwrap()
     }
 
-    /// The id of the terminal's foreground job, for programs started from a shell.
+    /// The ID of the terminal's foreground job, for programs started from a shell.
     pub(super) fn foreground_pid(&self) -> u32 {
         let leader = self.master.process_group_leader().unwrap();
         leader.try_into().unwrap()

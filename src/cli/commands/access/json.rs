@@ -78,7 +78,7 @@ struct RightRow<'a> {
         schemars(extend("enum" = ["acl", "super-user", "no-acl-found", "no-authorizer"]))
     )]
     through: &'static str,
-    /// The id of the ACL.
+    /// The ID of the ACL.
     acl: Option<String>,
     /// Null if the log does not show it.
     since: Option<Timestamp>,

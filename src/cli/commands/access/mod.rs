@@ -25,10 +25,10 @@ use clap::{Args, ValueEnum};
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-/// Show who may do what, through which ACL, and since when
+/// Show who can do what, which ACL grants it, and since when
 ///
 /// Decides as Kafka's StandardAuthorizer does, and says which of its settings had to be assumed.
-/// With --from or --to, lists everybody who had access at any time in that period.
+/// With --from or --to, lists everyone who had access at any time in that period.
 ///
 /// With --operation, exits with 0 if it is allowed, 1 if it is not, and 2 if that is not certain.
 #[derive(Debug, Args)]

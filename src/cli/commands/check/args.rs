@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Debug, Default, Args)]
 pub(super) struct CheckArgs {
-    /// Directories, files or archives, or - for stdin; several are judged together
+    /// Directories, files or archives, or - for stdin; several are checked together
     #[arg(default_value = ".", hide_default_value = true, value_name = "PATH")]
     pub(super) paths: Vec<PathBuf>,
 
@@ -96,10 +96,10 @@ impl InfoArgs {
     }
 }
 
-/// Check whether these files will start, and which copy to keep
+/// Check whether a node would start, and which copy to keep
 ///
 /// Reads every byte of the metadata, and compares the partition directories with it: who owns them,
-/// which replicas are missing or stray, and what Kafka will do at startup. For a broker, give all
+/// which replicas are missing or stray, and what Kafka will do at startup. For a broker, pass all
 /// its log directories. This is the part of `audit` that is about files.
 ///
 /// With several nodes or backups, it also says whether their logs agree, and which one to keep.
@@ -120,7 +120,7 @@ pub(crate) struct VerifyArgs {
     pub(crate) max_age: MaxAgeArg,
 }
 
-/// Show what is wrong, causes first, and what to do
+/// Show what is wrong, why, and how to fix it
 ///
 /// If the cluster was shut down, its state before the shutdown is checked. -v adds the evidence for
 /// each problem, and info-level notes. `kraftlens explain CODE` describes a problem in detail.
@@ -138,7 +138,7 @@ pub(crate) struct AuditArgs {
     #[command(flatten)]
     pub(crate) max_age: MaxAgeArg,
 
-    /// Find the cause of the error in this log or message of Kafka; - for stdin
+    /// Find the cause of the error in this Kafka log or message; - for stdin
     #[arg(long, value_name = "FILE")]
     server_log: Option<PathBuf>,
 
@@ -166,7 +166,7 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
     release: Option<Release>,
 
-    /// The ids in controller.quorum.voters; `none` when it is not set
+    /// The IDs in controller.quorum.voters; `none` when it is not set
     #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
     voters: Option<Voters>,
 

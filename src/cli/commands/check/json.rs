@@ -115,7 +115,7 @@ struct NodeEntry<'a> {
     /// The path of its server.properties.
     config: Option<String>,
     log_dirs: Vec<LogDirEntry<'a>>,
-    /// The directory ids that it registered as a broker, each with what the files show of it.
+    /// The directory IDs that it registered as a broker, each with what the files show of it.
     registered_dirs: &'a [(Uuid, Presence)],
     run_state: RunState,
     /// If it runs: the age of its last record in milliseconds, when it was read or bundled.
@@ -259,7 +259,7 @@ pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
 #[derive(Serialize)]
 struct ProblemRow<'a> {
     cluster: Option<&'a str>,
-    /// The ids of the nodes on which it was found.
+    /// The IDs of the nodes on which it was found.
     nodes: Vec<NodeId>,
     /// The code of the problem that this one is a symptom of.
     cause: Option<&'static str>,

@@ -260,8 +260,11 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         more.push(counted(notes.len(), "more note", "more notes"));
     }
 
-    let mut left_out =
-        Vec::from_iter(render::describe_not_checked(&assessment.diagnosis.not_checked));
+    let mut not_checked = assessment.diagnosis.not_checked.clone();
+    if report.request.command == CheckCommand::Verify {
+        not_checked.extend(render::unchecked_start_conditions(&assessment.diagnosis.outcome));
+    }
+    let mut left_out = Vec::from_iter(render::describe_not_checked(&not_checked));
     if !more.is_empty() && !report.request.check_args.verbose {
         left_out.push(format!("Use -v to see {}.", more.join(" and ")));
     }

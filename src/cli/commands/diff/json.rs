@@ -17,7 +17,7 @@ use std::io::{self, Write};
 pub(super) struct DocumentHeader<'a> {
     before: CopyIdentity,
     after: CopyIdentity,
-    /// The states are from different clusters, so ids, epochs and addresses are ignored.
+    /// The states are from different clusters, so IDs, epochs and addresses are ignored.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     by_name: bool,
     /// A state is from a masked bundle, so secrets were not compared.
@@ -85,7 +85,7 @@ pub(super) struct Change<'a> {
     path: String,
     #[cfg_attr(test, schemars(extend("enum" = diff::Action::ALL.map(diff::Action::name))))]
     action: &'static str,
-    /// Its path in the first state, if its id was different.
+    /// Its path in the first state, if its ID was different.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_path: Option<String>,
     fields: Vec<ChangedField<'a>>,

@@ -35,7 +35,7 @@ use std::sync::atomic::Ordering;
 /// ACLs, SCRAM users and feature levels. It does not change when brokers restart or leaders move,
 /// but brokers create the topics `__*`.
 #[derive(Debug, Args)]
-#[command(mut_arg("ignore", |arg| arg.help("Leave out what --only would select, or a risk code")))]
+#[command(mut_arg("ignore", |arg| arg.help("Exclude what --only would select, or a risk code")))]
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
@@ -77,11 +77,11 @@ pub(crate) struct DiffArgs {
     #[arg(long, short, action = ArgAction::Count)]
     verbose: u8,
 
-    /// Also compare epochs, ids and other volatile fields
+    /// Also compare epochs, IDs and other volatile fields
     #[arg(long)]
     exact: bool,
 
-    /// Two clusters: ignore ids, addresses and placement
+    /// Two clusters: ignore IDs, addresses and placement
     #[arg(long, conflicts_with = "exact")]
     by_name: bool,
 

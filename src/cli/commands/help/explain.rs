@@ -17,12 +17,12 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
-/// Explain a problem code, or an error message of Kafka
+/// Explain a problem code or a Kafka error message
 ///
 /// `audit` and `verify` print a code next to each problem. Without an argument, all codes are
 /// listed.
 ///
-/// Given an error of Kafka or its tools, or a server log, it finds the first failure and its
+/// Given an error from Kafka or its tools, or a server log, it finds the first failure and its
 /// innermost cause, and lists what that can mean. The prefixes of Docker, Kubernetes and journald
 /// can stay. The status is 2 if the failure is not known. `kraftlens audit --server-log` looks for
 /// the cause in the files.
@@ -34,7 +34,7 @@ Examples:
   kraftlens explain server.log
   kubectl logs --previous kafka-0 | kraftlens explain -")]
 pub(crate) struct ExplainArgs {
-    /// A problem code, a message of Kafka, a server log, or - for stdin
+    /// A problem code, a Kafka error message, a server log, or - for stdin
     #[arg(value_name = "CODE|TEXT|FILE")]
     subject: Vec<String>,
 

@@ -76,7 +76,7 @@ results. A closed pipe (| head) does not change the status of a check. It gives
 /// Examples come before the options.
 const COMMAND_HELP_TEMPLATE: &str =
     "{about-with-newline}\n{usage-heading} {usage}{after-help}\n\n{all-args}\n
-Options of all commands: kraftlens help options\n";
+Options for all commands: kraftlens help options\n";
 
 pub(crate) fn run(args: &HelpArgs, console: &mut Console<'_>) -> CommandResult {
     let page = match args.topic.as_deref() {

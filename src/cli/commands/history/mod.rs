@@ -52,7 +52,7 @@ pub(crate) struct HistoryArgs {
     #[arg(long, conflicts_with = "follow")]
     intervals: bool,
 
-    /// Unfold restarts and groups; with OBJECT, show every field and record
+    /// Expand restarts and groups; with OBJECT, show every field and record
     #[arg(short, long)]
     verbose: bool,
 

@@ -101,7 +101,7 @@ pub(crate) struct EventRow<'a> {
     after: Option<&'a Value>,
     /// Identifies the row within this output.
     id: usize,
-    /// The id of the event that this one is a part of. The counts of a restart include those of its
+    /// The ID of the event that this one is a part of. The counts of a restart include those of its
     /// parts.
     parent: Option<usize>,
 }
@@ -218,7 +218,7 @@ pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
 pub(crate) struct IntervalRow {
     /// docs/json.md lists the values.
     interval: &'static str,
-    /// The id of the broker or of the leader.
+    /// The ID of the broker or of the leader.
     node: Option<i32>,
     /// How many partitions went offline or refused writes, or were out of sync at most.
     partitions: Option<u64>,

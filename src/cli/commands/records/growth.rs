@@ -166,7 +166,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     let days = summary.active_ms as f64 / 86_400_000.0;
     let rate = Thousands((summary.records.saturating_sub(1) as f64 / days) as u64);
     let headline = match summary.bytes_per_day {
-        Some(bytes) => format!("The log grows by {:#} a day, or {rate} records.", ByteSize(bytes)),
+        Some(bytes) => format!("The log grows by {} a day, or {rate} records.", ByteSize(bytes)),
         None => {
             "The log covers less than a minute, too little to estimate daily growth.".to_owned()
         }
@@ -175,7 +175,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     let records = counted(Thousands(summary.records), "record", "records");
     let batches = counted(Thousands(summary.batches), "batch", "batches");
     let size = format!(
-        "{:#}: {records} in {batches}, offsets {}-{}",
+        "{}: {records} in {batches}, offsets {}-{}",
         ByteSize(summary.bytes),
         span.first,
         span.last
@@ -189,7 +189,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
         let share = 100.0 * no_ops.records as f64 / summary.records as f64;
         let size = ByteSize(no_ops.bytes);
         let text = format!(
-            "{share:.1}% of the records are NoOp ({size:#}): an active controller writes two a \
+            "{share:.1}% of the records are NoOp ({size}): an active controller writes two a \
              second"
         );
         rows.push(Row::new("Idle", text));
@@ -209,12 +209,7 @@ fn page(log: &Log, activity: &LogActivity, summary: &GrowthSummary<'_>) -> Page 
     }));
     rows.extend(last_rows("Snapshots", summary.snapshots, |s| {
         let time = s.time.map(|time| format!(", {}", HumanTime(time)));
-        format!(
-            "{:#} up to offset {}{}",
-            ByteSize(s.bytes),
-            s.end.plus(-1),
-            time.unwrap_or_default()
-        )
+        format!("{} up to offset {}{}", ByteSize(s.bytes), s.end.plus(-1), time.unwrap_or_default())
     }));
     rows.extend(summary.flapping.iter().flat_map(flapping_rows));
     page.paragraph(rows);
@@ -278,7 +273,7 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
         );
         let bar =
             "█".repeat(changes) + &"░".repeat(scale_to_level(bytes, max, BAR_WIDTH) - changes);
-        let size = format!("{:#}", ByteSize(bytes));
+        let size = ByteSize(bytes).to_string();
         vec![
             HumanTime(bucket.start).to_string(),
             Thousands(bucket.total().records).to_string(),
@@ -303,7 +298,7 @@ fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
             vec![
                 name,
                 Thousands(tally.records).to_string(),
-                format!("{:#}", ByteSize(tally.bytes)),
+                ByteSize(tally.bytes).to_string(),
                 share,
                 chart,
             ]

@@ -12,7 +12,7 @@ use clap::Args;
 use std::io::{IsTerminal as _, Read as _};
 use std::path::{Path, PathBuf};
 
-/// Carry out a recovery plan on one stopped node
+/// Run a recovery plan on one stopped node
 ///
 /// This is the only command that changes Kafka's files. It refuses if Kafka is running, or if the
 /// directories have changed since the plan was made. It deletes nothing: old files move to a
@@ -44,7 +44,7 @@ pub(crate) struct ApplyArgs {
     #[arg(long)]
     undo: bool,
 
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
 }

@@ -64,7 +64,7 @@ pub(crate) struct RecoverArgs {
     #[arg(long, value_name = "VERSION")]
     release: Option<String>,
 
-    /// Keep the retention of outdated metadata
+    /// Do not disable retention, even if the metadata is outdated
     #[arg(long)]
     keep_retention: bool,
 

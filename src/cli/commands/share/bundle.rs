@@ -20,10 +20,10 @@ use std::path::{Path, PathBuf};
 /// How many warnings are printed.
 const MAX_SHOWN_WARNINGS: usize = 5;
 
-/// Pack the evidence of some nodes into one small file
+/// Pack the metadata of one or more nodes into a small file
 ///
 /// The bundle is a tar.gz with the metadata, the identity and offset files, server.properties, and
-/// a summary of each partition directory. It contains no messages of topics. Every command reads
+/// a summary of each partition directory. It contains no topic messages. Every command reads
 /// it, and `verify` checks it against its manifest. The nodes may be running, and their volumes may
 /// be read-only.
 ///
@@ -159,7 +159,7 @@ fn summary_lines(
     );
     let size = if args.out == Path::new(STDIN) { None } else { Storage::Disk.size(&args.out) };
     let target = size.map_or_else(String::new, |size| {
-        format!(" into {} ({:#})", args.out.display(), ByteSize(size))
+        format!(" into {} ({})", args.out.display(), ByteSize(size))
     });
     let secrets = if reveal {
         "It contains all passwords and SCRAM keys. Protect it as you would the node."

@@ -20,7 +20,7 @@ use rustyline::completion::Pair;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-/// Run a command of kafka-metadata-shell, or open its prompt
+/// Run a kafka-metadata-shell command, or open its prompt
 ///
 /// Paths, wildcards and layout work as in Kafka's shell. At the prompt the other commands of
 /// kraftlens work as well, without their PATH: `help` lists them.

@@ -21,7 +21,7 @@ use std::ops::Deref;
 /// For more objects than this, the log is not replayed for each.
 const MAX_COMPLETE_PAGES: usize = 5;
 
-/// Show the page of a topic, broker or user, or any other object
+/// Show the details of a topic, broker, user or other object
 ///
 /// A topic or broker that was deleted is shown as it last was. JSON has the fields of what exists.
 ///
@@ -123,6 +123,7 @@ fn show_text<'a>(
         secrets: if tree.reveals_secrets() { Secrets::Revealed } else { Secrets::Masked },
         has_slow_sections: true,
         lists_all_rows: args.verbose,
+        has_date_heading: false,
         premises: None,
     };
     let premises = LazyCell::new(|| {

@@ -110,7 +110,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     add_fixes(context, &ids, offline, violations);
     if let Some(first) = stalled.first() {
-        let kind = ConsequenceKind::Custom("stalled moves");
+        let kind = ConsequenceKind::Custom("with a stalled reassignment");
         violations.add_consequence(kind, stalled.len() as u64, Some(first.partition_name.clone()));
         // A cancel covers all partitions of a file, so one that is refused matters most.
         violations
@@ -200,9 +200,9 @@ fn add_fixes(
             _ => "the recovering partitions".to_owned(),
         };
         violations
-            .add_fix(format!("first back up {which} on {}", join_with_noun("broker", &behind)));
+            .add_fix(format!("first back up {which} on {}", join_all_with_noun("broker", &behind)));
     }
-    let brokers = join_with_noun("broker", ids);
+    let brokers = join_all_with_noun("broker", ids);
     let retired = find_possibly_retired(context, ids);
     let replacements = find_possible_replacements(context, ids);
     let mut start = format!("start {brokers} with {data}");
@@ -295,7 +295,7 @@ fn find_possible_replacements(context: &Context<'_>, down: &[i32]) -> Vec<i32> {
 }
 
 fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut Violations<'_>) {
-    let names = join_with_noun("broker", retired);
+    let names = join_all_with_noun("broker", retired);
     let empty = context.empty_brokers();
     let mut targets = "other brokers".to_owned();
     if !empty.is_empty() {

@@ -116,7 +116,7 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
     let down: Vec<i32> = ids.iter().copied().filter(|id| context.brokers.is_down(*id)).collect();
     let separate = format!(
         "give brokers {} different addresses in advertised.listeners, and restart them",
-        join_and(ids)
+        join_all(ids)
     );
     match down.as_slice() {
         _ if ids.is_empty() => {}
@@ -124,7 +124,7 @@ fn add_broker_fixes(context: &Context<'_>, ids: &[i32], violations: &mut Violati
         [first, ..] => {
             let gone = format!(
                 "reassign the replicas on {} with kafka-reassign-partitions.sh, then unregister it",
-                join_with_noun("broker", &down)
+                join_all_with_noun("broker", &down)
             );
             let unregister = context.admin_command(AdminCommand::UnregisterBroker(NodeId(*first)));
             violations
@@ -184,7 +184,7 @@ fn report_shared_voter_address(
         violations.add_fix(format!("keep controller {leader} running, because it is the leader"));
         violations.add_fix(format!(
             "restart {} one at a time, each with {correct}",
-            join_with_noun("controller", &followers)
+            join_all_with_noun("controller", &followers)
         ));
         violations.add_fix(format!(
             "once the quorum has their new addresses, do the same for controller {leader}"

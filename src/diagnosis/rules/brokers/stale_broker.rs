@@ -47,7 +47,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !with_replicas.is_empty() {
         let action = format!(
             "reassign the replicas on {} with kafka-reassign-partitions.sh",
-            join_with_noun("broker", &with_replicas)
+            join_all_with_noun("broker", &with_replicas)
         );
         violations.add_fix_when(IF_NODE_GONE, action);
     }

@@ -60,7 +60,7 @@ fn add_upgrade_fix(
         violations.add_fix(format!(
             "first install Kafka {release} or later on broker {}, because the release it last ran \
              cannot register at this metadata.version",
-            join_and(&outdated)
+            join_all(&outdated)
         ));
     }
 }
@@ -90,7 +90,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     // A partition may wait for several of them.
     let offline = offline.min(context.down_broker_impact.offline);
     violations.add_consequence(ConsequenceKind::Offline, offline, Some(first.to_string()));
-    let brokers = join_with_noun("broker", &ids);
+    let brokers = join_all_with_noun("broker", &ids);
     let data = if ids.len() == 1 {
         "its existing data. Once it re-registers"
     } else {

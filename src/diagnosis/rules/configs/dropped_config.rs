@@ -88,7 +88,7 @@ fn delete_dropped_keys_fix(context: &Context<'_>, id: &Id) -> Option<(String, Ad
         return None;
     }
     if !others.is_empty() {
-        action = format!("{action}, together with {}", join_and(others));
+        action = format!("{action}, together with {}", join_all(others));
     }
     Some((action, AdminCommand::AlterConfigs(change)))
 }

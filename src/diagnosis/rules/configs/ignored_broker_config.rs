@@ -31,7 +31,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                         value => value,
                     };
                 let config = Id::Config(resource.clone(), key.clone());
-                (config, Some(record), format!("{shown}: {why}"))
+                (config, Some(record), format!("set to {shown}, but {why}"))
             });
         }
     }

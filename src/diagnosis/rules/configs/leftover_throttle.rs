@@ -58,7 +58,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_lazy(|| {
             let rate = ByteSize(throttled.rate);
             let since = context.format_since(throttled.record);
-            let detail = format!("throttled to as little as {rate:#} per second {since}");
+            let detail = format!("throttled to as little as {rate} per second {since}");
             (Id::Topic(throttled.topic.id()), Some(throttled.record), detail)
         });
     }

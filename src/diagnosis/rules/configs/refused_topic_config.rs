@@ -65,7 +65,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             is_sent_to_controllers: can_reach_controllers,
             ..ConfigChange::default()
         };
-        let action = format!("delete {} from topic {topic}", join_and(keys));
+        let action = format!("delete {} from topic {topic}", join_all(keys));
         violations.add_fix(
             Fix::new(action).command(context.admin_command(AdminCommand::AlterConfigs(change))),
         );

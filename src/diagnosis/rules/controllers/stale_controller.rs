@@ -75,7 +75,7 @@ fn add_fixes(context: &Context<'_>, stale_ids: &[i32], violations: &mut Violatio
     let each = if stale_ids.len() == 1 { "ID" } else { "each of the IDs" };
     let start = format!(
         "start a controller with {each} {} once on the new release, so that it re-registers",
-        join_and(stale_ids)
+        join_all(stale_ids)
     );
     let start = Fix::new(start).with_nodes_to_start(stale_ids.iter().copied().map(NodeId));
     violations.add_fix_when("if you run stock Kafka", start);

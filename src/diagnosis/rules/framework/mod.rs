@@ -29,7 +29,8 @@ pub(crate) use violations::{AcceptedObjects, SummaryTemplate, Violations};
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 pub(crate) use crate::base::problem::{Code, ConsequenceKind, Fix, RuleCode, Severity};
 pub(crate) use crate::base::text::{
-    ByteSize, HumanDuration, HumanTime, Thousands, counted, join_and, join_with_noun,
+    ByteSize, HumanDuration, HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and,
+    join_with_noun,
 };
 pub(crate) use crate::history::log_activity::{LeaderElection, NodeRole};
 pub(crate) use crate::history::shutdown::{Shutdown, stopped_voters_if_no_quorum};

@@ -41,6 +41,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         format!("; {share:.0}% of it is in {}", name.unwrap_or("other records"))
     });
     let span = HumanDuration(activity.total_uptime_ms());
-    let detail = format!("{:#} a day, based on {span} of log{largest}", ByteSize(per_day));
+    let detail = format!("{} a day, based on {span} of log{largest}", ByteSize(per_day));
     violations.add_file(&segment.path, None, detail);
 }

@@ -86,14 +86,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         end => format!("the last snapshot ends at offset {end}"),
     };
     let detail = format!(
-        "{since}; the log has grown by {:#} over {}",
+        "{since}; the log has grown by {} over {}",
         ByteSize(bytes),
         HumanDuration(longest_run)
     );
     let amount = if is_late {
         HumanDuration(longest_run).to_string()
     } else {
-        format!("{:#} of log", ByteSize(bytes))
+        format!("{} of log", ByteSize(bytes))
     };
     violations.set_summary_if_one(format!("no snapshot has been written for {amount}"));
     violations.add_file(&segment.path, None, detail);

@@ -74,7 +74,7 @@ pub(crate) fn report_migration_state(
     let not_ready: Vec<i32> = not_ready.map(|controller| controller.id).collect();
     if !not_ready.is_empty() {
         let (s, are) = if not_ready.len() == 1 { ("", "is") } else { ("s", "are") };
-        let not_ready = join_and(&not_ready);
+        let not_ready = join_all(&not_ready);
         detail.push_str(&format!("; controller{s} not ready: {not_ready}"));
         reasons.push(format!("controller{s} {not_ready} {are} not ready"));
         violations.add_fix(format!("{ENABLE_MIGRATION} controller{s} {not_ready}, then restart"));

@@ -26,7 +26,7 @@ const CHECK: Check = Check::Partitions {
         let detail = format!("{}, {}", partition.describe_isr(), partition.describe_min_isr());
         (partition.state.isr_record(), detail)
     },
-    consequences: &[(ConsequenceKind::Custom("all replicas in sync"), |partition| {
+    consequences: &[(ConsequenceKind::Custom("with all replicas in sync"), |partition| {
         partition.state.isr_count() == partition.state.replica_count()
     })],
     add_fixes: None,

@@ -22,13 +22,13 @@ named! {
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
     enum ElectionPrediction {
         /// An active controller elects a complete replica.
-        CleanElection = "elected without loss",
+        CleanElection = "that would get a leader without loss",
         /// A complete replica is up, but Kafka does not consider it.
-        ManualElectionFromElr = "can be elected without loss",
+        ManualElectionFromElr = "that can be given a leader without loss",
         /// An active controller elects one that lacks records.
-        UncleanElection = "elected with loss",
+        UncleanElection = "that would get a leader but lose messages",
         /// No replica is known to be complete.
-        NoCompleteReplica = "no complete replica",
+        NoCompleteReplica = "with no complete replica",
     }
 }
 

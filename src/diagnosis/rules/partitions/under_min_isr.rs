@@ -42,7 +42,7 @@ const CHECK: Check = Check::Partitions {
         (ConsequenceKind::ReplicasBelowMinIsr, |partition| {
             partition.state.isr_count() >= partition.state.replica_count()
         }),
-        (ConsequenceKind::Custom("Kafka's default of 1"), |partition| {
+        (ConsequenceKind::Custom("with Kafka's default min ISR of 1"), |partition| {
             partition.min_isr.1 == ConfigSource::Default
         }),
     ],

@@ -57,7 +57,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let action = if others.is_empty() {
         "run `kraftlens audit` on the directories of all controllers together".to_owned()
     } else {
-        format!("start {}", join_with_noun("controller", &others))
+        format!("start {}", join_all_with_noun("controller", &others))
     };
     let fix = Fix::new(action + ". Do not reformat, and do not delete quorum-state");
     violations.add_fix(fix.with_nodes_to_start(others));

@@ -49,7 +49,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             "Older releases would refuse to start, and newer ones could elect two leaders.",
         );
         let restore =
-            format!("list only {} in controller.quorum.voters on every node", join_and(&voters));
+            format!("list only {} in controller.quorum.voters on every node", join_all(&voters));
         violations.add_fix_when("if you want to undo the change", restore);
         let change = "stop all controllers, and give every node the same controller.quorum.voters. \
              Delete the quorum-state file wherever it lists the old voters, but do not delete \

@@ -2,7 +2,7 @@
 
 use super::{Endpoint, Members};
 use crate::base::ids::NodeId;
-use crate::base::text::join_and;
+use crate::base::text::join_all;
 use crate::image::Image;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::plan::repair::{Disks, NoteCode, Notes, Reason, Refusal};
@@ -54,7 +54,7 @@ impl Members {
 
         self.controllers.retain(|id| voters.contains(id));
         if self.controllers.len() <= voters.len() / 2 {
-            let absent = join_and(voters.iter().filter(|id| !self.controllers.contains(id)));
+            let absent = join_all(voters.iter().filter(|id| !self.controllers.contains(id)));
             let message = format!("without {absent}, the static quorum has no majority");
             let hint = format!(
                 "pass formatted log directories for the new voters, or shorten \

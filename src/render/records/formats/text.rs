@@ -100,7 +100,7 @@ impl TextFormatter {
             Timestamp(..0) => add(format_args!("no time")),
             time => add(format_args!("{}", ZonedRfc3339(time))),
         }
-        add(format_args!("{:#}", ByteSize(header.length.into())));
+        add(format_args!("{}", ByteSize(header.length.into())));
         add(format_args!("{}", header.codec()));
         if header.is_control() {
             add(format_args!("CONTROL"));

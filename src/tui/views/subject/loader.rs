@@ -52,6 +52,7 @@ impl PageLoader {
                 secrets: ctx.secrets,
                 has_slow_sections: is_final,
                 lists_all_rows: false,
+                has_date_heading: true,
                 premises: diagnosis.as_ref().map(|diagnosis| &diagnosis.premises),
             };
             subject_page(&subject, derived, options, progress)

@@ -180,7 +180,7 @@ fn path_order_does_not_change_answer() {
     }
 }
 
-/// The directory ids of the dynamic quorum's voters.
+/// The directory IDs of the dynamic quorum's voters.
 const DISKS: [&str; 3] =
     ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
 
