@@ -80,7 +80,7 @@ class Kraftlens:
             try:
                 return json.loads(self.run(cluster, *args))
             except Refusal as refusal:
-                obstacle = re.search(r"would stop at (\S+)\nhelp: move it out", str(refusal))
+                obstacle = re.search(r"because of (\S+)\n\s*help: [Mm]ove it out", str(refusal))
                 if "--release" in str(refusal) and "--release" not in args:
                     args += ["--release", "4.4"]
                 elif obstacle and (cluster / obstacle[1]).exists():
@@ -125,7 +125,7 @@ def announced_counts(notes):
     for note in notes:
         for item in note["items"]:
             name = item["subject"].removeprefix("partition:")
-            ranges = re.findall(r"(\d+) to (\d+)", item["detail"])
+            ranges = re.findall(r"(?<![\w-])(\d+)-(\d+)\b", item["detail"])
             count = sum(int(last) - int(first) + 1 for first, last in ranges)
             counts[name] = counts.get(name, 0) + (count or ALL)
     return counts
