@@ -244,7 +244,7 @@ impl Seeds {
     fn small_dirs(&self) -> BTreeMap<&str, Vec<(&str, &[u8])>> {
         let mut by_dir: BTreeMap<&str, Vec<(&str, &[u8])>> = BTreeMap::new();
         for (path, bytes) in &self.files {
-            let (dir, name) = path.rsplit_once('/').unwrap_or(("", path));
+            let (dir, name) = path.rsplit_once('/').unwrap_or(("top", path));
             by_dir.entry(dir).or_default().push((name, bytes));
         }
         by_dir

@@ -115,7 +115,7 @@ impl From<Range<Offset>> for OffsetSet {
 impl fmt::Display for OffsetSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ranges = self.firsts_and_lasts().map(|(first, last)| {
-            if first == last { first.to_string() } else { format!("{first} to {last}") }
+            if first == last { first.to_string() } else { format!("{first}-{last}") }
         });
         f.write_str(&join_and(ranges))
     }

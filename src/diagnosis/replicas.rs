@@ -120,7 +120,7 @@ impl Group<'_> {
 
     fn to_cause(&self) -> Cause {
         let summary = self.describe_fault();
-        let behavior = format!("{}. {}", self.describe_harm(), self.kafka_behavior());
+        let behavior = format!("{} {}", self.describe_harm(), self.kafka_behavior());
         let severity = if self.harm == Harm::Loss { Severity::Error } else { Severity::Warning };
         let mut problem = Problem::new(code_of(self.fault), self.entries[0].location(), summary)
             .severity(severity)
@@ -138,6 +138,7 @@ impl Group<'_> {
         cause.summary_names_nodes = true;
         if self.harm == Harm::Loss {
             cause.lost_messages = Some(self.sum(|entry| entry.lost_count()));
+            cause.message_loss = self.describe_loss();
         }
         cause
     }
@@ -191,7 +192,7 @@ impl Group<'_> {
 
     fn describe_harm(&self) -> String {
         let text = match self.harm {
-            Harm::Loss => return self.describe_loss(),
+            Harm::Loss => return self.describe_loss().join(" "),
             Harm::None => "Kafka would fetch the missing data from the leader",
             Harm::PossibleLoss(Doubt::OthersMayRun) => {
                 "This is harmless only if another in-sync replica is running"
@@ -209,10 +210,10 @@ impl Group<'_> {
                 "This is normal only if server.properties enables compaction"
             }
         };
-        text.to_owned()
+        format!("{text}.")
     }
 
-    fn describe_loss(&self) -> String {
+    fn describe_loss(&self) -> Vec<String> {
         let mut sentences = Vec::new();
         let endangered = self.sum(|entry| entry.endangered().count());
         if endangered > 0 {
@@ -260,7 +261,7 @@ impl Group<'_> {
                  there is unknown"
             ));
         }
-        sentences.join(". ")
+        sentences.iter().map(|sentence| format!("{sentence}.")).collect()
     }
 
     fn describe_holders(&self) -> String {

@@ -673,7 +673,7 @@ impl Code {
                 "Electing a leader takes a majority of the voters. In a dynamic quorum, a voter \
                  can only vote with the log directory that it registered.",
                 "No leader is elected, and commands that change the voters time out.",
-                "Start the missing voters with their existing data.",
+                "Bring back the missing voters with their existing data.",
             ),
             Self::EmptyVoter => help(
                 "The voter has a new disk, or its metadata directory was removed.",

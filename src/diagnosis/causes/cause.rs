@@ -48,6 +48,9 @@ pub struct Cause {
     /// Who is hurt, as a sentence, if the summary does not say that.
     #[serde(skip)]
     pub impact: Option<String>,
+    /// The messages that it costs, in sentences, the one with the count first.
+    #[serde(skip)]
+    pub message_loss: Vec<String>,
     /// What incomplete replicas cost on top of that, as a sentence.
     #[serde(skip)]
     pub further_impact: Option<String>,
@@ -68,6 +71,7 @@ impl Cause {
             lost_messages: None,
             summary_names_nodes: false,
             impact: None,
+            message_loss: Vec::new(),
             further_impact: None,
         }
     }
@@ -154,6 +158,8 @@ impl Cause {
         if self.lost_messages.is_none() {
             first.extend(self.impact.clone());
         } else {
+            first.extend(self.message_loss.first().cloned());
+            second.extend(self.message_loss.iter().skip(1).cloned());
             second.extend(self.impact.clone());
         }
         second.extend(self.further_impact.clone());

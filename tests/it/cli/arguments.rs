@@ -109,7 +109,7 @@ fn likely_mistakes_get_hints() {
         (&["compare", NODE, NODE], "`verify`"),
     ] {
         let ran = kraftlens(args);
-        let mut hints = ran.err.lines().filter(|line| line.starts_with("hint:"));
+        let mut hints = ran.err.lines().filter(|line| line.starts_with("help:"));
         assert!(hints.any(|hint| hint.contains(expected)), "{args:?}: {}", ran.err);
         assert_eq!(ran.status, 2);
     }

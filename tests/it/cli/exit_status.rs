@@ -61,10 +61,10 @@ fn exit_status_and_stderr() {
         (with(&intact, &["--strict"]), 0, &[]),
         (ls(&flipped), 0, &["00000000000000000000.log, byte ", "error[crc-mismatch]: "]),
         (with(&flipped, &["--strict"]), 2, &["[crc-mismatch]", "--strict:"]),
-        (ls(&truncated), 0, &[": warning: ", "[cut-batch]"]),
+        (ls(&truncated), 0, &["warning[cut-batch]: "]),
         (with(&truncated, &["--strict"]), 2, &["[cut-batch]", "--strict"]),
         (ls(&zeros), 0, &["[zero-tail]"]),
-        (ls(&unknown), 0, &[": warning: ", "[unknown-record-type]"]),
+        (ls(&unknown), 0, &["warning[unknown-record-type]: "]),
         (with(&unknown, &["--strict"]), 2, &["[unknown-record-type]"]),
         (vec!["info".into(), arg(&flipped).into()], 0, &[]),
         (vec!["info".into(), arg(&flipped).into(), "--fail-on=error".into()], 1, &[]),
@@ -95,7 +95,7 @@ fn exit_status_and_stderr() {
         (
             cat(&intact, "/image/topics/byName/order"),
             2,
-            &["/image/topics/byName/order\n", " /image/topics/byName/orders\n"],
+            &["'/image/topics/byName/order'\n", " /image/topics/byName/orders\n"],
         ),
         (cat(&intact, "/topics/byName/orders"), 2, &[" /image/topics/byName/orders\n"]),
         (cat(&intact, "/image/zzz"), 2, &[" '/image/zzz'\n", "\nhelp: "]),
@@ -388,7 +388,7 @@ fn named_pipe_is_refused() {
     assert!(made.unwrap().success());
     let ran = kraftlens(["info", arg(&pipe)]);
     assert_eq!((ran.status, ran.out.as_str()), (2, ""));
-    assert!(ran.err.contains("a pipe"), "{}", ran.err);
+    assert!(ran.err.contains("this pipe"), "{}", ran.err);
 }
 
 /// Familiar names resolve to the intended object, and errors suggest the right path or help page.

@@ -57,7 +57,7 @@ fn samples_have_the_same_problems_together_as_alone() {
 
 fn only_note(dir: &Path) -> String {
     let page = kraftlens(["info", arg(dir)]).out;
-    let notes: Vec<&str> = page.lines().filter_map(|line| line.strip_prefix("  note ")).collect();
+    let notes: Vec<&str> = page.lines().filter_map(|line| line.strip_prefix("  note: ")).collect();
     assert_eq!(notes.len(), 1, "{page}");
     notes[0].trim().to_owned()
 }

@@ -116,13 +116,13 @@ fn planned_facts_can_be_read() {
         (
             vec!["info", "-v", arg(&kafka_4_4)],
             vec![
-                "voters 3001  JEXGHDFPRpeXXXnFhSEUpA  CONTROLLER localhost:19101",
+                "Voters 3001  JEXGHDFPRpeXXXnFhSEUpA  CONTROLLER localhost:19101",
                 "3002  OaNRPWp4S6iBzoeC7Gtk0w  CONTROLLER localhost:19102",
-                "removed       3003  cGFydGl0aW9uLW1ldGFkYQ  CONTROLLER localhost:19103, since \
+                "Removed       3003  cGFydGl0aW9uLW1ldGFkYQ  CONTROLLER localhost:19103, since \
                  offset",
-                "leader 3001 of epoch 1",
+                "Leader 3001 of epoch 1",
                 "metadata.version 4.4-IV2 (33)",
-                "topics      7 with 19 partitions",
+                "Topics 7 (19 partitions)",
                 "UnregisterControllerRecord 1 15 B   0.1%",
             ],
         ),
@@ -138,7 +138,7 @@ fn planned_facts_can_be_read() {
             vec!["info", "-v", arg(&marked.join("static-quorum-log"))],
             vec![
                 "3003: voter, decommissioned, since offset 12",
-                "voters 3001, 3002 and 3003",
+                "Voters 3001, 3002 and 3003",
                 "metadata.version 3.9-IV0 (21)",
             ],
         ),

@@ -590,7 +590,7 @@ fn problem_between_copies_can_be_selected() {
         for (format, mark) in [
             ("jsonl", r#""code":"records-at-risk""#),
             ("junit", r#"type="records-at-risk""#),
-            ("text", "  records-at-risk\n"),
+            ("text", "error[records-at-risk]: "),
         ] {
             let ran = kraftlens(
                 ["audit", arg(&nodes), "--fail-on", "error", "-o", format].iter().chain(more),

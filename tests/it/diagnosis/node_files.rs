@@ -262,10 +262,10 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
         let expected = if is_error { &["wrong-owner"][..] } else { &[] };
         assert_eq!(codes_also_in_bundle(&tar_file), expected, "{path} {access:?}");
     }
-    assert!(!audit(&tar_file)["notSeen"].to_string().contains("Kafka's user"));
+    assert!(!audit(&tar_file)["notSeen"].to_string().contains("whether Kafka can write"));
     // Kafka stops if it runs as user 1000, but it may just as well run as root.
     pack_with_owners(&broker, &tar_file, "data/", (0, 0o755));
-    assert!(audit(&tar_file)["notSeen"].to_string().contains("Kafka's user"));
+    assert!(audit(&tar_file)["notSeen"].to_string().contains("whether Kafka can write"));
     // Root created the directory to hold a copy.
     drill.remove(CONFIG);
     pack_with_owners(&broker, &tar_file, "data", (0, 0o755));

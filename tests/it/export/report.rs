@@ -60,7 +60,7 @@ fn page_agrees_with_audit_and_history() {
     let page = report(&[DEMO]);
     let history = run_json(&["history", DEMO]);
     let audit = crate::cli::only_cluster(&["audit", DEMO]);
-    assert_eq!(captures(r"<code>([a-z-]+)</code></h4>", &page), crate::cli::codes(&audit));
+    assert_eq!(captures(r"<b>[a-z]+\[([a-z-]+)\]:</b>", &page), crate::cli::codes(&audit));
     let is_access = |kind: &str| ["acl", "scram", "token", "quota"].contains(&kind);
     let changes = items(&history["events"])
         .iter()

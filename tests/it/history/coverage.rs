@@ -46,7 +46,7 @@ fn every_format_has_the_gap() {
     for format in ["jsonl", "csv", "markdown"] {
         let ran =
             kraftlens(["diff", DEMO, "--from", "2026-12-01", "--only", "tokens", "-o", format]);
-        assert!(ran.out.contains("after offset 482184"), "{format}: {}", ran.out);
+        assert!(ran.out.contains("no records up to offset 482184"), "{format}: {}", ran.out);
     }
 
     for format in ["text", "jsonl", "csv", "markdown"] {

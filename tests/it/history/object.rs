@@ -205,7 +205,7 @@ fn unknown_object_exits_2_with_hint() {
     let ran = kraftlens(["history", arg(&dynamic()), "orderz"]);
     assert_eq!(ran.status, 2);
     assert!(ran.err.contains("no record"), "{}", ran.err);
-    assert!(has_facts(&ran.err, &["hint:", "topic:orders"]), "{}", ran.err);
+    assert!(has_facts(&ran.err, &["help:", "topic:orders"]), "{}", ran.err);
     for (name, intended) in [("orders-0", "partition:orders-0"), ("1", "broker:1")] {
         let ran = kraftlens(["history", arg(&dynamic()), name]);
         assert_eq!(ran.status, 0, "{}", ran.err);

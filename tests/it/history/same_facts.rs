@@ -203,7 +203,9 @@ fn an_outage_has_one_cause_and_one_severity() {
         assert_eq!(problem["severity"], "error", "{at}");
         assert_eq!(problem["evidence"]["objects"][0]["object"], "broker 2");
         assert_eq!(problem["consequences"][0]["first"], "audit-0");
-        let broker = run_json(&["list", "broker:2", DEMO, "--at", at]);
+        // While it is starting again, the summary still says when it went down.
+        let while_down = if at == "12:51:31" { "12:50" } else { at };
+        let broker = run_json(&["list", "broker:2", DEMO, "--at", while_down]);
         assert!(
             text(&problem["summary"]).contains(clock(&broker["rows"][0]["changed"])),
             "{problem}"

@@ -135,7 +135,7 @@ fn unknown_topic_dir_is_announced_as_lost() {
 fn truncation_names_lost_objects() {
     let assessment = assess_dir(&case("segments/crc-mismatch"));
     let details = &assessment.diagnosis.causes[0].problem.labeled_facts;
-    assert!(details.iter().any(|(_, objects)| objects.contains("topic:audit")), "{details:?}");
+    assert!(details.iter().any(|(_, objects)| objects.contains("topics audit")), "{details:?}");
 }
 
 #[test]
@@ -308,7 +308,7 @@ fn split_brain_names_a_deleted_topic() {
     let nodes =
         ["controller-1", "controller-2"].map(|node| case("copies/two-histories").join(node));
     let facts = &assess_paths(&nodes).diagnosis.causes[0].problem.labeled_facts;
-    let sides: Vec<_> = facts.iter().filter(|(_, text)| text.contains("topic:shared")).collect();
+    let sides: Vec<_> = facts.iter().filter(|(_, text)| text.contains("shared")).collect();
     assert!(matches!(sides[..], [(label, _)] if label.ends_with("node 2")), "{facts:?}");
 }
 

@@ -9,12 +9,14 @@ use kraftlens::internal::plan::Action;
 use std::fs;
 
 #[test]
-fn no_numbered_step_follows_recover_or_has_an_if() {
+fn no_numbered_step_follows_recover_or_accepts_a_loss() {
+    // A step, and the commands below it.
+    let numbered = regex::Regex::new(r"(?m)^  \d+\. .*(\n {5,}.*)*").unwrap();
     for name in ["several-disks", "poison-record", "metadata-lost-started-once"] {
         let page = kraftlens(["audit", "-v", arg(Drill::new(name).root())]).out;
-        let steps: Vec<&str> = page.lines().filter(|line| line.starts_with("  step ")).collect();
+        let steps: Vec<&str> = numbered.find_iter(&page).map(|step| step.as_str()).collect();
         assert!(steps.last().unwrap().contains("kraftlens recover"), "{page}");
-        assert!(steps.iter().all(|step| !step.contains("  if ")), "{page}");
+        assert!(steps.iter().all(|step| !step.contains("accept the loss")), "{page}");
         assert!(page.matches("accept the loss").count() <= 1, "{page}");
     }
 }

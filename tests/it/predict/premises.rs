@@ -122,7 +122,7 @@ fn broker_that_cannot_start_takes_nothing_over_and_its_page_agrees() {
 
     for id in ["4", "6"] {
         let answer = kraftlens(["whatif", arg(drill.root()), id]).out;
-        let (_, effect) = answer.split_once(&format!("Without node {id}: ")).unwrap();
+        let (_, effect) = answer.split_once(&format!("Without node {id}, ")).unwrap();
         let effect = effect.lines().next().unwrap().trim_end_matches('.');
         let page = kraftlens(["cat", arg(drill.root()), &format!("broker:{id}")]).out;
         assert!(page.contains(effect), "{effect}: {page}");

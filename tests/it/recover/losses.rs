@@ -314,7 +314,7 @@ fn replica_without_a_middle_segment_is_copied_again() {
     let recovery = drill.recover(&none());
     let lost = recovery.notes.iter().find(|note| note.code == NoteCode::MissingSegments).unwrap();
     assert!(
-        lost.items[0].detail.ends_with(&format!("{} to {}", gap.start, gap.end.0 - 1)),
+        lost.items[0].detail.ends_with(&format!("{}-{}", gap.start, gap.end.0 - 1)),
         "{lost:?}"
     );
     assert_eq!(subjects(&recovery, NoteCode::IncompleteReplica), [""; 0]);

@@ -68,7 +68,7 @@ fn name_means_the_newest_topic_and_an_id_any() {
 
     let first = cat(&records, &[&format!("topic:{T}")]).unwrap();
     assert_has(&first, &["was deleted", "2 partitions ×", "86400000"], &["777"]);
-    assert_has(&cat(&records, &["partition:t-0"]).unwrap(), &["was deleted", "broker 1"], &[]);
+    assert_has(&cat(&records, &["partition:t-0"]).unwrap(), &["was deleted", "Broker 1"], &[]);
     assert_eq!(cat(&records, &["t-0"]), cat(&records, &["partition:t-0"]));
     assert_eq!(cat(&records, &["partition:t-1"]), None);
 }
@@ -148,7 +148,7 @@ fn snapshot_alone_gives_only_upper_bound_on_time() {
         "1",
     ])
     .out;
-    assert!(text.contains("before 2026-11-30T06:40:29"), "{text}");
+    assert!(text.contains("before 2026-11-30 06:40:29 UTC"), "{text}");
 }
 
 #[test]

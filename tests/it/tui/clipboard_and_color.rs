@@ -10,7 +10,7 @@ fn copied_text_reaches_clipboard_and_stdout() {
     session.press("3").wait_for("/image/topics/byName/__transaction_state");
     session.press("y").wait_for("copied");
     session.press(":cd /image/configs/TOPIC:__transaction_state/segment.bytes<Enter>");
-    session.wait_for("▾ TOPIC").wait_for("104857600").press("Y").wait_for("leave: 104857600");
+    session.wait_for("▾ TOPIC").wait_for("104857600").press("Y").wait_for("on exit: 104857600");
     session.quit();
     let path = "/image/topics/byName/__transaction_state";
     assert_eq!(session.copied(), [path, "104857600"]);

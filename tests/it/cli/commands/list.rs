@@ -343,7 +343,7 @@ fn tokens_are_listed() {
     assert_eq!(
         list_as("text"),
         "tokenId  owner       renewers           expires\n\
-         token-1  User:alice  User:bob,User:a,b  2023-11-15T22:13:20Z\n"
+         token-1  User:alice  User:bob,User:a,b  2023-11-15 22:13:20 UTC\n"
     );
     assert_eq!(
         list_as("csv"),
@@ -433,7 +433,7 @@ fn invalid_queries_get_marked_errors() {
             panic!("{error}")
         };
         assert!(
-            has_facts(first, &[option, "brokers", unknown]) && has_facts(last, &["hint:", hint]),
+            has_facts(first, &[option, "brokers", unknown]) && has_facts(last, &["help:", hint]),
             "{error}"
         );
         let expected = ["  fenced or rak = 'x'", "            ^^^"];

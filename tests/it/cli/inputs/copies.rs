@@ -97,7 +97,7 @@ fn diagnosis_uses_all_copies() {
         assert_eq!(start_order(&cluster), [vec![1, 2], vec![3]], "{command}");
         let failed = kraftlens([command, arg(&path), "--fail-on", "error"]);
         assert_eq!(failed.status, 1, "{command}: {}", failed.out);
-        assert!(failed.out.contains("640 to 899"), "{command}: {}", failed.out);
+        assert!(failed.out.contains("640-899"), "{command}: {}", failed.out);
     }
     // For comparison, a single copy from a cluster that was shut down cleanly passes the audit.
     let dir = tempfile::tempdir().unwrap();

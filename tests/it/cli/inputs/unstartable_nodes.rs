@@ -62,9 +62,11 @@ fn startup_blocker_comes_first_with_repair() {
                 "{cluster}"
             );
             assert!(first["file"].as_str().unwrap().ends_with(file), "{first}");
+            // `verify` begins with a count of the problems.
+            let headline =
+                text.lines().find(|line| command == "info" || line.starts_with("error["));
             assert!(
-                shows(text.lines().next().unwrap(), &first["summary"])
-                    && shows(&text, &first["kafka"]),
+                shows(headline.unwrap(), &first["summary"]) && shows(&text, &first["kafka"]),
                 "{text}"
             );
             if code == "bad-side-file" {

@@ -175,7 +175,7 @@ pub(super) fn examples() -> Vec<Example> {
                 config(2, "t", "retention.ms", Some("forever")),
             ],
             expected: &[
-                "config retention.ms of topic t: forever 64",
+                "config retention.ms of topic t: forever 64-bit",
                 "config segment.bytes of topic t: 16384 4.1 1048576 14",
             ],
             // The configs of a deleted topic are never read.
@@ -193,7 +193,7 @@ pub(super) fn examples() -> Vec<Example> {
             ],
             expected: &[
                 "config listeners of every broker: PLAINTEXT://:9092",
-                "config num.io.threads of every broker: abc 32",
+                "config num.io.threads of every broker: abc 32-bit",
                 "config node.id of broker 1: 7 file",
             ],
             near_miss: vec![

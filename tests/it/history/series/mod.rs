@@ -187,7 +187,10 @@ fn between_snapshots_a_change_has_two_times() {
         assert_eq!([&right["sinceAfter"], &right["since"]], [&grant["notBefore"], &grant["time"]]);
 
         let table = text(&dir, "list acls --where principal=User:service-3 --columns created");
-        assert!(has_facts(&table, &["2026-01-02T23:59", "2026-01-03T23:59"]), "{table}");
+        assert!(
+            has_facts(&table, &["2026-01-02 23:59:00 UTC", "2026-01-03 23:59:00 UTC"]),
+            "{table}"
+        );
 
         let question = "access User:visitor-3 topic:topic-3 --operation read --at";
         assert_eq!(run(&dir, &format!("{question} 2026-01-03T12:05:00Z")).status, 2);
