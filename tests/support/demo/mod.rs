@@ -11,6 +11,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// Real names are this long, so that every screen of the demo has to cope with them.
+const STREAMS_TOPIC: &str =
+    "search-ranking-service-production-eu-KSTREAM-AGGREGATE-STATE-STORE-0000000007-repartition";
+const CERTIFICATE_SUBJECT: &str =
+    "CN=kafka-connect.prod.eu-west-1.shop.example,OU=Data Platform,O=Example Shop,L=Berlin,C=DE";
+
 /// The software that the cluster runs, and the metadata.version to which it is upgraded.
 #[derive(Clone, Copy)]
 pub(crate) struct Edition {
@@ -81,7 +87,7 @@ fn before_the_log(cluster: &mut DemoCluster) {
     cluster.create_topic("shipments", 6, &[]);
     cluster.create_topic("notifications", 3, &day);
     cluster.create_topic("clickstream", 12, &[day[0], ("compression.type", "zstd")]);
-    cluster.create_topic("search-queries", 6, &day);
+    cluster.create_topic(STREAMS_TOPIC, 6, &day);
     cluster.create_topic("fraud-scores", 3, &[]);
     cluster.create_topic("connect-configs", 1, &compact);
     cluster.create_topic("connect-offsets", 3, &compact);
@@ -102,7 +108,7 @@ fn before_the_log(cluster: &mut DemoCluster) {
     cluster.allow("analytics", READ, TOPIC, LITERAL, "clickstream");
     cluster.allow("analytics", DESCRIBE, TOPIC, LITERAL, "orders");
     cluster.allow("analytics", READ, GROUP, PREFIXED, "analytics-");
-    cluster.allow("connect", ALL, TOPIC, PREFIXED, "connect-");
+    cluster.allow(CERTIFICATE_SUBJECT, ALL, TOPIC, PREFIXED, "connect-");
     cluster.set_quota(None, "producer_byte_rate", 10 << 20);
     cluster.set_quota(Some("analytics"), "consumer_byte_rate", 20 << 20);
     cluster.allocate_producer_ids(1);
