@@ -31,6 +31,7 @@ pub(crate) use wrap::wrap_text;
 use crate::base::problem::Severity;
 use crate::base::text::{
     PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes, to_sentence,
+    truncate_middle,
 };
 
 /// What a color is for.
@@ -370,7 +371,7 @@ fn lay_out_rows(
         if has_own_line(row) || row.prose_indent.is_some() {
             String::new()
         } else {
-            elide_middle(&escape(&row.label), max_width)
+            truncate_middle(&escape(&row.label), max_width)
         }
     };
     let labels: Vec<String> = rows.iter().map(label).collect();
@@ -431,18 +432,6 @@ fn is_numeric_cell(cell: &str) -> bool {
     let (number, unit) = cell.split_once(' ').unwrap_or((cell, "B"));
     number.chars().all(|c| c.is_ascii_digit() || ",.%-".contains(c))
         && (unit.ends_with('B') || unit.starts_with("byte"))
-}
-
-/// A long name without its middle.
-fn elide_middle(name: &str, max_width: usize) -> String {
-    let count = name.chars().count();
-    if count <= max_width {
-        return name.to_owned();
-    }
-    let half = max_width.saturating_sub(1) / 2;
-    let begin: String = name.chars().take(half).collect();
-    let end: String = name.chars().skip(count.saturating_sub(half)).collect();
-    format!("{begin}…{end}")
 }
 
 #[cfg(test)]

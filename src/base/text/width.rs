@@ -71,6 +71,17 @@ pub(crate) fn truncate_start(text: &str, columns: usize) -> String {
     }
 }
 
+/// The text if it fits into some columns, else its start, `…` and its end. Long names tend to
+/// differ at both.
+pub(crate) fn truncate_middle(text: &str, columns: usize) -> String {
+    if columns == 0 || bytes_that_fit(text.chars(), columns) == text.len() {
+        return truncate_end(text, columns);
+    }
+    let start = &text[..bytes_that_fit(text.chars(), (columns - 1) / 2)];
+    let end_bytes = bytes_that_fit(text.chars().rev(), columns - 1 - display_width(start));
+    format!("{start}…{}", &text[text.len() - end_bytes..])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -94,6 +105,9 @@ mod tests {
         assert_eq!(truncate_end("日本語", 0), "");
         assert_eq!(truncate_start("日本語", 5), "…本語");
         assert_eq!(truncate_start("日本語", 4), "…語");
+        assert_eq!(truncate_middle("日本語版", 6), "日…版");
+        assert_eq!(truncate_middle("orders-1", 6), "or…s-1");
+        assert_eq!(truncate_middle("orders-1", 8), "orders-1");
         assert_eq!(truncate_end("abc", 3), "abc");
         assert_eq!(truncate_end("orders-1", 6), "order…");
     }

@@ -72,18 +72,43 @@ fn escape_line(text: &str) -> String {
 fn escape_inline(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     let mut previous = ' ';
-    for character in escape(text).chars() {
+    let text = escape(text);
+    for (index, character) in text.char_indices() {
         let is_markup = match character {
             '\\' | '`' | '*' | '[' | ']' | '<' | '|' | '~' | '&' | '$' => true,
             // After a letter it cannot begin an emphasis.
             '_' => !previous.is_alphanumeric(),
+            // GitHub turns `www.` and `https://` into links.
+            '.' => text[..index].get(index.saturating_sub(3)..).is_some_and(is_www),
+            ':' => text[index..].starts_with("://"),
             _ => false,
         };
         if is_markup {
             escaped.push('\\');
         }
         escaped.push(character);
+        // Mentions and email addresses are found after backslashes have been removed.
+        if character == '@' {
+            escaped.push_str("<!-- -->");
+        }
         previous = character;
     }
     escaped
+}
+
+fn is_www(text: &str) -> bool {
+    text.eq_ignore_ascii_case("www")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::escape_inline;
+
+    #[test]
+    fn names_become_neither_links_nor_mentions() {
+        assert_eq!(escape_inline("www.shop.example"), r"www\.shop.example");
+        assert_eq!(escape_inline("https://shop.example"), r"https\://shop.example");
+        assert_eq!(escape_inline("User:@ops"), "User:@<!-- -->ops");
+        assert_eq!(escape_inline("日本.orders.dlq"), "日本.orders.dlq");
+    }
 }

@@ -5,7 +5,7 @@ use super::csv::quote_csv_cell;
 use super::json::JSON_OUTPUT_VERSION;
 use super::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use super::rows::RowFormat;
-use crate::base::text::{Append as _, display_width, truncate_end};
+use crate::base::text::{Append as _, display_width, truncate_end, truncate_middle};
 use crate::export::tables::CellWriter;
 use crate::model::{Column, FieldType, ValueFormat, ValueSink, ValueWriter};
 use crate::render::Tone;
@@ -19,6 +19,12 @@ const MAX_BYTES_ALIGNED_TOGETHER: usize = 2 << 20;
 /// The width below which a column is not shrunk on a narrow terminal.
 const MIN_COLUMN_WIDTH: usize = 8;
 const COLUMN_GAP: usize = 2;
+
+/// Whether a field holds the name of a topic, principal or other resource. If such a name is too
+/// long, it loses its middle.
+pub(crate) fn is_name_column(field: &str) -> bool {
+    ["name", "topic", "resource", "resourceName", "principal", "user", "owner"].contains(&field)
+}
 
 /// The format and columns of a table to print.
 pub(crate) struct TableWriter<'s> {
@@ -276,8 +282,9 @@ impl TextLayout<'_> {
 
     fn append_row(&self, cells: &[&str], line: &mut String) {
         let columns = self.widths.iter().zip(self.table.columns);
-        for (n, (&cell, (&width, Column(_, kind)))) in cells.iter().zip(columns).enumerate() {
+        for (n, (&cell, (&width, Column(name, kind)))) in cells.iter().zip(columns).enumerate() {
             let cell = match self.table.screen_width {
+                Some(_) if is_name_column(name) => &truncate_middle(cell, width),
                 Some(_) => &truncate_end(cell, width),
                 None => cell,
             };

@@ -1,11 +1,12 @@
 //! The report's tables of who has access, and who lost it.
 
-use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
+use super::markup::{MAX_ROWS, name_to_html, table, text_to_html, truncation_note};
 use crate::base::text::capitalize;
 use crate::history::HistoryBounds;
 use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::access::{AccessFilter, AccessHistory, Right};
+use crate::render::formats::table::is_name_column;
 use crate::render::pages::access::{access_notes, rights_table, summarize_rights};
 use maud::{Markup, html};
 
@@ -35,7 +36,9 @@ fn rights_to_html(rights: &[Right<'_>], command: &str) -> Markup {
     let cells = rights_table(&rights[..rights.len().min(MAX_ROWS)]);
     let head: Vec<String> = cells[0].iter().map(|name| capitalize(name)).collect();
     let rows = cells[1..].iter().map(|row| {
-        html! { tr { @for cell in row { td { (text_to_html(cell)) } } } }
+        html! { tr { @for (column, cell) in cells[0].iter().zip(row) { td {
+            @if is_name_column(column) { (name_to_html(cell)) } @else { (text_to_html(cell)) }
+        } } } }
     });
     html! { (table(&head, rows)) (truncation_note(rights.len(), command)) }
 }

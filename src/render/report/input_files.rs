@@ -43,23 +43,15 @@ pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Markup
         }
     }
     let head = &["File", "Bytes", "SHA-256"][..if report.shows_checksums { 3 } else { 2 }];
-    let rows = dirs.iter().map(|(dir, files)| {
-        html! {
+    let mut rows = Vec::new();
+    for (dir, files) in &dirs {
+        rows.push(html! {
             tr.directory { td colspan=(head.len()) { (text_to_html(&dir.to_string_lossy())) } }
-            @for (path, log) in files {
-                @let (size, hash) = size_and_sha256(path, log, report.shows_checksums).unzip();
-                tr.file {
-                    td { (text_to_html(&path.file_name().unwrap_or_default().to_string_lossy())) }
-                    td.number {
-                        @if let Some(size) = size { (Thousands(size)) } @else { "unknown" }
-                    }
-                    @if report.shows_checksums {
-                        td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) }
-                    }
-                }
-            }
+        });
+        for (path, log) in files {
+            rows.push(file_row(path, log, report.shows_checksums));
         }
-    });
+    }
     let partitions: usize = cluster.log_dirs().map(|dir| dir.partitions.len()).sum();
     html! {
         p.intro {
@@ -72,7 +64,7 @@ pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Markup
             }
             " No file was changed."
         }
-        (table(head, rows))
+        (table(head, rows.into_iter()))
         @if cluster.superseded_copy_count > 0 {
             p.intro {
                 "The history also comes from "
@@ -81,6 +73,17 @@ pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Markup
         }
         @if !older_copies.is_empty() { (older_copies_table(older_copies)) }
     }
+}
+
+fn file_row(path: &Path, log: &Log, shows_checksum: bool) -> Markup {
+    let (size, hash) = size_and_sha256(path, log, shows_checksum).unzip();
+    html! { tr.file {
+        td { (text_to_html(&path.file_name().unwrap_or_default().to_string_lossy())) }
+        td.number { @if let Some(size) = size { (Thousands(size)) } @else { "unknown" } }
+        @if shows_checksum {
+            td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) }
+        }
+    } }
 }
 
 fn older_copies_table(copies: &[CopyReceipt]) -> Markup {

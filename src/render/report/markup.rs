@@ -1,14 +1,21 @@
 //! Pages, rows and tables as HTML.
 
 use crate::base::problem::Severity;
-use crate::base::text::{HumanTime, Thousands, capitalize, escape_keeping_shell_quotes};
+use crate::base::text::{
+    HumanTime, Thousands, capitalize, counted, escape, escape_keeping_shell_quotes,
+};
 use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
 use crate::record::schema::snake_case;
+use crate::render::formats::table::is_name_column;
 use crate::render::{Block, Page, Row, Tone};
 use maud::{Markup, html};
 
 /// The longest list that a reader can be expected to go through.
 pub(super) const MAX_ROWS: usize = 200;
+
+/// A table with more rows shows only its first [`UNFOLDED_ROWS`] at first.
+const MAX_ROWS_WITHOUT_FOLD: usize = 15;
+const UNFOLDED_ROWS: usize = 10;
 
 /// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as
 /// code.
@@ -22,6 +29,21 @@ pub(super) fn text_to_html(sentence: &str) -> Markup {
             html! { (before) code { "kraftlens " (command) } (after) }
         }
         None => html! { (escaped) },
+    }
+}
+
+/// A name that loses its middle on a screen if it is long. It can still be searched for, copied and
+/// printed in full.
+pub(super) fn name_to_html(name: &str) -> Markup {
+    const MAX_UNCUT_CHARS: usize = 40;
+    const END_CHARS: usize = 16;
+    let name = escape(name);
+    let end = name.char_indices().nth_back(END_CHARS - 1);
+    match end {
+        Some((index, _)) if name.chars().count() > MAX_UNCUT_CHARS => {
+            html! { span.name { span { (&name[..index]) } span { (&name[index..]) } } }
+        }
+        _ => html! { (name) },
     }
 }
 
@@ -68,8 +90,30 @@ pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
     } } }
 }
 
+/// A long table is folded after its first rows.
 pub(super) fn table(head: &[impl AsRef<str>], rows: impl Iterator<Item = Markup>) -> Markup {
-    html! { div.scroll { table {
+    let rows: Vec<Markup> = rows.collect();
+    if rows.len() <= MAX_ROWS_WITHOUT_FOLD {
+        return unfolded_table(head, &rows);
+    }
+
+    let (first, rest) = rows.split_at(UNFOLDED_ROWS);
+    html! {
+        (unfolded_table(head, first))
+        details.more {
+            summary { (counted(Thousands(rest.len() as u64), "more row", "more rows")) }
+            (unfolded_table(head, rest))
+        }
+    }
+}
+
+fn unfolded_table(head: &[impl AsRef<str>], rows: &[Markup]) -> Markup {
+    // On a phone, the style sheet repeats the headings in each row.
+    let mut labels = Vec::new();
+    for (index, name) in head.iter().enumerate() {
+        labels.push(format!("--h{}:'{}'", index + 1, name.as_ref()));
+    }
+    html! { div.scroll { table style=(labels.join(";")) {
         thead { tr { @for name in head { th { (name.as_ref()) } } } }
         tbody { @for row in rows { (row) } }
     } } }
@@ -101,7 +145,7 @@ pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
     let head: Vec<String> = fields.iter().map(|field| column_heading(field.name)).collect();
     let row = |cells: &Vec<(&str, Value)>| {
         let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));
-        html! { tr { @for (_, value) in shown { @match value {
+        html! { tr { @for (name, value) in shown { @match value {
             Value::Time(time) if time.0 >= 0 => td.time { (HumanTime(*time)) },
             Value::TimeAtOrBefore(time, Some(after)) if time.0 >= 0 => td {
                 "between " (HumanTime(*after)) " and " (HumanTime(*time))
@@ -110,6 +154,7 @@ pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
                 "before " (HumanTime(*time))
             },
             _ if value.is_empty() => td { "–" },
+            Value::Text(text) if is_name_column(name) => td { (name_to_html(text)) },
             _ => td { (value.format(ValueFormat::Inline)) },
         } } } }
     };

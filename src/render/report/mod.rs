@@ -4,6 +4,7 @@
 //! other file.
 
 mod access;
+mod incidents;
 mod input_files;
 mod markup;
 mod timeline;
@@ -195,7 +196,8 @@ impl ClusterReport<'_> {
                 @let fork = if index > 0 { first_fork } else { None };
                 (self.source_nodes_note(nodes, fork))
                 @if let Some(timeline) = timeline {
-                    (timeline.outage_table(fork)) (event_table(history, fork))
+                    (incidents::to_html(timeline.outages(fork), history))
+                    (event_table(history, fork))
                 }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
@@ -412,14 +414,14 @@ fn event_table(history: &ClusterHistory, from_offset: Option<Offset>) -> Markup 
             && !is_access_change(event.children.first().unwrap_or(event))
     };
     let events: Vec<_> = history.events.iter().filter(is_listed).collect();
-    let rows = events[events.len().saturating_sub(MAX_ROWS)..].iter().map(|event| {
+    let rows = events.iter().rev().take(MAX_ROWS).map(|event| {
         html! { tr.(markup::severity_class(event.severity())) {
             td.time { (HumanTime(event.start.time)) } td.number { (event.start.offset) }
             td.what { (text_to_html(&capitalize(&event.summary()))) }
         } }
     });
     html! { @if !events.is_empty() {
-        h3 { "Events" }
+        h3 { "Events " span.intro { "newest first" } }
         (table(&["Time", "Offset", "Event"], rows))
         (truncation_note(events.len(), "kraftlens history"))
     } }

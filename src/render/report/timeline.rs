@@ -1,12 +1,9 @@
-//! The history as a picture with one lane for each subject, and the outages as a table.
+//! The history as a picture with one lane for each subject.
 
 use super::is_access_change;
-use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::{sort_by_key, sorted_by_key};
-use crate::base::text::{
-    BareTime, DAY_MS, HumanTime, capitalize, escape, named, wall_clock, zone_offset_ms,
-};
+use crate::base::text::{BareTime, DAY_MS, HumanTime, escape, named, wall_clock, zone_offset_ms};
 use crate::history::{BrokerPhase, ClusterHistory, Elapsed, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
@@ -41,7 +38,7 @@ named! {
     /// What a bar means, the least severe first. Its name is the CSS class, and its label is in the
     /// legend.
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-    enum BarSeverity {
+    pub(super) enum BarSeverity {
         Up = "good" => "up",
         AccessChange = "change" => "change of access",
         PlannedDowntime = "planned" => "shut down or starting",
@@ -52,11 +49,11 @@ named! {
 }
 
 /// An interval, or consecutive ones in which a broker was not up.
-struct LaneInterval {
-    severity: BarSeverity,
-    interval: Interval,
-    title: String,
-    cause: Option<String>,
+pub(super) struct LaneInterval {
+    pub(super) severity: BarSeverity,
+    pub(super) interval: Interval,
+    pub(super) title: String,
+    pub(super) cause: Option<String>,
 }
 
 /// Spans of one severity that touch in the picture.
@@ -68,7 +65,7 @@ struct Bar<'a> {
 }
 
 impl LaneInterval {
-    fn duration_text(&self) -> String {
+    pub(super) fn duration_text(&self) -> String {
         let is_cut = self.interval.is_ongoing || self.interval.began_before_log;
         format!("{}{:#}", if is_cut { "≥ " } else { "" }, self.interval.duration())
     }
@@ -219,40 +216,14 @@ impl Timeline {
         }
     }
 
-    /// In log order. If there are too many, the most severe and then the longest are kept.
-    pub(super) fn outage_table(&self, from_offset: Option<Offset>) -> Markup {
-        let mut outages: Vec<&LaneInterval> = self
-            .lanes
-            .values()
-            .flatten()
-            .filter(|span| span.severity > BarSeverity::AccessChange)
-            .collect();
-        outages.retain(|span| Some(span.interval.end.offset) >= from_offset);
-        let count = outages.len();
-        sort_by_key(&mut outages, |span| Reverse((span.severity, span.interval.duration())));
-        outages.truncate(MAX_ROWS);
-        sort_by_key(&mut outages, |span| (span.interval.start.offset, span.cause.is_some()));
-        let rows = outages.iter().map(|span| {
-            html! { tr.(span.severity.name()) {
-                td.time {
-                    @if span.interval.began_before_log { "before " }
-                    (HumanTime(span.interval.start.time))
-                }
-                td.number { (span.interval.start.offset) }
-                td.what {
-                    (text_to_html(&capitalize(&span.title)))
-                    @if span.interval.is_ongoing { ", ongoing" }
-                }
-                td.time { (span.duration_text()) }
-                td { (text_to_html(span.cause.as_deref().unwrap_or_default())) }
-            } }
+    /// Everything that was not up, unless it ended before `from_offset`.
+    pub(super) fn outages(&self, from_offset: Option<Offset>) -> Vec<&LaneInterval> {
+        let mut outages: Vec<&LaneInterval> = self.lanes.values().flatten().collect();
+        outages.retain(|span| {
+            span.severity > BarSeverity::AccessChange
+                && Some(span.interval.end.offset) >= from_offset
         });
-        html! {
-            h3 { "Outages" }
-            @if count == 0 { p.empty { "The log shows none in this period." } }
-            @else { (table(&["Start", "Offset", "Outage", "Length", "Began with"], rows)) }
-            (truncation_note(count, "kraftlens history --intervals"))
-        }
+        outages
     }
 }
 

@@ -79,6 +79,18 @@ fn page_agrees_with_audit_and_history() {
     }
 }
 
+/// The demo has a crash that lasts, a rolling restart that took audit-0 offline, and an election.
+#[test]
+fn outages_are_grouped_by_incident_and_the_worst_is_first() {
+    let outages = section(&report(&[DEMO]), 2);
+    let incidents = captures(r#"(?s)<details class="incident(.*?)</summary>"#, &outages);
+    assert_eq!(incidents.len(), 3, "{incidents:?}");
+    for (incident, time) in incidents.iter().zip(["16:57:02", "12:24:00", "11:54:48"]) {
+        assert!(incident.contains(time), "{incident}");
+    }
+    assert_eq!(outages.matches(" open>").count(), 1);
+}
+
 #[test]
 fn period_limits_the_history_but_not_the_verdict() {
     let page = report(&[DEMO, "--from", "482227", "--to", "2026-12-07T15:00:00Z"]);
@@ -135,7 +147,9 @@ fn changes_of_access_are_never_cut() {
         dir.path(),
         &(0..450).map(|id| acl(id, &format!("User:{id}"))).collect::<Vec<_>>(),
     );
-    assert_eq!(access_offsets(&report(&[arg(dir.path())])), (0..450).collect::<Vec<_>>());
+    let page = report(&[arg(dir.path())]);
+    assert_eq!(access_offsets(&page), (0..450).collect::<Vec<_>>());
+    assert!(section(&page, 5).contains("<summary>440 more rows"));
 }
 
 #[test]
