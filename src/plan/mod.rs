@@ -29,8 +29,8 @@ pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Command, Fix};
-use crate::base::text::{serialize_path, serialize_paths, to_sentence};
-use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
+use crate::base::text::{join_with_noun, serialize_path, serialize_paths, to_sentence};
+use crate::diagnosis::{DiagnoseOptions, Diagnosis, Situation, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::predict::Loss;
@@ -325,8 +325,21 @@ impl Assessment {
                 .iter()
                 .find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
         };
-        self.plan
-            .summary(&self.cluster)
-            .or_else(|| Some(to_sentence(&first()?.describe(&self.cluster))))
+        self.plan.summary(&self.cluster).or_else(|| Some(self.describe_next_step(first()?)))
+    }
+
+    fn describe_next_step(&self, step: &Step) -> String {
+        let mut text = step.describe(&self.cluster);
+        let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
+        if is_stopped && self.plan.steps.len() == 1 && matches!(step.action, Action::Start { .. }) {
+            // The brokers whose files were not given went down with the others.
+            let brokers = self.diagnosis.audited_state.image().cluster().brokers().values();
+            let mut others: Vec<i32> = brokers.filter(|it| !it.fenced).map(|it| it.id).collect();
+            others.retain(|id| self.cluster.nodes.iter().all(|it| it.id() != Some(NodeId(*id))));
+            if !others.is_empty() {
+                text += &format!(", and also {}", join_with_noun("broker", &others));
+            }
+        }
+        to_sentence(&text)
     }
 }

@@ -51,7 +51,7 @@ fn is_counted(rule: &Rule, kind: ConsequenceKind, partition: &PartitionContext<'
             is_offline && (has_cause || waits_for_broker(partition)) && is_awaited(rule, partition)
         }
         ConsequenceKind::UnderMinIsr => has_cause && partition.rejects_acks_all(),
-        ConsequenceKind::UnderReplicated => has_cause && !is_offline,
+        ConsequenceKind::UnderReplicated => has_cause && partition.state.is_under_replicated(),
         ConsequenceKind::LeaderDown => !is_offline && has_absent_leader(rule, partition),
         ConsequenceKind::Custom(_) => is_stalled(partition.context, partition.state),
         ConsequenceKind::ReplicasBelowMinIsr | ConsequenceKind::ReplicaDown => false,

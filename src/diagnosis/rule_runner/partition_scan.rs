@@ -101,7 +101,8 @@ pub(super) fn waits_for_broker(partition: &PartitionContext<'_>) -> bool {
 fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
     impact.offline += u64::from(partition.state.is_offline());
     impact.under_min_isr += u64::from(partition.rejects_acks_all());
-    impact.under_replicated += u64::from(!partition.state.is_offline());
+    // Kafka: TopicCommand --under-replicated-partitions includes those that are offline.
+    impact.under_replicated += u64::from(partition.state.is_under_replicated());
 }
 
 impl PartitionScan<'_> {

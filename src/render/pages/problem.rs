@@ -298,7 +298,7 @@ fn consequence_filter(kind: ConsequenceKind) -> Option<&'static str> {
     Some(match kind {
         ConsequenceKind::Offline => "offline",
         ConsequenceKind::UnderMinIsr => "underMinIsr and not offline",
-        ConsequenceKind::UnderReplicated => "underReplicated and not offline",
+        ConsequenceKind::UnderReplicated => "underReplicated",
         ConsequenceKind::LeaderDown => "leaderNotLive",
         // No column shows these.
         ConsequenceKind::ReplicasBelowMinIsr

@@ -300,7 +300,7 @@ impl<'a> Violations<'a> {
         self.explanation = Some(sentences);
     }
 
-    /// Records what brokers that are down or unreachable do to partitions that still have a leader.
+    /// Records what brokers that are down or unreachable do to the ISR of partitions.
     pub(crate) fn add_isr_consequences(&mut self, impact: PartitionImpact) {
         self.add_consequence(ConsequenceKind::UnderMinIsr, impact.under_min_isr, None);
         self.add_consequence(ConsequenceKind::UnderReplicated, impact.under_replicated, None);
