@@ -1,16 +1,19 @@
 //! Measures the browser's key latency on 2,000,000 partitions, or on the path given as an argument.
 //! Goals: the first screen within twice the time of reading, a frame within 16 ms of every key, a
-//! filter within 100 ms.
+//! filter within 100 ms. Once the index of the history is built, a page is complete within 50 ms of
+//! a key, and building it takes at most twice as long as the history alone.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::history::{ClusterHistory, HistoryIndex, HistoryOptions};
 use kraftlens::internal::image::Timeline;
-use kraftlens::internal::log::LogOptions;
 use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions};
 use kraftlens::internal::record::{OwnedValue, record};
 use kraftlens::internal::tui::HeadlessApp;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 #[path = "../tests/support/large/mod.rs"]
@@ -64,18 +67,52 @@ fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]
     println!("{name:44} {:8.1} {worst:8.1} {:8.1} {first:8.1}", median(frames), median(filled));
 }
 
+fn measure_index(log: &Log) {
+    let log = Arc::new(log.reopen(None, BaseSnapshot::EarliestWithDeleted).unwrap());
+    let options = HistoryOptions::default();
+    let started = Instant::now();
+    let _history = ClusterHistory::replay(&log, &options, &());
+    let history = started.elapsed();
+
+    let started = Instant::now();
+    let _index = HistoryIndex::replay(&log, &options, &());
+    let index = started.elapsed();
+    let ratio = index.as_secs_f64() / history.as_secs_f64();
+    println!("history {history:.0?}, its index {index:.0?}: {ratio:.1} times as long (goal: 2)");
+}
+
+/// The slowest of the pages that the cursor passes in the lists of topics and brokers.
+fn measure_pages(browser: &mut HeadlessApp) {
+    for (name, tab) in [("topic", "13"), ("broker", "14")] {
+        // The first page waits for the index.
+        browser.press(tab).wait_for_screen();
+        let mut slowest = Duration::ZERO;
+        for _ in 0..20 {
+            let started = Instant::now();
+            browser.press("j").wait_for_screen();
+            slowest = slowest.max(started.elapsed());
+        }
+        browser.press("g").wait_for_screen();
+        println!("the page of the next {name} is complete after {slowest:.0?} (goal: 50ms)");
+    }
+}
+
 fn browse(path: &Path) {
     let started = Instant::now();
-    drop(Timeline::open(path, LogOptions::default(), &()).unwrap());
+    let (timeline, point) = Timeline::open(path, LogOptions::default(), &()).unwrap();
     println!("reading alone {:.0?}", started.elapsed());
+    measure_index(point.state.image().log());
+    drop((timeline, point));
+
     let started = Instant::now();
     let mut browser = HeadlessApp::open(path).unwrap();
     browser.press("");
     println!("first screen {:.0?}", started.elapsed());
     browser.wait_for_screen();
     println!("all its panels {:.0?}", started.elapsed());
+    measure_pages(&mut browser);
     println!("{:44} {:>8} {:>8} {:>8} {:>8}", "ms", "frame", "worst", "filled", "worst");
-    for tab in 2..=9 {
+    for tab in 2..=8 {
         measure(&mut browser, &format!("tab {tab}"), ["1", &tab.to_string(), ""]);
     }
     for (name, keys) in [
@@ -85,7 +122,7 @@ fn browse(path: &Path) {
         ("timeline: filter", ["2/dow", "n", "<Esc>"]),
         ("timeline: what an event changed", ["2G", "D", "<Esc>"]),
         ("timeline: go to an event", ["2Gk", "<Enter>", "E"]),
-        ("nodes: the next broker", ["1:brokers<Enter>", "j", ""]),
+        ("nodes: the next broker", ["14", "j", ""]),
         ("topics: the next topic", ["3", "j", "k"]),
         ("page: a topic", ["3", "<Enter>", "<Esc>"]),
         ("page: the next link", ["3<Enter>", "n", "<Esc>"]),
@@ -94,7 +131,6 @@ fn browse(path: &Path) {
         ("page: a broker", ["1:broker:5", "<Enter>", "<Esc>"]),
         ("page: its first list", ["1:broker:5<Enter>", "<Enter>", "1"]),
         ("page: leave that list", ["1:broker:5<Enter><Enter>", "<Esc>", "1"]),
-        ("grid: the next broker", ["1444G", "l", "44"]),
         ("access: sort", [":access<Enter>s", "<Enter>", ""]),
         ("tree: list all topics", [":ls /image/topics/byName", "<Enter>", "h"]),
         ("complete a topic", [":cd /image/topics/byName/team-07", "<Tab>", "<Esc>"]),

@@ -93,14 +93,14 @@ fn browser_takes_at_most_25_bytes_per_partition() {
     for (keys, expected) in [
         ("", "Brokers: "),
         ("2", "Timeline"),
-        ("3", "Topics: 3,500"),
-        (":partitions<Enter>", "Partitions: 70,000"),
+        ("3", "Topics: 1/3,500"),
+        (":partitions<Enter>", "Partitions: 1/70,000"),
         ("/isrCount = 3<Enter>", "70,000 of 70,000"),
         ("<Esc>sjj<Enter>", "leader"),
         ("8", "Records: "),
         ("g", "topic"),
         (":team-07<Esc>", "Records: "),
-        ("44", "Brokers: "),
+        ("4", "Brokers: "),
         ("t", "Tree: "),
         // The history of a partition reads the log again.
         (":partitions<Enter>H", "in the snapshot"),

@@ -345,7 +345,7 @@ const SCRIPTS: &[&str] = &[
     "44\nn\n",
     "4\nn\n",
     "6sj\n\nn\n",
-    "9dn\n\n",
+    "dn\n\n",
     "444jl\n",
     "\n\n",
     "11\n",

@@ -1,6 +1,7 @@
 //! When the problems at the end of the log began, and so which offset `--at last-healthy` means.
 
 use super::cluster::{BrokerPhase, ClusterHistory, HistoryOptions, Interval, IntervalKind};
+use super::log_events::missing_offset_ranges;
 use crate::base::ids::Offset;
 use crate::image::Progress;
 use crate::log::{BaseSnapshot, Log};
@@ -19,10 +20,20 @@ pub(crate) enum ProblemOnset<'a> {
 
 /// Reads the longest history of the directory of `log` and returns
 /// `ClusterHistory::last_healthy_offset`. Also `None` if it is canceled, or the files can no longer
-/// be read.
+/// be read. A state that lacks damaged or missing records is never healthy.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let log = Arc::new(log.reopen(log.cutoff_offset(), BaseSnapshot::EarliestWithDeleted).ok()?);
+    let cutoff = last_intact_offset(log).or(log.cutoff_offset());
+    let log = Arc::new(log.reopen(cutoff, BaseSnapshot::EarliestWithDeleted).ok()?);
     ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
+}
+
+/// The offset before the first record that the state lacks because it is damaged or missing. Damage
+/// before the newest snapshot does not count.
+pub(crate) fn last_intact_offset(log: &Log) -> Option<Offset> {
+    missing_offset_ranges(log).next()?;
+    let newest = log.reopen(log.cutoff_offset(), BaseSnapshot::Newest).ok()?;
+    let (first_lost, ..) = missing_offset_ranges(&newest).next()?;
+    Some(first_lost.plus(-1))
 }
 
 impl ClusterHistory {

@@ -24,9 +24,10 @@ pub(crate) use events::event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects,
     PointInTime, ReleaseChange, TopicChange,
 };
+pub use events::index::HistoryIndex;
 pub(crate) use events::subject::EventSubject;
-pub(crate) use last_healthy::ProblemOnset;
 pub use last_healthy::find_last_healthy;
+pub(crate) use last_healthy::{ProblemOnset, last_intact_offset};
 pub use object::ObjectHistory;
 pub(crate) use object::record_type_name;
 pub use object_event::ObjectEvent;

@@ -133,6 +133,14 @@ impl HeadlessApp {
         self
     }
 
+    /// Changes the size of the screen.
+    pub fn resize(&mut self, columns: u16, rows: u16) -> &mut Self {
+        self.model.update(Action::Resize(columns, rows));
+        let Ok(screen) = Terminal::new(TestBackend::new(columns, rows));
+        self.screen = screen;
+        self
+    }
+
     /// Waits until all panels are filled in, and returns the screen.
     ///
     /// # Panics

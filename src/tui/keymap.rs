@@ -181,14 +181,14 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Tab],
             C::CycleFocus { forward: true },
             "next panel",
-            "the next panel, or the details",
+            "the next panel or list, or the details",
         ),
         bind(
             Go,
             &[K::BackTab],
             C::CycleFocus { forward: false },
             "previous panel",
-            "the previous panel",
+            "the previous panel or list",
         ),
         bind(Go, &[K::Esc], C::Back, "back", "clear the filter, close the details, or go back"),
         bind(
@@ -355,7 +355,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Char('F')],
             C::ToggleFollow,
             "follow",
-            "follow a running node's log; press again to stop",
+            "pause or resume following a running node",
         ),
         bind(Move, &[K::Down, K::Char('j')], C::Down, "down", "one line down"),
         bind(Move, &[K::Up, K::Char('k')], C::Up, "up", "one line up"),
@@ -423,7 +423,7 @@ pub(crate) fn command_for_key(is_typing: bool, key: Key) -> Option<Command> {
     }
     match key {
         Key::Char(c) if is_typing => Some(Command::Edit(InputRequest::InsertChar(c))),
-        Key::Char(digit @ '1'..='9') => Some(Command::SelectTab(digit as usize - '1' as usize)),
+        Key::Char(digit @ '1'..='8') => Some(Command::SelectTab(digit as usize - '1' as usize)),
         _ => None,
     }
 }
@@ -458,7 +458,7 @@ mod tests {
         for is_typing in [true, false] {
             let bindings = BINDINGS.iter().filter(|b| (b.group == HelpGroup::Typing) == is_typing);
             let mut all: Vec<Key> = bindings.flat_map(|b| b.keys).copied().collect();
-            all.extend(('1'..='9').map(Key::Char));
+            all.extend(('1'..='8').map(Key::Char));
             for (n, key) in all.iter().enumerate() {
                 assert!(!all[n + 1..].contains(key), "{key}");
             }

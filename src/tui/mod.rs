@@ -29,6 +29,7 @@ pub(crate) use theme::Theme;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::export::OutputGuard;
+use crate::image::LiveState;
 use crate::query::tree::Secrets;
 use app::{Action, Effect, LoadingState, Model};
 use data::context::{LoadedState, Settings};
@@ -107,6 +108,7 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
         now: Some(Timestamp::now()),
     };
     let mut model = Model::new(loading, settings, screen.size()?);
+    let mut last_tick = Instant::now();
     let signal = 'browse: loop {
         let started = Instant::now();
         while let Some(event) = next {
@@ -153,9 +155,16 @@ pub(crate) fn run(paths: Vec<PathBuf>, options: Options) -> Result<BrowseExit, B
                 None => None,
             };
         }
+        model.settings.now = Some(Timestamp::now());
         screen.draw(|frame| frame::draw(&model, options.theme, frame))?;
+        if model.needs_clock() && last_tick.elapsed() >= LiveState::POLL_INTERVAL {
+            last_tick = Instant::now();
+            let _ = sender.send(Event::Action(Action::Tick(Timestamp::now())));
+        }
         next = if model.is_busy() {
             events.recv_timeout(PROGRESS_INTERVAL).ok()
+        } else if model.needs_clock() {
+            events.recv_timeout(LiveState::POLL_INTERVAL).ok()
         } else {
             events.recv().ok()
         };

@@ -6,7 +6,6 @@
 use crate::image::Progress;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 /// What tasks need from the event loop, whose events they do not know.
 pub(crate) trait EventLoop: std::fmt::Debug + Send + Sync {
@@ -24,15 +23,6 @@ pub(crate) enum Executor {
 }
 
 impl Executor {
-    /// Sleeps between polls. Returns false if there is no event loop to poll for.
-    pub(super) fn sleep_if_background(&self, time: Duration) -> bool {
-        let has_loop = matches!(self, Self::Background(_));
-        if has_loop {
-            std::thread::sleep(time);
-        }
-        has_loop
-    }
-
     /// Starts work, which returns None when it notices that it was canceled.
     pub(super) fn spawn<T: Send + 'static>(
         &self,
@@ -90,6 +80,20 @@ impl TaskProgress {
         let total = self.0.total.load(Ordering::Relaxed).max(1);
         let done = self.0.done.load(Ordering::Relaxed).min(total);
         (done as u128 * 100 / total as u128) as usize
+    }
+}
+
+/// Reports the progress of work that goes on even if its task is canceled.
+pub(crate) struct Uncancelable<'a>(pub(crate) &'a TaskProgress);
+
+impl Progress for Uncancelable<'_> {
+    fn set_total(&self, total: usize) {
+        self.0.set_total(total);
+    }
+
+    fn advance(&self, amount: usize) -> bool {
+        self.0.advance(amount);
+        true
     }
 }
 

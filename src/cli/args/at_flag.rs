@@ -6,7 +6,9 @@ use crate::base::ids::Offset;
 use crate::base::text::{HumanTime, TimeSpec};
 use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
-use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset};
+use crate::history::{
+    ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset, last_intact_offset,
+};
 use crate::log::{BaseSnapshot, Moment};
 use std::path::Path;
 
@@ -137,14 +139,21 @@ impl MomentSpec {
                 Ok(Moment::Offset(log.end_offset().map_or(Offset(-1), |end| end.plus(-1))))
             }
             Self::LastHealthy => {
-                let log = global
+                let mut log = global
                     .with_moment(None)
                     .open_log_with_base(path, BaseSnapshot::EarliestWithDeleted)?;
+                let intact_end = last_intact_offset(&log);
+                if intact_end.is_some() {
+                    log = log.reopen(intact_end, BaseSnapshot::EarliestWithDeleted)?.into();
+                }
                 let progress =
                     TerminalProgress::new("looking for last-healthy", &global.interrupted);
                 let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
                     .ok_or_else(interrupted_error)?;
                 let reason = match history.problem_onset() {
+                    ProblemOnset::NoProblem if intact_end.is_some() => {
+                        "just before the first damaged or missing record".to_owned()
+                    }
                     ProblemOnset::NoProblem => {
                         "the end of the log, where all brokers are up and in sync".to_owned()
                     }

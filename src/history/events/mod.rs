@@ -3,6 +3,7 @@
 pub(crate) mod describe;
 pub(crate) mod event;
 pub(crate) mod fold;
+pub(super) mod index;
 pub(super) mod node_changes;
 mod nodes;
 mod partitions;
@@ -26,6 +27,7 @@ use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, BridgedGap, Log};
 use crate::model::{Id, Kind, ObjectKey, RecordSubject, TopicNames, Value};
 use crate::source::RecordRef;
+use index::IndexEntries;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
 use refused_writes::RefusalTracker;
@@ -53,6 +55,16 @@ impl ClusterHistory {
         options: &HistoryOptions,
         progress: &dyn Progress,
     ) -> Option<Self> {
+        let log = Self::longest_log(log);
+        if log.segments().is_empty() {
+            Some(Self { coverage: Coverage::of_log(&log), ..Self::default() })
+        } else {
+            Self::replay(&log, options, progress)
+        }
+    }
+
+    /// The files of `log` from their oldest snapshot on, up to where `log` ends.
+    pub(crate) fn longest_log(log: &Arc<Log>) -> Arc<Log> {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
         let longest = if log.may_have_unread_history() {
@@ -60,12 +72,7 @@ impl ClusterHistory {
         } else {
             None
         };
-        let log = longest.map_or_else(|| Arc::clone(log), Arc::new);
-        if log.segments().is_empty() {
-            Some(Self { coverage: Coverage::of_log(&log), ..Self::default() })
-        } else {
-            Self::replay(&log, options, progress)
-        }
+        longest.map_or_else(|| Arc::clone(log), Arc::new)
     }
 }
 
@@ -97,6 +104,8 @@ pub(crate) struct HistoryRecorder {
     partitions: PartitionTracker,
     refusals: RefusalTracker,
     unread_snapshot_batches: usize,
+    /// `None` unless an index is being built.
+    index_entries: Option<IndexEntries>,
 }
 
 impl HistoryRecorder {
@@ -124,6 +133,7 @@ impl HistoryRecorder {
             partitions: PartitionTracker::default(),
             refusals,
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
+            index_entries: None,
         }
     }
 
@@ -142,6 +152,13 @@ impl HistoryRecorder {
 
     /// Ends everything that is still going on at the last record, and returns the history.
     pub(crate) fn finish(mut self) -> ClusterHistory {
+        let offline_counts = self.end_what_is_ongoing();
+        let coverage = Coverage::of_log(self.log());
+        self.into_history(offline_counts, coverage)
+    }
+
+    /// Returns the number of offline partitions over time.
+    fn end_what_is_ongoing(&mut self) -> Vec<(PointInTime, u64)> {
         self.flush_transitions();
         let end = self.current_batch_end.unwrap_or(self.history_start);
         self.emit_missing_offsets(PointInTime { offset: Offset(i64::MAX), ..end });
@@ -149,7 +166,14 @@ impl HistoryRecorder {
             interval.end = end;
         }
         self.finish_nodes(end);
-        let offline_counts = self.finish_offline_counts(end);
+        self.finish_offline_counts(end)
+    }
+
+    fn into_history(
+        mut self,
+        offline_counts: Vec<(PointInTime, u64)>,
+        coverage: Coverage,
+    ) -> ClusterHistory {
         let events = std::mem::take(&mut self.events);
         let mut intervals = std::mem::take(&mut self.intervals);
         // Leaders that the snapshot has outlived are not part of this history.
@@ -167,7 +191,7 @@ impl HistoryRecorder {
             intervals,
             offline_counts,
             replayed_range,
-            coverage: Coverage::of_log(self.log()),
+            coverage,
         }
     }
 
@@ -314,6 +338,7 @@ impl HistoryRecorder {
             return;
         }
         self.flush_transitions();
+        self.index_definitions(change);
         for event in self.object_events(record_ref, change, false) {
             let topic = event.object_update().and_then(|update| match &update.id {
                 Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => {
@@ -366,13 +391,17 @@ impl HistoryRecorder {
     }
 
     fn selects_difference(&self, difference: &Difference) -> bool {
-        // The record that defines an ACL or a token names its principal.
         let record = difference.after_record.or(difference.before_record);
+        self.selects_defined_object(&difference.id, record)
+    }
+
+    /// The record that defines an ACL or a token names its principal.
+    fn selects_defined_object(&self, id: &Id, record: Option<RecordRef>) -> bool {
         let record = record.and_then(|record| self.empty_image.records().read(record));
         let subject =
             record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
-        let kind = Some(difference.kind());
-        let id = Some(difference.id.clone());
+        let kind = Some(id.kind());
+        let id = Some(id.clone());
         self.options.selection.selects_object(&RecordSubject { kind, id, ..subject })
     }
 

@@ -6,6 +6,7 @@
 //! known.
 
 use super::HistoryRecorder;
+use super::index::StepKind;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::history::events::event::MAX_LISTED_NAMES;
@@ -29,7 +30,7 @@ const MAX_CANDIDATE_CAUSES: usize = 16;
 pub(super) struct PartitionTracker {
     topic_names: HashMap<Uuid, Arc<str>>,
     /// The changes whose cause is not known yet, in log order.
-    pending_transitions: Vec<PartitionTransition>,
+    pending_transitions: Vec<RecordedTransition>,
     /// The batch of the first of them.
     pending_since: Option<PointInTime>,
     /// The offline partitions, each with its index in `outages`.
@@ -47,16 +48,35 @@ pub(super) struct PartitionTracker {
 
 /// A notable change of one partition.
 #[derive(Clone, Copy, Debug)]
-struct PartitionTransition {
-    record: RecordRef,
-    topic: Uuid,
-    partition: i32,
+pub(super) struct PartitionTransition {
     old_leader: NodeId,
     new_leader: NodeId,
     is_unclean: bool,
     has_isr_shrunk: bool,
     has_changed_directory: bool,
     reassigning_changed_to: Option<bool>,
+}
+
+/// A transition, with its partition and its record.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RecordedTransition {
+    record: RecordRef,
+    topic: Uuid,
+    partition: i32,
+    transition: PartitionTransition,
+}
+
+impl PartitionTransition {
+    pub(super) fn at(self, topic: Uuid, partition: i32, record: RecordRef) -> RecordedTransition {
+        RecordedTransition { record, topic, partition, transition: self }
+    }
+
+    /// Whether it shows in an event that explains a smaller ISR.
+    fn does_more_than_shrink_isr(&self) -> bool {
+        self.old_leader != self.new_leader
+            || self.has_changed_directory
+            || self.reassigning_changed_to.is_some()
+    }
 }
 
 /// Which of the fields of a partition are selected.
@@ -144,8 +164,12 @@ impl HistoryRecorder {
         }
     }
 
-    pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
+    pub(super) fn name_topic(&mut self, topic: &Topic) {
         self.partitions.topic_names.insert(topic.id(), topic.name().clone());
+    }
+
+    pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
+        self.name_topic(topic);
         if !self.is_loading_initial_state {
             self.flush_transitions();
             let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
@@ -156,6 +180,7 @@ impl HistoryRecorder {
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
         self.flush_transitions();
         let id = topic.id();
+        self.remove_from_index(id);
         let point = self.log_point_of(record);
         let mut is_selected = self.selects_object(Id::Topic(id));
         for partition in topic.partitions() {
@@ -180,15 +205,29 @@ impl HistoryRecorder {
         } else {
             self.add_partitions_to_event(topic, partitions)
         };
+        let position = event.map(|index| index as u32);
+        if let (Some(event), Some(first), Some(last)) =
+            (position, partitions.first(), partitions.last())
+        {
+            let step = StepKind::Created { event, last: last.id() };
+            self.index_step(topic, first.id(), first.creation_record(), step);
+        }
+
         for partition in
             partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated())
         {
             let selected = self.selected_fields(topic, partition.id());
             let is_under_replicated = selected.isr && partition.is_under_replicated();
-            self.track_under_replicated(false, is_under_replicated, partition.creation_record());
+            let record = partition.creation_record();
+            if is_under_replicated {
+                self.index_step(topic, partition.id(), record, StepKind::UnderReplicated(true));
+                self.track_under_replicated(false, true, record);
+            }
             if selected.leader && partition.is_offline() {
+                let step = StepKind::CreatedOffline { event: position };
+                self.index_step(topic, partition.id(), record, step);
                 self.mark_offline(topic, partition.id(), event);
-                self.record_offline_count(self.log_point_of(partition.creation_record()));
+                self.record_offline_count(self.log_point_of(record));
             }
         }
     }
@@ -227,10 +266,8 @@ impl HistoryRecorder {
         let selected = self.selected_fields(topic, after.id());
         let keeps_replicas = before.is_reassigning() == after.is_reassigning()
             && before.replica_count() == after.replica_count();
+        let record = after.last_record();
         let change = PartitionTransition {
-            record: after.last_record(),
-            topic,
-            partition: after.id(),
             old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
             is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
@@ -241,19 +278,14 @@ impl HistoryRecorder {
             reassigning_changed_to: (selected.replicas && !keeps_replicas)
                 .then_some(after.is_reassigning()),
         };
-        if selected.isr {
-            self.track_under_replicated(
-                before.is_under_replicated(),
-                after.is_under_replicated(),
-                change.record,
-            );
+        let is_under_replicated = after.is_under_replicated();
+        if selected.isr && is_under_replicated != before.is_under_replicated() {
+            let step = StepKind::UnderReplicated(is_under_replicated);
+            self.index_step(topic, after.id(), record, step);
+            self.track_under_replicated(!is_under_replicated, is_under_replicated, record);
         }
-        if change.old_leader != change.new_leader
-            || change.has_isr_shrunk
-            || change.has_changed_directory
-            || change.reassigning_changed_to.is_some()
-        {
-            self.partitions.pending_transitions.push(change);
+        if change.has_isr_shrunk || change.does_more_than_shrink_isr() {
+            self.partitions.pending_transitions.push(change.at(topic, after.id(), record));
             self.partitions.pending_since =
                 self.partitions.pending_since.or(self.current_batch_end);
         }
@@ -303,8 +335,9 @@ impl HistoryRecorder {
         let mut causes: Vec<CandidateCause> = causes.collect();
         // The fencing that ends a controlled shutdown finds the work done.
         sort_by_key(&mut causes, |cause| cause.change != BrokerChange::ShuttingDown);
-        let cause_of = |change: &PartitionTransition| {
-            causes.iter().find(|cause| cause.explains(change)).map(|cause| cause.event_index)
+        let cause_of = |change: &RecordedTransition| {
+            let cause = causes.iter().find(|cause| cause.explains(&change.transition))?;
+            Some(cause.event_index)
         };
         let mut transitions = std::mem::take(&mut self.partitions.pending_transitions);
         let mut without_cause = None;
@@ -321,14 +354,18 @@ impl HistoryRecorder {
         self.partitions.pending_transitions = transitions;
     }
 
-    fn add_transitions_to_event(&mut self, index: usize, transitions: &[PartitionTransition]) {
+    pub(super) fn add_transitions_to_event(
+        &mut self,
+        index: usize,
+        transitions: &[RecordedTransition],
+    ) {
         let [first, last] =
             [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
         let event = &mut self.events[index];
         event.extend_to(first, last);
         let has_cause = event.kind != ClusterEventKind::OtherPartitionChanges;
         let effects = &mut event.effects;
-        for change in transitions {
+        for RecordedTransition { transition: change, .. } in transitions {
             let was_online = change.old_leader.0 >= 0;
             let is_online = change.new_leader.0 >= 0;
             if is_online && !was_online {
@@ -343,19 +380,24 @@ impl HistoryRecorder {
             effects.reassignments_begun += u64::from(change.reassigning_changed_to == Some(true));
             effects.reassignments_ended += u64::from(change.reassigning_changed_to == Some(false));
         }
-        for change in transitions {
-            let was_online = change.old_leader.0 >= 0;
-            let is_online = change.new_leader.0 >= 0;
+        for &RecordedTransition { record, topic, partition, transition } in transitions {
+            if !has_cause || transition.does_more_than_shrink_isr() {
+                let step = StepKind::Transition { event: index as u32, transition };
+                self.index_step(topic, partition, record, step);
+            }
+
+            let was_online = transition.old_leader.0 >= 0;
+            let is_online = transition.new_leader.0 >= 0;
             if was_online && !is_online {
-                self.mark_offline(change.topic, change.partition, Some(index));
+                self.mark_offline(topic, partition, Some(index));
             } else if is_online && !was_online {
-                self.mark_online(change.topic, change.partition, last);
+                self.mark_online(topic, partition, last);
             }
         }
         self.record_offline_count(first);
     }
 
-    fn mark_offline(&mut self, topic: Uuid, partition: i32, event_index: Option<usize>) {
+    pub(super) fn mark_offline(&mut self, topic: Uuid, partition: i32, event_index: Option<usize>) {
         let outages = &self.partitions.outages;
         if !outages
             .last()
@@ -423,7 +465,7 @@ impl HistoryRecorder {
         });
     }
 
-    fn track_under_replicated(
+    pub(super) fn track_under_replicated(
         &mut self,
         was_under_replicated: bool,
         is_under_replicated: bool,

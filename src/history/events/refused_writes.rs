@@ -3,6 +3,7 @@
 //! That depends on configs, so changed partitions wait here until the image is at hand.
 
 use super::HistoryRecorder;
+use super::index::StepKind;
 use crate::base::ids::Uuid;
 use crate::history::{AffectedPartitions, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
@@ -154,7 +155,7 @@ impl HistoryRecorder {
         }
     }
 
-    fn begin_refusal(&mut self, topic: &Topic, number: i32, record: RecordRef) {
+    pub(super) fn begin_refusal(&mut self, topic: &Topic, number: i32, record: RecordRef) {
         let key = (topic.id(), number);
         if self.refusals.interval_by_partition.contains_key(&key)
             || !self.selected_fields(topic.id(), number).isr
@@ -162,6 +163,7 @@ impl HistoryRecorder {
             return;
         }
 
+        self.index_step(topic.id(), number, record, StepKind::RefusesWrites(true));
         let index = self.refusal_interval_at(self.log_point_of(record));
         self.refusals.interval_by_partition.insert(key, index);
         *self.refusals.count_by_interval.entry(index).or_default() += 1;
@@ -187,10 +189,11 @@ impl HistoryRecorder {
         index
     }
 
-    fn end_refusal(&mut self, topic: Uuid, number: i32, record: RecordRef) {
+    pub(super) fn end_refusal(&mut self, topic: Uuid, number: i32, record: RecordRef) {
         let Some(index) = self.refusals.interval_by_partition.remove(&(topic, number)) else {
             return;
         };
+        self.index_step(topic, number, record, StepKind::RefusesWrites(false));
         let count = self.refusals.count_by_interval.entry(index).or_insert(1);
         *count -= 1;
         if *count == 0 {

@@ -84,7 +84,11 @@ pub struct ControllerLifecycle {
 impl ControllerLifecycle {
     /// All controllers that are or were registered or voters, by state and then by id.
     pub fn all(image: &Image, history: &NodeHistory) -> Vec<Self> {
-        let voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
+        let mut voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
+        // A static quorum names its voters only in elections, which no snapshot keeps.
+        if voters.is_empty() {
+            voters.extend(history.voters.iter().map(|id| id.0));
+        }
         let registered = image.cluster().controllers();
         let ids: BTreeSet<i32> = registered
             .keys()

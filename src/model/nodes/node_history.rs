@@ -84,7 +84,7 @@ pub struct NodeHistory {
     pub(crate) controller_events: BTreeMap<i32, VecDeque<(ControllerEvent, EventTime)>>,
     /// The last registration that each controller wrote itself.
     last_self_registrations: BTreeMap<i32, RecordRef>,
-    voters: BTreeSet<NodeId>,
+    pub(super) voters: BTreeSet<NodeId>,
     has_dynamic_quorum: bool,
     /// Each leader, with the start of the first of its consecutive epochs.
     pub(crate) leader_changes: Vec<(NodeId, EventTime)>,

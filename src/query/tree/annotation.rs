@@ -186,13 +186,9 @@ impl Tree<'_> {
             ObjectData::Controller(Controller {
                 decommission_record: Some(decommission), ..
             }) => {
-                let since = image.log().origin(*decommission).map(|origin| {
-                    format!(
-                        " since offset {}{}",
-                        origin.offset,
-                        if origin.in_snapshot { " or before" } else { "" }
-                    )
-                });
+                // The offset of a snapshot is not when it happened.
+                let origin = image.log().origin(*decommission).filter(|it| !it.in_snapshot);
+                let since = origin.map(|origin| format!(" since offset {}", origin.offset));
                 StatusMark::Decommissioned
                     .with_text(format!("decommissioned{}", since.unwrap_or_default()))
             }

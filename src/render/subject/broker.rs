@@ -165,6 +165,14 @@ impl<'a> PageBuilder<'_, 'a> {
         }
 
         let mut effect = Row::new("Effect", describe_impact(outage));
+        // A higher value in the brokers' files would make more partitions refuse writes.
+        let (_, source) = self.derived.min_isr().resolve(None, broker);
+        if source == ConfigSource::Default
+            && !self.derived.broker_configs().knows_static_configs(broker)
+            && self.derived.server_properties().is_empty()
+        {
+            effect.text.push_str(" (if min.insync.replicas defaults to 1)");
+        }
         if outage.is_harmful() {
             effect = effect.with_tone(Tone::Warning);
         }
@@ -180,16 +188,6 @@ impl<'a> PageBuilder<'_, 'a> {
         if state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some() {
             let text = "some records, which are missing or cannot be read";
             rows.push(Row::new("Not checked", text).with_tone(Tone::Warning));
-        }
-
-        // A higher value in the brokers' files would make more partitions refuse writes.
-        let (_, source) = self.derived.min_isr().resolve(None, broker);
-        if source == ConfigSource::Default
-            && !self.derived.broker_configs().knows_static_configs(broker)
-            && self.derived.server_properties().is_empty()
-        {
-            let text = "min.insync.replicas is 1 unless a topic sets it";
-            rows.push(Row::new("Assumptions", text).with_tone(Tone::Dim));
         }
 
         body = rows.into();

@@ -1,4 +1,4 @@
-//! The page of a present or former controller: its life, and the upgrades that it blocks.
+//! The page of a present or former controller: its role, and the upgrades that it blocks.
 
 use super::history::add_period;
 use super::{PageBuilder, Subject, address_rows};
@@ -7,7 +7,7 @@ use crate::history::{ClusterHistory, IntervalKind};
 use crate::model::Id;
 use crate::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState};
 use crate::render::lanes::{Lane, LaneState};
-use crate::render::{Link, Page, Row, Tone};
+use crate::render::{Page, Row, Tone};
 
 impl PageBuilder<'_, '_> {
     pub(super) fn controller_page(&self, controller: &ControllerLifecycle) -> Page {
@@ -21,7 +21,6 @@ impl PageBuilder<'_, '_> {
         let state = capitalize(controller.state.name());
         let mut page = Page::default();
         page.line(format!("{symbol} {state}{}.", self.since(controller.state_since)), tone);
-        page.section("Life", self.life_rows(controller).into());
 
         let mut upgrades = Vec::new();
         if let Some(blocked) = controller.describe_blocked_upgrades() {
@@ -38,16 +37,6 @@ impl PageBuilder<'_, '_> {
             self.add_history(&history, lanes, &mut page);
         }
         page
-    }
-
-    /// Newest first, like all events.
-    fn life_rows(&self, controller: &ControllerLifecycle) -> Vec<Row> {
-        let mut rows = Vec::new();
-        for (event, time) in controller.events.iter().rev() {
-            let row = Row::new(self.time(*time), event.name());
-            rows.push(if time.is_exact { row.with_link(Link::Record(time.offset)) } else { row });
-        }
-        rows
     }
 
     fn controller_node_rows(&self, controller: &ControllerLifecycle) -> Vec<Row> {

@@ -3,12 +3,13 @@
 use super::name::find_topic;
 use super::{PageBuilder, Subject};
 use crate::base::text::Thousands;
-use crate::diff::{Selection, SelectionTerm};
 use crate::history::{
-    BrokerChange, ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryOptions,
-    IntervalKind, PartitionEffects, PointInTime,
+    BrokerChange, ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryIndex,
+    HistoryOptions, IntervalKind, PartitionEffects, PointInTime,
 };
+use crate::image::{Progress, State};
 use crate::kafka::codes::AclResourceType;
+use crate::log::ServerProperties;
 use crate::model::nodes::EventTime;
 use crate::model::{Kind, Object, Selector};
 use crate::query::tree::Secrets;
@@ -19,21 +20,35 @@ const MAX_EVENTS: usize = 50;
 /// This many planned leader changes in a row share a line.
 const MIN_FOLDED_EVENTS: usize = 4;
 
-impl<'a> PageBuilder<'_, 'a> {
-    /// Replays the log for the subject alone. `None` if that is not wanted, or was canceled.
-    pub(super) fn read_history(&self) -> Option<ClusterHistory> {
-        if !self.options.has_slow_sections {
-            return None;
-        }
+/// The index for the pages of a state. It replays the log. `None` if canceled.
+pub(crate) fn build_history_index(
+    state: &State,
+    server_properties: &[ServerProperties],
+    secrets: Secrets,
+    progress: &dyn Progress,
+) -> Option<HistoryIndex> {
+    let options = HistoryOptions {
+        reveals_secrets: secrets == Secrets::Revealed,
+        server_properties: server_properties.to_vec(),
+        ..HistoryOptions::default()
+    };
+    HistoryIndex::replay(&ClusterHistory::longest_log(state.image().log()), &options, progress)
+}
 
-        let only = self.selectors()?.into_iter().map(SelectionTerm::Objects).collect();
-        let options = HistoryOptions {
-            selection: Selection { only, ..Selection::default() },
-            reveals_secrets: self.options.secrets == Secrets::Revealed,
-            server_properties: self.derived.server_properties().to_vec(),
-            ..HistoryOptions::default()
-        };
-        ClusterHistory::replay_from_earliest(self.image().log(), &options, self.progress)
+impl<'a> PageBuilder<'_, 'a> {
+    /// The history of the subject alone. `None` without an index.
+    pub(super) fn read_history(&self) -> Option<ClusterHistory> {
+        let index = self.options.history?;
+        let selectors = self.selectors()?;
+        Some(match self.subject {
+            Subject::Topic(name) => {
+                index.of_partitions(find_topic(self.image(), name)?, None, selectors)
+            }
+            Subject::Partition(name, number) => {
+                index.of_partitions(find_topic(self.image(), name)?, Some(*number), selectors)
+            }
+            _ => index.of_objects(selectors),
+        })
     }
 
     /// A topic is selected by its id, since an earlier one may have had its name.
@@ -89,7 +104,9 @@ impl<'a> PageBuilder<'_, 'a> {
             body.note("The log has no events for it.");
         }
         body.rows(rows);
-        for gap in history.coverage.gaps(HistoryBounds::default()).iter().take(self.row_limit()) {
+        // The axis shows where the history starts.
+        let gaps = history.coverage.gaps(HistoryBounds::default());
+        for gap in gaps.iter().filter(|gap| gap.from.is_some()).take(self.row_limit()) {
             body.note(gap.to_string());
         }
         page.wide_section("History", body);

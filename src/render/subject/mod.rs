@@ -10,17 +10,20 @@ mod name;
 mod partition;
 mod topic;
 mod user;
+mod warnings;
 
 pub(crate) use broker::{LeaderBalance, simulate_stop};
+pub(crate) use history::build_history_index;
 pub(crate) use name::Subject;
+pub(crate) use warnings::TopicWarnings;
 
 use super::time_axis::{format_event_time, short_time};
 use super::{Link, Page, Row, Tone, stopped_cluster_note};
 use crate::base::ids::Timestamp;
 use crate::base::text::HumanTime;
 use crate::base::text::to_sentence;
-use crate::history::{BrokerChange, ClusterEventKind};
-use crate::image::{Image, Progress, State};
+use crate::history::{BrokerChange, ClusterEventKind, HistoryIndex};
+use crate::image::{Image, State};
 use crate::kafka::codes::SecurityProtocol;
 use crate::log::BaseSnapshot;
 use crate::model::nodes::EventTime;
@@ -36,26 +39,26 @@ const MAX_ROWS: usize = 12;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PageOptions<'a> {
     pub(crate) secrets: Secrets,
-    /// Whether it has what costs a pass for each page: its events and its lanes.
-    pub(crate) has_slow_sections: bool,
+    /// With the index of the same state, a page has its events and its lanes.
+    pub(crate) history: Option<&'a HistoryIndex>,
     pub(crate) lists_all_rows: bool,
     /// The date is shown above the page, as in the browser, so times may leave it out.
     pub(crate) has_date_heading: bool,
     /// With these, the page of a broker says what stopping it would do.
     pub(crate) premises: Option<&'a Premises>,
+    pub(crate) topic_warnings: Option<&'a TopicWarnings>,
 }
 
 /// The page of a subject, without a title. Something that was deleted is shown as it last was.
 ///
 /// Exact times and deleted topics need `DerivedState::with_full_replay`. Returns `None` if the
-/// files have no such subject. If `progress` cancels, the result is incomplete.
+/// files have no such subject.
 pub(crate) fn subject_page(
     subject: &Subject,
     derived: &DerivedState<'_>,
     options: PageOptions<'_>,
-    progress: &dyn Progress,
 ) -> Option<Page> {
-    let builder = PageBuilder { subject, derived, options, progress, is_removed: false };
+    let builder = PageBuilder { subject, derived, options, is_removed: false };
     builder.build().or_else(|| builder.build_as_it_last_was())
 }
 
@@ -63,7 +66,6 @@ struct PageBuilder<'b, 'a> {
     subject: &'b Subject,
     derived: &'b DerivedState<'a>,
     options: PageOptions<'b>,
-    progress: &'b dyn Progress,
     /// Whether the state is the one before the subject's removal, and not the reader's.
     is_removed: bool,
 }
@@ -109,11 +111,18 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let files = self.derived.server_properties();
         let derived = DerivedState::with_server_properties(&state, files).with_full_replay();
+        let mut history = None;
+        if self.options.history.is_some() {
+            history = build_history_index(&state, files, self.options.secrets, &());
+        }
         let builder = PageBuilder {
             subject: self.subject,
             derived: &derived,
-            options: self.options,
-            progress: self.progress,
+            options: PageOptions {
+                history: history.as_ref(),
+                topic_warnings: None,
+                ..self.options
+            },
             is_removed: true,
         };
         page.append(builder.build()?);

@@ -23,6 +23,7 @@ impl<'a> PageBuilder<'_, 'a> {
     pub(super) fn topic_page(&self, topic: &'a Topic) -> Option<Page> {
         let object = self.derived.object(Id::Topic(topic.id()))?;
         let mut page = Page::default();
+        self.add_topic_warnings(topic, &mut page);
         self.add_topic_health(topic, &mut page);
         self.add_stopped_cluster_note(&mut page);
 
@@ -38,6 +39,12 @@ impl<'a> PageBuilder<'_, 'a> {
         page.section("Replicas", self.replica_map(topic));
         self.add_availability_history(&object, &mut page);
         Some(page)
+    }
+
+    fn add_topic_warnings(&self, topic: &Topic, page: &mut Page) {
+        if let Some(warnings) = self.options.topic_warnings {
+            warnings.add_to_page(topic.name(), page);
+        }
     }
 
     /// A line for each kind of trouble, the worst first.

@@ -106,8 +106,13 @@ impl PageBuilder<'_, '_> {
                 body.note(summarize_rights(&[], &filter, None));
             }
         }
-        for note in access_notes(self.derived.access_history(), self.image(), &filter) {
-            body.note(note);
+        // What is assumed of the whole cluster is said once, where all rights are listed.
+        let history = self.derived.access_history();
+        let assumptions = history.authorizer.settings.describe_assumptions();
+        for note in access_notes(history, self.image(), &filter) {
+            if current.is_empty() || !assumptions.contains(&note) {
+                body.note(note);
+            }
         }
         body
     }

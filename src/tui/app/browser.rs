@@ -2,7 +2,7 @@
 //! the focus.
 
 use super::Focus;
-use crate::base::ids::Offset;
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::shell_quote;
 use crate::model::{Id, Kind, selected_paths};
 use crate::query::tree::{Node, Secrets};
@@ -33,7 +33,7 @@ use std::sync::Arc;
 /// The room that details get before they are loaded.
 const MIN_DETAIL_LINES: usize = 4;
 
-/// Views that are shown together.
+/// The panels of the overview, or lists of which one is shown at a time.
 pub(crate) struct Screen {
     pub(crate) panels: Vec<Box<dyn View>>,
     pub(crate) active_panel: usize,
@@ -51,7 +51,7 @@ struct ScreenStack {
 
 impl ScreenStack {
     fn open(id: ScreenId, ctx: &Context) -> Self {
-        let active_panel = if id == ScreenId::Overview { overview::INITIAL_FOCUS_PANEL } else { 0 };
+        let active_panel = if id == ScreenId::Overview { overview::PROBLEMS_PANEL } else { 0 };
         let screen = Screen { panels: (id.entry().open)(ctx), active_panel, peak_detail_lines: 0 };
         Self { id, screens: vec![screen] }
     }
@@ -60,9 +60,9 @@ impl ScreenStack {
 pub(crate) struct Browser {
     pub(crate) ctx: Context,
     pub(crate) time_travel: TimeTravel,
-    diagnosis_task: Option<Task<DiagnosisSummary>>,
-    /// Whether the followed log has stopped growing, so that even a `NoOpRecord` is news.
-    was_log_silent: bool,
+    pub(super) diagnosis_task: Option<Task<DiagnosisSummary>>,
+    /// When the followed node was last diagnosed by the clock, and whether its log was silent then.
+    pub(super) last_check: Option<(Timestamp, bool)>,
     /// The diagnosis of the end of the log, kept while other moments are shown.
     end_of_log_diagnosis: Option<(Offset, Arc<DiagnosisSummary>)>,
     history_task: Option<Task<EventHistory>>,
@@ -99,7 +99,7 @@ impl Browser {
             ctx,
             time_travel,
             diagnosis_task: None,
-            was_log_silent: false,
+            last_check: None,
             end_of_log_diagnosis: None,
             history_task: None,
             history_is_stale: false,
@@ -135,7 +135,7 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
-        self.screen().panels.iter().any(|view| view.progress_percent().is_some())
+        self.shown_views().any(|view| view.progress_percent().is_some())
             || self.time_travel.travel_percent().is_some()
             || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_diagnosing()
@@ -156,7 +156,9 @@ impl Browser {
             self.end_of_log_diagnosis = None;
         }
         let is_current = |(offset, _): &(Offset, _)| {
-            *offset == ctx.log_position.offset && self.time_travel.following.is_none()
+            *offset == ctx.log_position.offset
+                && self.time_travel.following.is_none()
+                && !ctx.input.is_running
         };
         let cached = self.end_of_log_diagnosis.clone().filter(is_current);
         ctx.diagnosis = ctx.diagnosis.or(cached.map(|(_, diagnosis)| diagnosis));
@@ -185,29 +187,22 @@ impl Browser {
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
     pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
-        match self.time_travel.take_update(&self.ctx.executor)? {
+        match self.time_travel.take_update()? {
             StateUpdate::NoOpsOnly(state, _) => {
                 self.ctx.state = state;
                 self.ctx.log_position = self.time_travel.log_position.clone();
-                if std::mem::take(&mut self.was_log_silent) {
-                    self.diagnosis_task = self.ctx.spawn(DiagnosisSummary::diagnose);
-                }
                 None
             }
-            StateUpdate::Silent => {
-                // The verdict must not call a node running after it has died.
-                self.was_log_silent = true;
-                if self.ctx.diagnosis.as_ref()?.live_record_age_ms.is_some()
-                    && !self.is_diagnosing()
-                {
-                    self.diagnosis_task = self.ctx.spawn(DiagnosisSummary::diagnose);
-                }
-                None
-            }
+            StateUpdate::Unchanged => None,
             StateUpdate::Changed { loaded, .. } => {
                 let is_marked = loaded.mark.is_some();
                 let message = loaded.message;
                 self.set_context(self.ctx.at_moment(*loaded));
+                // The end of a running node's log is the present.
+                let is_paused = self.ctx.input.is_running && self.time_travel.following.is_none();
+                if is_paused && self.ctx.log_position.is_end {
+                    self.follow();
+                }
                 if is_marked {
                     self.show_main_screen(ScreenId::Changes);
                 }
@@ -261,6 +256,36 @@ impl Browser {
         (screen.panels.iter_mut(), ctx)
     }
 
+    /// All panels of the overview; elsewhere only the active one.
+    fn shown_views(&self) -> impl Iterator<Item = &dyn View> {
+        let screen = self.screen();
+        let is_overview = self.shows_main_screen(ScreenId::Overview);
+        let views = screen.panels.iter().enumerate();
+        let shown = views.filter(move |(index, _)| is_overview || *index == screen.active_panel);
+        shown.map(|(_, view)| view.as_ref())
+    }
+
+    /// The titles of the other lists of this tab: those before the active one, and those after it.
+    pub(crate) fn other_list_titles(&self) -> [Vec<String>; 2] {
+        let screen = self.screen();
+        let mut titles = [Vec::new(), Vec::new()];
+        if self.shows_main_screen(ScreenId::Overview) {
+            return titles;
+        }
+        for (index, view) in screen.panels.iter().enumerate() {
+            if index != screen.active_panel && !view.is_known_empty(&self.ctx) {
+                titles[usize::from(index > screen.active_panel)].push(view.title());
+            }
+        }
+        titles
+    }
+
+    /// Whether Tab leads to another panel or list.
+    fn has_other_panels(&self) -> bool {
+        self.shows_main_screen(ScreenId::Overview)
+            || self.other_list_titles().iter().any(|titles| !titles.is_empty())
+    }
+
     /// Whether the active view is a page, which its details would only repeat.
     fn shows_page(&self) -> bool {
         self.active_view().detail_placement() == DetailPlacement::OnRequest
@@ -296,7 +321,7 @@ impl Browser {
     }
 
     /// Whether the main screen of `id` is shown.
-    fn shows_main_screen(&self, id: ScreenId) -> bool {
+    pub(crate) fn shows_main_screen(&self, id: ScreenId) -> bool {
         self.main_screen_id() == id && self.stack().screens.len() == 1
     }
 
@@ -320,31 +345,29 @@ impl Browser {
         self.show_main_screen(id);
     }
 
-    /// Activates the next or previous panel. The overview hides its empty ones.
-    fn activate_next_panel(&mut self, forward: bool) {
-        let skips_empty = self.shows_main_screen(ScreenId::Overview);
-        let (screen, _) = self.screen_mut();
+    /// Activates the next or previous panel that has anything to show.
+    pub(super) fn activate_next_panel(&mut self, forward: bool) {
+        let is_overview = self.shows_main_screen(ScreenId::Overview);
+        let (screen, ctx) = self.screen_mut();
         let count = screen.panels.len();
         let mut others = (1..count)
             .map(|step| (screen.active_panel + if forward { step } else { count - step }) % count);
-        screen.active_panel = others
-            .find(|index| !skips_empty || screen.panels[*index].unfiltered_height() > 0)
-            .unwrap_or(screen.active_panel);
+        let next = others.find(|index| {
+            let view = &screen.panels[*index];
+            if is_overview { view.unfiltered_height() > 0 } else { !view.is_known_empty(ctx) }
+        });
+        screen.active_panel = next.unwrap_or(screen.active_panel);
     }
 
-    /// Moves the focus through the panels and then, except on the overview, to the details.
+    /// Moves the focus to the next panel or list. If there is only one, to its details and back.
     pub(crate) fn cycle_focus(&mut self, forward: bool) {
-        let is_last = self.screen().active_panel + 1 == self.screen().panels.len();
-        let stops_at_details = is_last
-            && self.detail.is_some()
-            && !self.shows_page()
-            && !self.shows_main_screen(ScreenId::Overview);
-        match (self.focus, forward) {
-            (Focus::Detail, false) => {}
-            (Focus::View, true) if stops_at_details => return self.focus = Focus::Detail,
-            _ => self.activate_next_panel(forward),
+        if self.focus == Focus::Detail {
+            self.close_details();
+        } else if self.has_other_panels() {
+            self.activate_next_panel(forward);
+        } else if self.detail.is_some() && !self.shows_page() {
+            self.focus = Focus::Detail;
         }
-        self.close_details();
     }
 
     /// Opens a view on top of the current screen.
@@ -374,6 +397,15 @@ impl Browser {
                 self.focus = Focus::Detail;
             }
             Target::Screen(id) => self.show_main_screen(id),
+            Target::Problem(code) => {
+                self.show_main_screen(ScreenId::Overview);
+                self.screen_mut().0.active_panel = overview::PROBLEMS_PANEL;
+                if code.is_some() {
+                    let (view, ctx) = self.active_view_mut();
+                    view.select_target(&target, ctx);
+                    return self.go(Target::Details);
+                }
+            }
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
             Target::PathOrSelector(path) => return self.open_path_or_selector(&path),
@@ -444,6 +476,10 @@ impl Browser {
 
     /// Opens the best view for a node: its page, or else its table.
     fn open_node(&mut self, node: Node) {
+        if node == Node::Objects(Kind::Problem) {
+            self.go(Target::Problem(None));
+            return;
+        }
         if let Some(id) = ScreenId::for_directory_node(&node) {
             return self.show_main_screen(id);
         }
@@ -571,10 +607,16 @@ impl Browser {
 
     /// The commands available now, most useful first, except movement.
     pub(crate) fn available_commands(&self) -> Vec<Command> {
-        let screen = self.screen();
         let view = self.active_view();
+        let is_overview = self.shows_main_screen(ScreenId::Overview);
         let is_object = self.detail.as_ref().is_some_and(|detail| detail.origin_record.is_some());
         let mut commands = vec![Command::Open];
+        if self.ctx.input.is_running || self.time_travel.following.is_some() {
+            commands.push(Command::ToggleFollow);
+        } else if !self.time_travel.log_position.is_end {
+            commands.push(Command::EndOfLog);
+        }
+
         if self.focus == Focus::Detail {
             commands.push(Command::Back);
             if is_object {
@@ -582,25 +624,23 @@ impl Browser {
             }
             commands.push(Command::CopyValue);
         } else {
-            if screen.panels.len() > 1 {
+            if self.has_other_panels() {
                 commands.push(Command::CycleFocus { forward: true });
+            }
+            if is_overview && self.ctx.has_log_history() {
+                commands.push(Command::LastHealthy);
+            }
+            if is_overview {
+                commands.push(Command::Close);
             }
             if view.filter().is_some() {
                 commands.push(Command::Filter);
             }
-
             commands.extend(view.own_commands());
         }
-        if !self.time_travel.log_position.is_end {
-            commands.push(Command::EndOfLog);
-        }
-        if self.shows_main_screen(ScreenId::Overview) {
-            if self.ctx.input.copies_if_several.len() > 1 {
-                commands.push(Command::NextLogCopy);
-            }
-            if self.ctx.has_log_history() {
-                commands.push(Command::LastHealthy);
-            }
+
+        if is_overview && self.ctx.input.copies_if_several.len() > 1 {
+            commands.push(Command::NextLogCopy);
         }
         if self.time_travel.shows_time_bar {
             commands.extend([false, true].map(|forward| Command::StepInTime { forward }));
@@ -640,7 +680,7 @@ impl Browser {
             active_panel: screen.active_panel,
             is_overview: self.shows_main_screen(ScreenId::Overview),
             banner_lines: self.banner.len(),
-            detail_placement: screen.panels[0].detail_placement(),
+            detail_placement: self.active_view().detail_placement(),
             are_details_expanded: self.are_details_expanded,
             has_time_bar: self.time_travel.shows_time_bar,
         };
@@ -704,15 +744,18 @@ impl Browser {
             let negation = if filter.negated { "v" } else { "" };
             let case = if filter.pattern().contains(char::is_uppercase) { "" } else { "i" };
             let syntax = if matches!(filter.syntax, Syntax::Literal(_)) { "F" } else { "E" };
-            line +=
-                &format!(" | grep -{negation}{case}{syntax} -e {}", shell_quote(filter.pattern()));
+            let pattern = match &filter.syntax {
+                Syntax::Regex(regex) => regex.as_str(),
+                _ => filter.pattern(),
+            };
+            line += &format!(" | grep -{negation}{case}{syntax} -e {}", shell_quote(pattern));
         }
         line
     }
 
     /// Collects background results, syncs the details with the selection, and fits the views to
     /// their panels.
-    pub(crate) fn update(&mut self, size: (u16, u16)) {
+    pub(crate) fn update(&mut self, size: (u16, u16), now: Option<Timestamp>) {
         if let Some(diagnosis) = take_if_finished(&mut self.diagnosis_task) {
             self.ctx.diagnosis = Some(Arc::new(diagnosis));
             self.ctx.results_revision += 1;
@@ -726,21 +769,15 @@ impl Browser {
             && (std::mem::take(&mut self.history_is_stale) || self.ctx.event_history.is_none())
         {
             self.history_task = self.ctx.spawn(|ctx, progress| {
-                ctx.with_derived_state(progress, |_| {
-                    EventHistory::load(
-                        &ctx.state,
-                        &ctx.input.server_properties,
-                        ctx.secrets,
-                        progress,
-                    )
-                })?
+                ctx.with_derived_state(progress, |_| EventHistory::load(ctx, progress))?
             });
         }
         if let Some(events) = take_if_finished(&mut self.history_task) {
             self.ctx.event_history = Some(Arc::new(events));
             self.ctx.results_revision += 1;
         }
-        self.banner = banner::lines(self.main_screen_id(), &self.ctx, size.0.into());
+        self.banner =
+            banner::lines(self.main_screen_id(), &self.ctx, self.liveness(now), size.0.into());
         // A page begins with a verdict of its own.
         if self.shows_page() {
             self.banner.clear();
@@ -756,13 +793,20 @@ impl Browser {
     }
 
     fn update_views(&mut self, layout: Option<&Layout>) {
+        let is_overview = self.shows_main_screen(ScreenId::Overview);
+        let active_panel = self.screen().active_panel;
         let (views, ctx) = self.views_mut();
         let sizes = layout
             .into_iter()
             .flat_map(|layout| layout.panels.iter().copied())
             .map(content_size)
             .chain(std::iter::repeat((0, 0)));
-        views.zip(sizes).for_each(|(view, size)| view.update(ctx, size));
+        for (index, (view, size)) in views.zip(sizes).enumerate() {
+            if is_overview || index == active_panel {
+                view.update(ctx, size);
+            }
+        }
+
         let selected = self.active_view().selected(&self.ctx);
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.selection) {
             self.detail = selected.map(|object| DetailPane::new(object, &self.ctx));

@@ -1,6 +1,7 @@
 //! What is on the screen, and what each action does to it. Nothing here knows a terminal.
 
 pub(crate) mod browser;
+mod following;
 pub(crate) mod prompt_commands;
 mod save;
 mod search;
@@ -15,6 +16,7 @@ use super::task::TaskProgress;
 use super::terminal::clipboard;
 use super::views::{SCREENS, ScreenId};
 use super::widgets::cursor::ListCursor;
+use crate::base::ids::Timestamp;
 use crate::base::text::escape;
 use crate::query::tree::Secrets;
 use crate::tui::widgets::layout::{Layout, content_area};
@@ -45,6 +47,8 @@ pub(crate) enum Action {
     Loaded(Box<Result<LoadedState, String>>),
     /// A background task finished.
     TaskDone,
+    /// The clock has advanced to this time.
+    Tick(Timestamp),
 }
 
 /// A side effect for the event loop to perform.
@@ -220,6 +224,13 @@ impl Model {
             || self.saving.is_some()
     }
 
+    /// Whether the screen changes by itself, and so needs [`Action::Tick`].
+    pub(super) fn needs_clock(&self) -> bool {
+        self.browser.as_ref().is_some_and(|browser| {
+            browser.ctx.input.is_running || browser.time_travel.following.is_some()
+        })
+    }
+
     /// Does an action, and then the keys that were typed ahead, up to the first effect. The next
     /// call goes on from there.
     pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
@@ -245,6 +256,13 @@ impl Model {
                 None
             }
             Action::TaskDone => None,
+            Action::Tick(now) => {
+                self.settings.now = Some(now);
+                if let Some(browser) = &mut self.browser {
+                    browser.tick(now);
+                }
+                None
+            }
         };
         if effect == Some(Effect::Quit) && self.try_postpone_quit() {
             effect = None;
@@ -284,7 +302,7 @@ impl Model {
             {
                 self.status_message = Some(message);
             }
-            browser.update(self.size);
+            browser.update(self.size, self.settings.now);
 
             if !matches!(self.mode, Mode::Prompt { .. }) {
                 self.prompt_search.cancel();
@@ -326,7 +344,10 @@ impl Model {
             Err(reason) => return self.status_message = Some(escape(&reason).into_owned()),
         };
         let mut ctx = Context::new(loaded, &self.settings);
-        let time = TimeTravel::new(ctx.input.timeline.clone(), ctx.log_position.clone());
+        let mut time = TimeTravel::new(ctx.input.timeline.clone(), ctx.log_position.clone());
+        if ctx.input.is_running && ctx.log_position.is_end {
+            time.follow();
+        }
         let Some(browser) = &mut self.browser else {
             return self.browser = Some(Browser::new(ctx, time));
         };
@@ -389,9 +410,7 @@ impl Model {
             Command::StepInTime { forward } => browser.travel(Destination::Step { forward }),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
             Command::EndOfLog => browser.travel(Destination::MomentText("end".to_owned())),
-            Command::ToggleFollow => {
-                *message = Some(browser.time_travel.toggle_follow(&browser.ctx.executor).to_owned())
-            }
+            Command::ToggleFollow => browser.toggle_following(self.settings.now),
             Command::ToggleMark => *message = Some(browser.toggle_mark().to_owned()),
             Command::Diff if !browser.active_view().own_commands().contains(&command) => {
                 browser.show_main_screen(ScreenId::Changes)
@@ -566,6 +585,10 @@ impl Model {
                 layout.panels.iter().copied().enumerate().find(|(_, area)| area.contains(click))?;
             browser.close_details();
             browser.screen_mut().0.active_panel = index;
+            // The title names the other lists of a tab.
+            if click.y == area.y && !browser.shows_main_screen(ScreenId::Overview) {
+                browser.activate_next_panel(true);
+            }
             let (view, ctx) = browser.active_view_mut();
             let response = view.click(relative(area)?, double, ctx);
             self.status_message = browser.apply_response(response);

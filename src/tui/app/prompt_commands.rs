@@ -3,6 +3,7 @@
 
 use super::browser::Browser;
 use super::save::SaveRequest;
+use super::search::LineMeaning;
 use super::tree_paths::{self, Completion};
 use crate::base::text::{TimeSpec, escape};
 use crate::model::Kind;
@@ -27,10 +28,85 @@ pub(crate) enum PromptOutcome {
     Failed(String),
     LoadPath(PathBuf),
     Save(SaveRequest),
+    Help,
     Quit,
 }
 
+/// What a command does, for its row in the prompt.
+fn describe_command(name: &str) -> Option<&'static str> {
+    Some(match name {
+        "q" | "q!" | "quit" | "exit" => "leave the browser",
+        "help" => "show the keys",
+        "pwd" => "show the current directory of the tree",
+        "cd" | "ls" | "cat" | "find" => "show it in the tree",
+        "open" => "browse other files",
+        "w" | "w!" => "save this table",
+        "info" => "show the overview",
+        "audit" | "verify" | "problems" => "show the problems",
+        "preflight" => "show which upgrades are possible",
+        "diff" => "show what changed",
+        "history" => "show the timeline",
+        "list" => "show a table",
+        _ => return None,
+    })
+}
+
 impl Browser {
+    /// What [`Self::execute_prompt_line`] would do. None if the line is only a text to search for.
+    pub(crate) fn describe_prompt_line(&self, line: &str) -> Option<LineMeaning> {
+        let line = line.trim();
+        let (name, argument) = line.split_once(' ').unwrap_or((line, ""));
+        let takes_argument = COMMANDS_WITH_ARGUMENT.contains(&name) || name == "preflight";
+        if let Some(about) = describe_command(name)
+            && (takes_argument || argument.is_empty())
+        {
+            // A topic may be called audit, but q always quits.
+            let is_reserved =
+                !argument.is_empty() || matches!(name, "q" | "q!" | "quit" | "exit" | "w" | "w!");
+            return Some(LineMeaning::new("command", about, is_reserved));
+        }
+
+        if let Some(moment) = line.strip_prefix('@') {
+            return Some(LineMeaning::new("go to", self.describe_moment(moment), true));
+        }
+        if is_moment_or_range(&with_range_dots(line)) {
+            // A number may be the id of a node.
+            let is_reserved = line.parse::<u64>().is_err();
+            return Some(LineMeaning::new("go to", self.describe_moment(line), is_reserved));
+        }
+
+        let mut views = ScreenId::entries_with_prefix(line).peekable();
+        let is_start_of_view = views.peek().is_some();
+        if let Some(view) = views.find(|view| view.name.len() == line.len()) {
+            return Some(LineMeaning::new("view", view.about, true));
+        }
+        if is_start_of_view || line.is_empty() {
+            return None;
+        }
+
+        if line.starts_with('/') || tree_paths::has_pattern(line) {
+            Some(LineMeaning::new("path", "open it", line.starts_with('/')))
+        } else if Subject::parse(line).is_some() {
+            Some(LineMeaning::new("page", "open it", false))
+        } else if Kind::from_table_name(line).is_some() {
+            Some(LineMeaning::new("table", "list all of them", false))
+        } else {
+            tree_paths::find(&self.ctx.tree(), &self.working_directory(), line).ok()?;
+            Some(LineMeaning::new("path", "open it", false))
+        }
+    }
+
+    fn describe_moment(&self, moment: &str) -> &'static str {
+        let (first, last) = self.time_travel.offset_range;
+        match parse_offset(moment) {
+            Some(offset) if offset < first.0 => "an offset before the log begins",
+            Some(offset) if offset > last.0 => "an offset after the log ends",
+            Some(_) => "the cluster at this offset",
+            None if with_range_dots(moment).contains("..") => "what changed in this period",
+            None => "the cluster at this time",
+        }
+    }
+
     pub(crate) fn execute_prompt_line(&mut self, line: &str) -> PromptOutcome {
         let line = line.trim();
         let (name, argument) =
@@ -39,7 +115,9 @@ impl Browser {
         let tree = self.ctx.tree();
         let message = match (name, argument) {
             ("q" | "q!" | "quit" | "exit", "") => return PromptOutcome::Quit,
+            ("help", "") => return PromptOutcome::Help,
             _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
+            _ if is_moment_or_range(&with_range_dots(line)) => return self.travel_to(line),
             ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
             ("cd" | "ls" | "cat" | "find", _) => return self.run_path_command(name, argument),
             ("open", "") => {
@@ -54,7 +132,7 @@ impl Browser {
                 };
             }
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
-            ("audit" | "verify", "") => self.go(Target::Screen(ScreenId::Problems)),
+            ("audit" | "verify" | "problems", "") => self.go(Target::Problem(None)),
             ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
             ("diff", "") => self.go(Target::Screen(ScreenId::Changes)),
             ("diff", path) => {
@@ -91,7 +169,6 @@ impl Browser {
                     (Some(id), ..) => self.go(Target::Screen(id)),
                     (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
                     (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
-                    _ if is_moment_or_range(line) => return self.travel_to(line),
                     (.., Err(reason)) if line.contains('/') => {
                         return PromptOutcome::Failed(escape(&reason).into_owned());
                     }
@@ -151,7 +228,7 @@ impl Browser {
         self.travel(if is_healthy {
             Destination::LastHealthy
         } else {
-            Destination::MomentText(moment.to_owned())
+            Destination::MomentText(with_range_dots(moment))
         });
         PromptOutcome::Done(None)
     }
@@ -203,18 +280,24 @@ fn unquote(text: &str) -> &str {
     text.strip_prefix('\'').and_then(|text| text.strip_suffix('\'')).unwrap_or(text)
 }
 
-/// Whether a line keeps its meaning even if an object has that name.
-pub(super) fn is_reserved_line(line: &str) -> bool {
-    matches!(line, "q" | "q!" | "quit" | "exit" | "w" | "w!")
-        || ScreenId::entries_with_prefix(line).any(|entry| entry.name.len() == line.len())
-        || is_moment_or_range(line)
+/// Turns `from 9:00 to 10:00`, as screens show a period, into `9:00..10:00`.
+fn with_range_dots(line: &str) -> String {
+    match line.strip_prefix("from ").unwrap_or(line).split_once(" to ") {
+        Some((from, to)) => format!("{from}..{to}"),
+        None => line.to_owned(),
+    }
+}
+
+/// `1234` or `1,234`.
+fn parse_offset(text: &str) -> Option<i64> {
+    text.starts_with(|c: char| c.is_ascii_digit()).then(|| text.replace(',', "").parse().ok())?
 }
 
 /// Whether a line is an offset or a time, or a range of them that may be open at the end.
 fn is_moment_or_range(line: &str) -> bool {
     let is_one = |text: &str| {
-        matches!(text, "start" | "end" | "last-healthy")
-            || text.parse::<u64>().is_ok()
+        matches!(text.trim(), "start" | "end" | "now" | "last-healthy")
+            || parse_offset(text.trim()).is_some()
             || text.parse::<TimeSpec>().is_ok()
     };
     line.trim_end_matches("..").split("..").all(is_one)

@@ -1,6 +1,6 @@
 //! What keys do while something is typed: a filter, or a line at `:`.
 
-use super::prompt_commands::{PromptOutcome, is_reserved_line};
+use super::prompt_commands::PromptOutcome;
 use super::{Effect, Mode, Model};
 use crate::tui::keymap::Command;
 use tui_input::{Input, InputRequest};
@@ -49,7 +49,7 @@ impl Model {
         self.prompt_history.push(line.to_owned());
 
         let browser = self.browser.as_mut()?;
-        let outcome = match self.prompt_search.chosen() {
+        let outcome = match self.prompt_search.selected_target() {
             Some(target) => PromptOutcome::Done(browser.go(target)),
             None => browser.execute_prompt_line(line),
         };
@@ -58,12 +58,11 @@ impl Model {
         let mut failure = None;
         match outcome {
             PromptOutcome::Done(message) => self.status_message = message,
-            PromptOutcome::Failed(reason) => match self.prompt_search.best() {
-                Some(target) if !is_reserved_line(line.trim()) => {
-                    self.status_message = browser.go(target)
-                }
-                _ => failure = Some(reason),
-            },
+            PromptOutcome::Failed(reason) => failure = Some(reason),
+            PromptOutcome::Help => {
+                self.mode = Mode::Help { top: 0, shows_all_keys: false };
+                return None;
+            }
             PromptOutcome::Save(request) => {
                 failure = self.start_saving(request).err().map(str::to_owned)
             }
@@ -94,7 +93,8 @@ impl Model {
             }
             Command::Complete => match browser.complete_prompt_line(line.value()) {
                 Some(completion) => {
-                    self.prompt_search.start(&completion.text);
+                    self.prompt_search
+                        .start(&completion.text, browser.describe_prompt_line(&completion.text));
                     *line = Input::new(completion.text);
                     *hint = completion.candidates_hint;
                 }
@@ -116,14 +116,14 @@ impl Model {
                 let earlier =
                     self.prompt_history.get(self.prompt_history.len() - *history_steps_back);
                 *line = Input::new(earlier.cloned().unwrap_or_default());
-                self.prompt_search.start(line.value());
+                self.prompt_search.start(line.value(), browser.describe_prompt_line(line.value()));
                 *hint = None;
             }
             Command::Edit(request) => {
                 line.handle(request);
                 *hint = None;
                 *history_steps_back = 0;
-                self.prompt_search.start(line.value());
+                self.prompt_search.start(line.value(), browser.describe_prompt_line(line.value()));
             }
             _ => {}
         }

@@ -6,13 +6,16 @@ use super::inputs::{Inputs, ReadOptions};
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
+use crate::base::text::{DAY_MS, wall_clock};
 use crate::export::OutputGuard;
+use crate::history::HistoryIndex;
 use crate::image::{State, TimelinePoint};
 use crate::model::nodes::NodeHistory;
 use crate::model::{DerivedState, Id, Kind};
 use crate::query::table::Table;
 use crate::query::tree::{Annotation, Node, Secrets, StatusMark, Tree};
-use crate::tui::task::{Executor, Task, TaskProgress};
+use crate::render::subject::build_history_index;
+use crate::tui::task::{Executor, Task, TaskProgress, Uncancelable};
 use crate::tui::theme::Status;
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
@@ -110,6 +113,7 @@ pub(crate) struct Context {
     pub(crate) results_revision: usize,
     tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
     derived: Arc<DerivedCache>,
+    history_index: Arc<OnceLock<Option<HistoryIndex>>>,
     /// Held while the log is replayed for `derived`. It is shared with other moments.
     replay_lock: Arc<Mutex<()>>,
 }
@@ -140,6 +144,7 @@ impl Context {
             mark,
             results_revision: 0,
             tables: Arc::default(),
+            history_index: Arc::default(),
             replay_lock: Arc::default(),
         }
     }
@@ -157,12 +162,19 @@ impl Context {
             diagnosis,
             tables: Arc::default(),
             derived,
+            history_index: Arc::default(),
             ..self.clone()
         }
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {
-        Self { secrets, event_history: None, tables: Arc::default(), ..self.clone() }
+        Self {
+            secrets,
+            event_history: None,
+            tables: Arc::default(),
+            history_index: Arc::default(),
+            ..self.clone()
+        }
     }
 
     /// Starts a task that works on a copy of the context. It is an `Option`, as `take_if_finished`
@@ -232,6 +244,25 @@ impl Context {
         progress
             .continue_unless_canceled()
             .map(|()| self.derived.with_dependent(|_, derived| read(derived)))
+    }
+
+    /// The index that pages take their history from. The first call replays the log, so call it
+    /// from [`Context::with_derived_state`].
+    pub(crate) fn history_index(&self, progress: &TaskProgress) -> Option<&HistoryIndex> {
+        // The next page needs the index as much as the one that was just left.
+        let progress = Uncancelable(progress);
+        let files = &self.input.server_properties;
+        let build = || build_history_index(&self.state, files, self.secrets, &progress);
+        self.history_index.get_or_init(build).as_ref()
+    }
+
+    /// The time whose date other times may leave out. There is none unless all that the files cover
+    /// happened on the day in the header.
+    pub(crate) fn time_with_obvious_date(&self) -> Option<Timestamp> {
+        let day = |time: Timestamp| wall_clock(time).0.div_euclid(DAY_MS);
+        let shown = self.log_position.time?;
+        let ends = [self.input.first_time, self.input.last_time];
+        ends.into_iter().flatten().all(|end| day(end) == day(shown)).then_some(shown)
     }
 
     /// The past of the nodes; see [`Context::with_derived_state`].

@@ -8,6 +8,7 @@ use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
+use crate::render::subject::TopicWarnings;
 use crate::render::{
     Link, Page, Row, consequence_row, describe_not_checked, evidence_rows, fix_rows,
     loss_on_start_rows, partition_filter_for, step_rows,
@@ -28,12 +29,13 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) problems: Vec<ProblemSummary>,
     /// Whether the cluster was shut down, so that offline partitions are expected.
     pub(crate) is_cluster_stopped: bool,
-    /// If Kafka is running on the copy that is shown: the age of its last record in milliseconds.
-    pub(crate) live_record_age_ms: Option<i64>,
+    /// Whether Kafka is running on the copy that is shown.
+    pub(crate) is_node_running: bool,
     /// Whether the state lacks records that could not be decoded.
     pub(crate) lacks_newer_kafka_records: bool,
     /// For what stopping a broker would do.
     pub(crate) premises: Premises,
+    pub(crate) topic_warnings: TopicWarnings,
 }
 
 #[derive(Debug)]
@@ -64,7 +66,7 @@ impl DiagnosisSummary {
         };
         let causes = assessment.diagnosis.causes.iter().enumerate();
         Some(Self {
-            live_record_age_ms: live_record_age_ms(&assessment, ctx),
+            is_node_running: is_node_running(&assessment, ctx),
             lacks_newer_kafka_records: incomplete.is_some(),
             verdict,
             status,
@@ -74,6 +76,7 @@ impl DiagnosisSummary {
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
             is_cluster_stopped,
             premises: Premises::new(&assessment, &ctx.input.server_properties),
+            topic_warnings: TopicWarnings::new(&assessment),
         })
     }
 
@@ -88,10 +91,9 @@ impl DiagnosisSummary {
     }
 }
 
-fn live_record_age_ms(assessment: &Assessment, ctx: &Context) -> Option<i64> {
+fn is_node_running(assessment: &Assessment, ctx: &Context) -> bool {
     let shown = ctx.state.image().log().path();
-    let mut nodes = assessment.cluster.nodes.iter();
-    nodes.find(|node| node.is_live() && node.log.path() == shown)?.last_record_age_ms()
+    assessment.cluster.nodes.iter().any(|node| node.is_live() && node.log.path() == shown)
 }
 
 fn assess_moment(

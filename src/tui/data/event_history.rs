@@ -1,11 +1,11 @@
 //! The cluster's history, prepared in the background so that a frame only has to look things up.
 
+use super::context::Context;
 use crate::base::ids::Offset;
 use crate::history::{
     ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, PointInTime,
 };
-use crate::image::State;
-use crate::log::{BaseSnapshot, ServerProperties};
+use crate::log::BaseSnapshot;
 use crate::query::tree::Secrets;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -47,25 +47,25 @@ pub(crate) struct EventRow {
 
 impl EventHistory {
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
-    pub(crate) fn load(
-        state: &State,
-        files: &[ServerProperties],
-        secrets: Secrets,
-        progress: &TaskProgress,
-    ) -> Option<Self> {
-        let state_log = state.image().log();
-        if state_log.segments().is_empty() && !state_log.may_have_unread_history() {
-            return Some(Self::default());
+    pub(crate) fn load(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
+        // At the end of the log, one replay serves the timeline and all pages.
+        if ctx.log_position.is_end {
+            return Some(Self::new(&ctx.history_index(progress)?.cluster));
         }
+
         // If the files are gone, the history begins where the state does.
+        let state_log = ctx.state.image().log();
         let longest = state_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
         let log = Arc::new(longest.unwrap_or_else(|_| state_log.with_cutoff(None)));
         let options = HistoryOptions {
-            reveals_secrets: secrets == Secrets::Revealed,
-            server_properties: files.to_vec(),
+            reveals_secrets: ctx.secrets == Secrets::Revealed,
+            server_properties: ctx.input.server_properties.clone(),
             ..HistoryOptions::default()
         };
-        let history = ClusterHistory::replay(&log, &options, progress)?;
+        Some(Self::new(&ClusterHistory::replay(&log, &options, progress)?))
+    }
+
+    fn new(history: &ClusterHistory) -> Self {
         let mut event_times_ms: Vec<i64> =
             history.expanded_events().iter().map(|event| event.start.time.0).collect();
         event_times_ms.sort_unstable();
@@ -76,15 +76,15 @@ impl EventHistory {
             _ => None,
         });
         let lane_broker_ids = lane_broker_ids.collect();
-        Some(Self {
+        Self {
             rows,
             event_times_ms,
             lane_broker_ids,
-            outage_causes: outage_causes(&history),
-            intervals: history.intervals,
-            offline_counts: history.offline_counts,
+            outage_causes: outage_causes(history),
+            intervals: history.intervals.clone(),
+            offline_counts: history.offline_counts.clone(),
             log_range: history.replayed_range,
-        })
+        }
     }
 
     pub(crate) fn top_level_events(&self) -> impl DoubleEndedIterator<Item = &EventRow> {

@@ -52,6 +52,12 @@ pub(crate) struct Inputs {
     /// The `server.properties` files that were given or found beside the nodes.
     pub(crate) server_properties: Vec<ServerProperties>,
     pub(crate) options: ReadOptions,
+    /// Whether Kafka was running on the copy when it was opened.
+    pub(crate) is_running: bool,
+    /// The earliest time that the files have a state of.
+    pub(crate) first_time: Option<Timestamp>,
+    /// The time of the last record when the files were opened.
+    pub(crate) last_time: Option<Timestamp>,
     /// None for a state without time travel.
     pub(crate) timeline: Option<SharedTimeline>,
     catalog: Option<Arc<Catalog>>,
@@ -107,8 +113,14 @@ impl Inputs {
             .map(|copy| &copy.path)
             .or(paths.first())
             .map_or(Path::new(""), PathBuf::as_path);
-        let log_options = LogOptions { series: Some(catalog.clone()), ..options.log.clone() };
-        let (timeline, point) = Timeline::open(copy.unwrap_or(newest), log_options, progress)?;
+        let path = copy.unwrap_or(newest);
+        let mut nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes);
+        let is_running = nodes.any(|node| node.is_live() && node.log.path() == path);
+        let mut log_options = LogOptions { series: Some(catalog.clone()), ..options.log.clone() };
+        log_options.follow |= is_running && log_options.at.is_none();
+        let (timeline, point) = Timeline::open(path, log_options, progress)?;
+        let first_time = timeline.available_ranges().first().and_then(|range| range.first_time);
+        let last_time = timeline.available_ranges().last().and_then(|range| range.last_time);
         if copies.len() == 1 {
             copies.clear();
         }
@@ -136,6 +148,9 @@ impl Inputs {
                 copies_if_several: copies,
                 server_properties,
                 options,
+                is_running,
+                first_time,
+                last_time,
                 timeline,
                 catalog: Some(catalog),
                 preloaded_cluster,

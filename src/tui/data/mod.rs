@@ -4,6 +4,7 @@ pub(crate) mod context;
 pub(crate) mod diagnosis;
 pub(crate) mod event_history;
 pub(crate) mod inputs;
+pub(crate) mod liveness;
 pub(crate) mod log_position;
 pub(crate) mod table_file;
 pub(crate) mod time_travel;

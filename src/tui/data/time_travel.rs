@@ -1,17 +1,17 @@
 //! Time travel: the current position in the log, and moving to another.
 
-use super::context::LoadedState;
+use super::context::{Context, LoadedState};
+use super::diagnosis::DiagnosisSummary;
 use super::inputs::SharedTimeline;
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{TimeSpec, escape};
 use crate::history::find_last_healthy;
-use crate::image::{LiveState, Progress as _, State, StepSize, Timeline};
+use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::log::Moment;
 use crate::tui::task::{Executor, Task, TaskProgress, take_if_finished};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 /// A way to another moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,9 +28,6 @@ pub(crate) enum Destination {
     LastHealthy,
 }
 
-/// A running node gets a record twice a second.
-const MAX_SILENCE: Duration = Duration::from_secs(10);
-
 const IN_GAP: &str = "no copy covers that time; showing the last state before it";
 
 /// The result of a move, or of polling a followed log. Messages are escaped.
@@ -42,8 +39,8 @@ pub(crate) enum StateUpdate {
     /// The followed log cannot be read, perhaps because it is being replaced, or it can be read
     /// again.
     ReadabilityChanged { is_readable: bool, message: String },
-    /// The followed log has not grown for a while.
-    Silent,
+    /// The followed log has not grown.
+    Unchanged,
     /// The move or the following has failed.
     Failed(String),
 }
@@ -57,10 +54,10 @@ impl StateUpdate {
 /// What is known of a log that is followed.
 pub(crate) struct FollowState {
     task: Option<Task<StateUpdate>>,
-    /// Where it began.
-    pub(crate) start_offset: Offset,
-    /// How many changes came since then.
-    pub(crate) change_count: usize,
+    /// When the last poll began, by the clock.
+    poll_time: Option<Timestamp>,
+    /// The same for the last poll whose result is on the screen.
+    pub(crate) read_time: Option<Timestamp>,
     was_readable: bool,
 }
 
@@ -125,7 +122,7 @@ impl TimeTravel {
     }
 
     /// Takes the result of a move, or newly written records.
-    pub(crate) fn take_update(&mut self, executor: &Executor) -> Option<StateUpdate> {
+    pub(crate) fn take_update(&mut self) -> Option<StateUpdate> {
         let update = take_if_finished(
             self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task),
         )?;
@@ -140,103 +137,84 @@ impl TimeTravel {
                 self.log_position.offset = log_position.offset;
                 self.log_position.time = log_position.time;
             }
-            StateUpdate::ReadabilityChanged { .. } | StateUpdate::Silent => {}
+            StateUpdate::ReadabilityChanged { .. } | StateUpdate::Unchanged => {}
             StateUpdate::Failed(_) => self.following = None,
         }
         if let Some(following) = &mut self.following {
-            following.was_readable =
-                !matches!(update, StateUpdate::ReadabilityChanged { is_readable: false, .. });
-            match update {
-                // Offsets of the old log no longer apply.
-                StateUpdate::Changed { range_after_log_replaced: Some(_), .. } => {
-                    following.start_offset = self.log_position.offset;
-                    following.change_count = 0;
-                }
-                // Records that existed before following began are not new.
-                StateUpdate::Changed { .. }
-                    if self.log_position.offset > following.start_offset =>
-                {
-                    following.change_count += self.log_position.last_step_change_count
-                }
-                _ => {}
+            if let StateUpdate::ReadabilityChanged { is_readable, .. } = update {
+                following.was_readable = is_readable;
             }
+            following.read_time = following.poll_time;
             self.offset_range.1 = self.offset_range.1.max(self.log_position.offset);
-            self.spawn_log_poller(executor);
         }
         Some(update)
     }
 
-    /// Toggles following. Returns a status message.
-    pub(crate) fn toggle_follow(&mut self, executor: &Executor) -> &'static str {
-        if self.following.take().is_some() {
-            return "no longer following";
-        }
-        self.shows_time_bar = true;
+    /// Goes to the end of the log and stays there, from the next [`Self::poll`] on.
+    pub(crate) fn follow(&mut self) {
         self.try_cancel_travel();
-        self.following = Some(FollowState {
-            task: None,
-            start_offset: self.log_position.offset,
-            change_count: 0,
-            was_readable: true,
-        });
-        self.spawn_log_poller(executor);
-        "following the log; press F to stop"
+        self.following =
+            Some(FollowState { task: None, poll_time: None, read_time: None, was_readable: true });
     }
 
-    pub(crate) fn spawn_log_poller(&mut self, executor: &Executor) {
+    /// Looks for new records in the background, unless the last result has not been taken yet.
+    pub(crate) fn poll(&mut self, ctx: &Context, now: Option<Timestamp>) {
         let (Some(timeline), Some(following)) = (self.timeline.clone(), &mut self.following) else {
             return;
         };
-        let sleeper = executor.clone();
-        let at_end = self.log_position.is_end;
+        if following.task.is_some() {
+            return;
+        }
+
         let was_readable = following.was_readable;
-        following.task = Some(executor.spawn(move |progress| {
-            let started = Instant::now();
-            loop {
-                // Release the lock so that a move can take it.
-                let (update, follows) = {
-                    let mut timeline = timeline.lock().ok()?;
-                    (poll_log(&mut timeline, at_end, progress), timeline.is_following())
-                };
-                let is_readable = update.is_ok();
-                let message = match update {
-                    Ok(Some(update)) => return Some(update),
-                    Err(error) if !follows => {
-                        return Some(StateUpdate::Failed(describe_error(&error)));
-                    }
-                    Ok(None) => "the log is back; following again".to_owned(),
-                    Err(error) => {
-                        format!("waiting for the log to come back: {}", describe_error(&error))
-                    }
-                };
-                if is_readable != was_readable {
-                    return Some(StateUpdate::ReadabilityChanged { is_readable, message });
-                }
-                if is_readable && started.elapsed() > MAX_SILENCE {
-                    return Some(StateUpdate::Silent);
-                }
-                let is_canceled = || !progress.advance(0);
-                if is_canceled()
-                    || !sleeper.sleep_if_background(LiveState::POLL_INTERVAL)
-                    || is_canceled()
-                {
-                    return None;
-                }
+        following.poll_time = now;
+        following.task = ctx.spawn(move |ctx, progress| {
+            let mut update = poll_once(&timeline, &ctx.log_position, was_readable, progress)?;
+            // A state arrives with its verdict. Otherwise a busy cluster would never get one.
+            if let StateUpdate::Changed { loaded, .. } = &mut update {
+                let next = ctx.at_moment((**loaded).clone());
+                loaded.diagnosis = Some(Arc::new(DiagnosisSummary::diagnose(&next, progress)?));
             }
-        }));
+            Some(update)
+        });
     }
+}
+
+fn poll_once(
+    timeline: &SharedTimeline,
+    shown: &LogPosition,
+    was_readable: bool,
+    progress: &TaskProgress,
+) -> Option<StateUpdate> {
+    let mut timeline = timeline.lock().ok()?;
+    Some(match poll_log(&mut timeline, shown, progress) {
+        Ok(Some(update)) => update,
+        Ok(None) if was_readable => StateUpdate::Unchanged,
+        Ok(None) => {
+            let message = "the log is back; following again".to_owned();
+            StateUpdate::ReadabilityChanged { is_readable: true, message }
+        }
+        Err(error) if !timeline.is_following() => StateUpdate::Failed(describe_error(&error)),
+        Err(_) if !was_readable => StateUpdate::Unchanged,
+        Err(error) => {
+            let message = format!("waiting for the log to come back: {}", describe_error(&error));
+            StateUpdate::ReadabilityChanged { is_readable: false, message }
+        }
+    })
 }
 
 /// Checks once for new records.
 fn poll_log(
     timeline: &mut Timeline,
-    at_end: bool,
+    shown: &LogPosition,
     progress: &TaskProgress,
 ) -> Result<Option<StateUpdate>, Error> {
     let changed = |point| StateUpdate::changed(LoadedState::from_point(point));
     if !timeline.is_following() {
         return Ok(Some(changed(timeline.reopen_following()?)));
     }
+    // A poll that was canceled may have read records that never reached the screen.
+    let at_end = shown.is_end && Some(shown.offset) == timeline.last_offset();
     Ok(match (timeline.poll(progress)?, timeline.last_offset()) {
         (Some((point, Some(divergence))), _) => {
             let offset_range = offset_range(timeline).unwrap_or((point.offset, point.offset));
@@ -257,7 +235,7 @@ fn poll_log(
         }
         (Some((point, None)), _) => Some(changed(point)),
         // From another moment it goes to the end first.
-        (None, Some(end)) if !at_end => {
+        (None, Some(end)) if end != shown.offset || !shown.is_end => {
             timeline.state_at(end, StepSize::Record, progress)?.map(changed)
         }
         (None, _) => None,
@@ -313,7 +291,7 @@ fn apply_moves(
                     None if !progress.advance(0) => return Ok(None),
                     None => return Err("the log has no healthy state".to_owned()),
                 }
-                message = Some("this is the last healthy state; E returns to the end of the log");
+                message = Some("the last state without an outage or lost records");
             }
             Destination::MomentText(text) => {
                 last = StepSize::Record;

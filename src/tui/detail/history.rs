@@ -33,7 +33,7 @@ pub(super) fn load(query: Selector, ctx: &Context, progress: &TaskProgress) -> O
             }
             let is_in_log = event.origin.as_ref().is_some_and(|origin| !origin.in_snapshot);
             let time = match event.time {
-                Some(time) if is_in_log => Some(short_time(time, ctx.log_position.time)),
+                Some(time) if is_in_log => Some(short_time(time, ctx.time_with_obvious_date())),
                 _ => None,
             };
             let row = Row::new(

@@ -37,12 +37,13 @@ pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Cont
         (Some(subject), _) | (None, Selection::Subject(subject)) => {
             let options = PageOptions {
                 secrets: ctx.secrets,
-                has_slow_sections: false,
+                history: None,
                 lists_all_rows: false,
-                has_date_heading: true,
+                has_date_heading: ctx.time_with_obvious_date().is_some(),
                 premises: None,
+                topic_warnings: None,
             };
-            subject_page(subject, &derived, options, &()).unwrap_or_default()
+            subject_page(subject, &derived, options).unwrap_or_default()
         }
         (None, Selection::Custom(custom)) => custom.page.clone(),
         (None, Selection::Node(node)) => describe_node(node, shows_all_fields, &derived, ctx),

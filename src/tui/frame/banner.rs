@@ -1,10 +1,11 @@
 //! The text above the panels: the verdict, or what is true of all rows.
 
-use crate::base::text::{PadRight, Thousands, capitalize, escape};
+use crate::base::text::{HumanTime, PadRight, capitalize, escape};
 use crate::diff::format_ids;
 use crate::tui::data::context::Context;
+use crate::tui::data::liveness::Liveness;
 use crate::tui::theme::{self, Status};
-use crate::tui::views::{ScreenId, short_time};
+use crate::tui::views::ScreenId;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -17,10 +18,15 @@ struct Banner {
 }
 
 /// The lines for a screen that is `width` columns wide.
-pub(crate) fn lines(screen: ScreenId, ctx: &Context, width: usize) -> Vec<Line<'static>> {
+pub(crate) fn lines(
+    screen: ScreenId,
+    ctx: &Context,
+    liveness: Option<Liveness>,
+    width: usize,
+) -> Vec<Line<'static>> {
     let mut banner = Banner { lines: Vec::new(), width: width.saturating_sub(MARGINS).max(1) };
     match screen {
-        ScreenId::Overview => banner.add_verdict(ctx),
+        ScreenId::Overview => banner.add_verdict(ctx, liveness),
         ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes if ctx.is_cluster_stopped() => {
             let text = "Shut down, so no partition has a leader. Press L to see the state before.";
             banner.add(Status::Warning, text, theme::WARNING);
@@ -44,13 +50,25 @@ impl Banner {
         }
     }
 
-    fn add_verdict(&mut self, ctx: &Context) {
+    fn add_verdict(&mut self, ctx: &Context, liveness: Option<Liveness>) {
         let Some(diagnosis) = &ctx.diagnosis else {
             self.add(Status::Plain, "Checking the cluster …", theme::DIM);
             self.lines.push(Line::default());
             return;
         };
-        self.add(diagnosis.status, &diagnosis.verdict, diagnosis.status.verdict_style());
+        // An all-clear must not outlive the records that it is about.
+        match (describe_staleness(liveness, ctx), diagnosis.status) {
+            (Some((status, text)), Status::Good | Status::Plain) => {
+                self.add(status, &text, status.verdict_style());
+                self.add(Status::Plain, &diagnosis.verdict, theme::DIM);
+            }
+            (staleness, status) => {
+                if let Some((status, text)) = staleness {
+                    self.add(status, &text, status.verdict_style());
+                }
+                self.add(status, &diagnosis.verdict, status.verdict_style());
+            }
+        }
 
         let mut copies = ctx.input.copies_if_several.iter();
         if let Some(error) = copies.find_map(|copy| copy.last_record.as_ref().err()) {
@@ -58,17 +76,9 @@ impl Banner {
         }
 
         // Advice for an earlier moment must not be followed today.
-        let position = &ctx.log_position;
-        if position.is_end {
+        if ctx.log_position.is_end {
             self.add(Status::Plain, &diagnosis.next_step, theme::TEXT);
-            return;
         }
-        let moment = match position.time {
-            Some(time) => short_time(time, Some(time)),
-            None => format!("offset {}", position.offset),
-        };
-        let text = format!("This is the cluster at {moment}. Press E to go to the end of the log.");
-        self.add(Status::Plain, &text, theme::TEXT);
     }
 
     fn add_brokers_down(&mut self, ctx: &Context) {
@@ -79,14 +89,25 @@ impl Banner {
             return;
         }
 
-        let counts = image.topics().partition_counts();
-        let text = format!(
-            "{} {} down. Partitions in the cluster: {} offline, {} under-replicated.",
-            capitalize(&format_ids("broker", &ids)),
-            if ids.len() == 1 { "is" } else { "are" },
-            Thousands(counts.offline as u64),
-            Thousands(counts.under_replicated as u64),
-        );
+        let verb = if ids.len() == 1 { "is" } else { "are" };
+        let text = format!("{} {verb} down.", capitalize(&format_ids("broker", &ids)));
         self.add(Status::Warning, &text, theme::TITLE);
     }
+}
+
+/// Why the end of a running node's log is not the present.
+fn describe_staleness(liveness: Option<Liveness>, ctx: &Context) -> Option<(Status, String)> {
+    let time = HumanTime(ctx.log_position.time?);
+    Some(match liveness? {
+        Liveness::Stopped => {
+            (Status::Error, format!("This node has stopped. Its last record is from {time}."))
+        }
+        Liveness::Silent => {
+            (Status::Warning, format!("This node has received no record since {time}."))
+        }
+        Liveness::Paused if ctx.log_position.is_end => {
+            (Status::Warning, format!("Paused at {time}. Press F to resume."))
+        }
+        Liveness::Live | Liveness::Behind | Liveness::Paused => return None,
+    })
 }

@@ -6,6 +6,7 @@ use crate::tui::app::browser::Browser;
 use crate::tui::app::{Focus, Mode, Model};
 use crate::tui::keymap::{Command, non_typing_binding};
 use crate::tui::theme;
+use crate::tui::views::ScreenId;
 use crate::tui::widgets::canvas::LineWriter;
 use crate::tui::widgets::layout::Layout;
 use ratatui::buffer::Buffer;
@@ -15,6 +16,9 @@ use ratatui::widgets::{Clear, Paragraph, Widget as _};
 
 /// The most lines of a message, so that the view stays visible.
 const MAX_MESSAGE_LINES: usize = 6;
+
+/// The help has the others.
+const MAX_KEY_HINTS: usize = 6;
 
 /// Returns the column of the cursor when something is typed.
 pub(super) fn draw(
@@ -68,7 +72,7 @@ fn hint_width((_, key, label): &KeyHint) -> usize {
     display_width(key) + label.len() + 3
 }
 
-/// As many of the available commands as fit, followed by the permanent ones.
+/// The most useful of the available commands, followed by the permanent ones.
 fn fitting_key_hints(browser: &Browser, width: u16) -> Vec<KeyHint> {
     let hint = |command: Command| {
         let binding = non_typing_binding(command)?;
@@ -77,15 +81,23 @@ fn fitting_key_hints(browser: &Browser, width: u16) -> Vec<KeyHint> {
             Command::Open if browser.focus == Focus::View => {
                 browser.active_view().enter_key_label()
             }
+            Command::ToggleFollow if browser.time_travel.following.is_some() => "pause",
+            Command::ToggleFollow => "resume",
+            Command::CycleFocus { .. } if !browser.shows_main_screen(ScreenId::Overview) => {
+                "next list"
+            }
             _ => binding.footer_label,
         };
         Some((command, binding.keys.first()?.to_string(), label))
     };
     let last: Vec<KeyHint> =
-        [Command::OpenPrompt, Command::Help, Command::Close].into_iter().filter_map(hint).collect();
+        [Command::OpenPrompt, Command::Help].into_iter().filter_map(hint).collect();
     let mut remaining = usize::from(width).saturating_sub(last.iter().map(hint_width).sum());
     let mut shown = Vec::new();
-    for hint in browser.available_commands().into_iter().filter_map(hint) {
+    for hint in browser.available_commands().into_iter().chain([Command::Close]).filter_map(hint) {
+        if shown.len() + last.len() == MAX_KEY_HINTS {
+            break;
+        }
         match remaining.checked_sub(hint_width(&hint)) {
             Some(_) if shown.contains(&hint) => continue,
             Some(rest) => remaining = rest,
@@ -93,7 +105,9 @@ fn fitting_key_hints(browser: &Browser, width: u16) -> Vec<KeyHint> {
         }
         shown.push(hint);
     }
-    [shown, last].concat()
+    let mut hints = [shown, last].concat();
+    hints.sort_by_key(|(command, ..)| *command == Command::Close);
+    hints
 }
 
 /// The command whose hint is at a column.

@@ -2,15 +2,15 @@
 //!
 //! ```text
 //!  kraftlens  demo · controller 3002, newest of 3 · 2026-03-02 17:45:10 UTC  ✗ 1 error  ! 1 warning
-//!  1 Overview  2 Timeline  3 Topics  4 Nodes  5 Configs  6 Security  7 Tree  8 Records  9 Problems
+//!  1 Overview  2 Timeline  3 Topics  4 Nodes  5 Configs  6 Security  7 Tree  8 Records
 //! ```
 
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
-use crate::base::text::{HumanDuration, HumanTime, counted, display_width, escape};
+use crate::base::text::{HumanTime, counted, display_width, escape};
 use crate::log::TrustMode;
 use crate::tui::app::browser::Browser;
-use crate::tui::data::context::Context;
+use crate::tui::data::liveness::Liveness;
 use crate::tui::theme::{self, Status};
 use crate::tui::views::{SCREENS, ScreenId, TAB_COUNT, round_duration};
 use crate::tui::widgets::canvas::LineWriter;
@@ -27,15 +27,16 @@ pub(super) fn draw(
     buffer: &mut Buffer,
 ) {
     let mut writer = LineWriter::new(buffer, layout.header);
-    for (text, style) in status_badges(browser).iter().rev() {
+    for (text, style) in status_badges(browser, browser.liveness(now)).iter().rev() {
         writer.write_right(&format!(" {text} "), *style);
     }
     if layout.header.width >= 100 {
         writer.write(" kraftlens ", theme::ACCENT);
     }
     // Drop a part rather than truncate it.
-    for (index, (part, style)) in title_parts(&browser.ctx, now).iter().enumerate() {
-        if index > 0 && display_width(part) + 3 > writer.remaining_width() {
+    for (index, (part, style)) in title_parts(browser, now).iter().enumerate() {
+        let is_liveness = part.starts_with(['●', '!', '✗']);
+        if index > 0 && !is_liveness && display_width(part) + 3 > writer.remaining_width() {
             break;
         }
         writer.write(if index == 0 { " " } else { " · " }, theme::DIM);
@@ -51,15 +52,9 @@ pub(super) fn draw(
 }
 
 /// The counts of problems, or why there are none.
-fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
+fn status_badges(browser: &Browser, liveness: Option<Liveness>) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
     if let Some(diagnosis) = &browser.ctx.diagnosis {
-        if let Some(age) = diagnosis.live_record_age_ms {
-            parts.push((
-                format!("running, log {} old", HumanDuration::in_seconds(age)),
-                theme::TEXT,
-            ));
-        }
         if diagnosis.lacks_newer_kafka_records {
             parts.push(("✗ incomplete".to_owned(), Status::Error.symbol_style()));
         }
@@ -76,11 +71,12 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
             }
         }
     }
-    if browser.is_diagnosing() {
+    if browser.ctx.diagnosis.is_none() {
         parts.push(("checking …".to_owned(), theme::DIM));
     } else if parts.is_empty() && browser.ctx.is_cluster_stopped() {
         parts.push(("■ shut down".to_owned(), theme::TITLE));
-    } else if parts.is_empty() {
+    } else if parts.is_empty() && matches!(liveness, None | Some(Liveness::Live | Liveness::Paused))
+    {
         parts.push(("● no problems found".to_owned(), theme::GOOD));
     }
     let progress = browser.history_load_percent().filter(|percent| *percent > 0);
@@ -89,7 +85,9 @@ fn status_badges(browser: &Browser) -> Vec<(String, Style)> {
 }
 
 /// What is shown, most important first, escaped.
-fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
+fn title_parts(browser: &Browser, now: Option<Timestamp>) -> Vec<(String, Style)> {
+    let ctx = &browser.ctx;
+    let liveness = browser.liveness(now);
     let log = ctx.state.image().log();
     let meta = log.side_files().meta_properties.as_ref();
     let mut parts = match log.trust_mode() {
@@ -105,6 +103,10 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         theme::TITLE,
     ));
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
+        if let (Some(liveness), Some(now)) = (liveness, now) {
+            let (status, text) = liveness.describe(time, now);
+            parts.push((format!("{} {text}", status.symbol()), status.symbol_style()));
+        }
         parts.push((
             HumanTime(time).to_string(),
             if ctx.log_position.is_end { theme::TEXT } else { theme::ACCENT },
@@ -123,14 +125,12 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
         )),
         None => node.map(|node| (node, theme::TEXT)),
     });
-    let age = now
-        .zip(ctx.log_position.time)
-        .filter(|(_, time)| time.0 > 0)
-        .map(|(now, time)| now.0.saturating_sub(time.0));
-    parts.extend(
-        age.filter(|age| *age >= 1000)
-            .map(|age| (format!("{} ago", round_duration(age)), theme::DIM)),
-    );
+    if let (None, Some(now), Some(time)) = (liveness, now, ctx.log_position.time) {
+        let age = now.millis_since(time);
+        if time.0 > 0 && age >= 1000 {
+            parts.push((format!("{} ago", round_duration(age)), theme::DIM));
+        }
+    }
     parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
 }
 
@@ -138,7 +138,7 @@ fn title_parts(ctx: &Context, now: Option<Timestamp>) -> Vec<(String, Style)> {
 /// name.
 fn tab_titles(current: ScreenId, width: u16) -> Vec<Line<'static>> {
     let mut titles = Vec::new();
-    for style in [TabStyle::Spacious, TabStyle::Tight, TabStyle::ShortNames, TabStyle::Numbers] {
+    for style in [TabStyle::Spacious, TabStyle::Tight, TabStyle::Numbers] {
         let tabs = SCREENS.iter().take(TAB_COUNT);
         titles = tabs.map(|entry| tab_title(entry.id, current, style)).collect();
         if titles.iter().map(Line::width).sum::<usize>() <= width.into() {
@@ -152,17 +152,14 @@ fn tab_titles(current: ScreenId, width: u16) -> Vec<Line<'static>> {
 enum TabStyle {
     Spacious,
     Tight,
-    ShortNames,
     Numbers,
 }
 
 fn tab_title(tab: ScreenId, current: ScreenId, style: TabStyle) -> Line<'static> {
     let name = tab.entry().name;
     let label = match style {
-        // The prompt takes these names too.
-        TabStyle::ShortNames if tab == ScreenId::Overview => " Info".to_owned(),
-        TabStyle::ShortNames if tab == ScreenId::Timeline => " Time".to_owned(),
-        TabStyle::ShortNames | TabStyle::Tight => format!(" {name}"),
+        // With a space on both sides, a number would seem to belong to either name.
+        TabStyle::Tight => format!(":{name}"),
         TabStyle::Numbers if tab != current => " ".to_owned(),
         TabStyle::Numbers | TabStyle::Spacious => format!(" {name} "),
     };
@@ -189,10 +186,7 @@ mod tests {
     #[test]
     fn every_tab_fits_at_every_width() {
         let at_80 = tab_titles(ScreenId::Overview, 80);
-        assert!(
-            at_80.iter().all(|title| title.to_string().split_whitespace().count() == 2),
-            "{at_80:?}"
-        );
+        assert!(at_80.iter().all(|title| title.to_string().contains(':')), "{at_80:?}");
         for width in MIN_WIDTH..200 {
             for entry in SCREENS.iter().take(TAB_COUNT) {
                 let mut column = 0;

@@ -38,7 +38,7 @@ const GLOBAL_COMMANDS: [Command; 7] = [
 pub(crate) fn group_help(group: HelpGroup) -> Vec<(Vec<Key>, &'static str)> {
     let mut entries = Vec::new();
     if group == HelpGroup::Go {
-        for (key, tab) in ('1'..='9').zip(SCREENS) {
+        for (key, tab) in ('1'..='8').zip(SCREENS) {
             entries.push((vec![Key::Char(key)], tab.about));
         }
     }
@@ -78,7 +78,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     let mut commands =
         model.browser.as_ref().map(|browser| browser.available_commands()).unwrap_or_default();
     commands.extend(GLOBAL_COMMANDS);
-    add("1 to 9", "the tabs; again: the next panel of a tab", theme::ACCENT);
+    add("1 to 8", "the tabs; again: the next list of a tab", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
     for binding in commands.into_iter().unique().filter_map(non_typing_binding) {
         add(&names(binding.keys), binding.help, theme::ACCENT);

@@ -12,16 +12,17 @@ use super::app::browser::Browser;
 use super::app::{Focus, Mode, Model};
 use super::data::context::Context;
 use super::theme::{self, PaneFocus, Theme};
-use super::views::View;
+use super::views::{ScreenId, View};
 use super::widgets::canvas::{Canvas, LineWriter};
-use crate::base::text::{display_width, truncate_end, truncate_start};
-use crate::tui::widgets::layout::{Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
+use crate::base::text::{Thousands, display_width, truncate_end, truncate_middle, truncate_start};
+use crate::tui::widgets::layout::{DetailPlacement, Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
+use ratatui::style::Modifier;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{
-    Block, BorderType, Borders, Clear, List, ListState, Paragraph, Scrollbar, ScrollbarOrientation,
+    Block, BorderType, Clear, List, ListState, Paragraph, Scrollbar, ScrollbarOrientation,
     ScrollbarState, StatefulWidget, Widget,
 };
 
@@ -64,6 +65,7 @@ fn draw_browser(
     header::draw(browser, model.settings.now, layout, buffer);
     Paragraph::new(browser.banner.clone()).render(layout.banner, buffer);
     let screen = browser.screen();
+    let is_overview = browser.shows_main_screen(ScreenId::Overview);
     for (index, (view, area)) in screen.panels.iter().zip(layout.panels.iter().copied()).enumerate()
     {
         let focus = match browser.focus {
@@ -71,26 +73,34 @@ fn draw_browser(
             Focus::View => PaneFocus::Focused,
             Focus::Detail => PaneFocus::DetailsFocused,
         };
-        let is_alone = index == 0 && screen.panels.len() == 1;
-        let title = if is_alone { browser.breadcrumbs() } else { view.title() };
-        // The path of the selection is below its details, if those are shown.
-        let path = match &browser.detail {
-            Some(detail) if is_alone && layout.detail.is_empty() => detail.path.as_str(),
-            _ => "",
-        };
-        draw_panel(view.as_ref(), (&title, path), &browser.ctx, Canvas { buffer, area, focus });
+        let mut border = Border::new(view.title());
+        border.summary = describe_rows(view.as_ref(), is_overview, &browser.ctx);
+        if !is_overview {
+            border.name = browser.breadcrumbs();
+            border.other_lists = browser.other_list_titles();
+            // The path of the selection is below its details, if those are shown.
+            if let Some(detail) = &browser.detail
+                && layout.detail.is_empty()
+            {
+                border.path = &detail.path;
+            }
+        }
+        if !area.is_empty() {
+            draw_panel(view.as_ref(), &border, &browser.ctx, Canvas { buffer, area, focus });
+        }
     }
     let area = layout.detail;
     let focused = browser.focus == Focus::Detail;
     match &browser.detail {
         Some(detail) if !area.is_empty() => {
-            draw_border((&detail.title(), ""), &detail.path, focused, area, buffer);
+            Border { path: &detail.path, ..Border::new(detail.title()) }
+                .draw(focused, area, buffer);
             let focus = if focused { PaneFocus::Focused } else { PaneFocus::Unfocused };
             detail.draw(&mut Canvas { buffer, area: content_area(area), focus });
             let (top, len) = detail.scroll_top_and_len();
             draw_scrollbar(top, len, content_area(area).height.into(), area, buffer);
         }
-        _ => draw_border(("Details", ""), "", false, area, buffer),
+        _ => Border::new("Details".to_owned()).draw(false, area, buffer),
     }
     if !layout.time_bar.is_empty() {
         time_bar::draw(browser, layout.time_bar, buffer);
@@ -101,7 +111,8 @@ fn draw_browser(
         Rect { height: layout.footer.y - layout.body.y - u16::from(has_hint), ..layout.body };
     match &model.mode {
         Mode::Prompt { .. } => {
-            let (visible_results, selected) = model.prompt_search.visible_results();
+            let (visible_results, selected) =
+                model.prompt_search.visible_results(above.width.into());
             draw_menu("Go to", visible_results, selected, above, buffer);
         }
         Mode::SortMenu { columns, list } => {
@@ -120,16 +131,34 @@ fn draw_browser(
     footer::draw(model, browser, layout, buffer).map(|column| (column, layout.footer.y))
 }
 
-/// Draws a view with its border into the area of `canvas`.
-fn draw_panel(view: &dyn View, (title, path): (&str, &str), ctx: &Context, canvas: Canvas<'_>) {
-    let Canvas { buffer, area, focus } = canvas;
+/// What follows the name of a view: `: 3/50`, or its own summary, and its progress.
+fn describe_rows(view: &dyn View, is_overview: bool, ctx: &Context) -> String {
     let mut summary = view.summary(ctx).map(|summary| format!(": {summary}")).unwrap_or_default();
+
+    let list = view.list_cursor();
+    let is_list = !is_overview && view.detail_placement() == DetailPlacement::BesideOrBelow;
+    if is_list && list.len() > 0 && view.is_loaded() {
+        let count = Thousands(list.len() as u64);
+        let position = format!("{}/{count}", Thousands(list.cursor() as u64 + 1));
+        if summary.is_empty() || summary == format!(": {count}") {
+            summary = format!(": {position}");
+        } else {
+            summary += &format!(" ({position})");
+        }
+    }
+
     match view.progress_percent() {
         Some(percent @ 1..) => summary += &format!(" … {percent}%"),
         Some(0) if !view.is_loaded() => summary += " …",
         _ => {}
     }
-    draw_border((title, &summary), path, focus == PaneFocus::Focused, area, buffer);
+    summary
+}
+
+/// Draws a view with its border into the area of `canvas`.
+fn draw_panel(view: &dyn View, border: &Border<'_>, ctx: &Context, canvas: Canvas<'_>) {
+    let Canvas { buffer, area, focus } = canvas;
+    border.draw(focus == PaneFocus::Focused, area, buffer);
     let content = content_area(area);
     let list = view.list_cursor();
     if !content.is_empty() {
@@ -153,29 +182,49 @@ pub(super) fn border_block(focused: bool) -> Block<'static> {
     }
 }
 
-fn draw_border(
-    (name, summary): (&str, &str),
-    path: &str,
-    focused: bool,
-    area: Rect,
-    buffer: &mut Buffer,
-) {
-    let room = usize::from(area.width).saturating_sub(4);
-    // Long breadcrumbs give way to the summary, but keep their end.
-    let name = truncate_start(name, room.saturating_sub(display_width(summary)).max(room / 2));
-    let summary = truncate_end(summary, room - display_width(&name));
-    let plain = |style: ratatui::style::Style| style.remove_modifier(ratatui::style::Modifier::DIM);
-    let title = [
-        Span::styled(format!(" {name}"), plain(theme::TITLE)),
-        Span::styled(summary + " ", plain(theme::TEXT)),
-    ];
-    let mut block = border_block(focused).title(Line::from_iter(title));
-    if area.height == 1 {
-        block = block.borders(Borders::TOP);
-    } else if !path.is_empty() {
-        block = block.title_bottom(format!(" {} ", truncate_start(path, room)));
+/// The texts in the border of a panel, escaped.
+#[derive(Default)]
+struct Border<'a> {
+    name: String,
+    summary: String,
+    /// The other lists of the tab: those before this one, and those after it.
+    other_lists: [Vec<String>; 2],
+    path: &'a str,
+}
+
+impl Border<'_> {
+    fn new(name: String) -> Self {
+        Self { name, ..Self::default() }
     }
-    block.render(area, buffer);
+
+    fn draw(&self, focused: bool, area: Rect, buffer: &mut Buffer) {
+        let [before, after] = &self.other_lists;
+        let mut before: String = before.iter().flat_map(|title| [" ", title, " ·"]).collect();
+        let mut after: String = after.iter().flat_map(|title| ["· ", title, " "]).collect();
+        let full_width = usize::from(area.width).saturating_sub(4);
+        let mut room = full_width.saturating_sub(display_width(&before) + display_width(&after));
+        if room < full_width / 3 {
+            before.clear();
+            after.clear();
+            room = full_width;
+        }
+
+        // A long name gives way to the summary.
+        let name_width = room.saturating_sub(display_width(&self.summary)).max(room / 2);
+        let name = truncate_middle(&self.name, name_width);
+        let summary = truncate_end(&self.summary, room - display_width(&name));
+        let title = [
+            Span::styled(before, theme::DIM.remove_modifier(Modifier::BOLD)),
+            Span::styled(format!(" {name}"), theme::TITLE.remove_modifier(Modifier::DIM)),
+            Span::styled(summary + " ", theme::TEXT.remove_modifier(Modifier::DIM)),
+            Span::styled(after, theme::DIM.remove_modifier(Modifier::BOLD)),
+        ];
+        let mut block = border_block(focused).title(Line::from_iter(title));
+        if !self.path.is_empty() {
+            block = block.title_bottom(format!(" {} ", truncate_start(self.path, full_width)));
+        }
+        block.render(area, buffer);
+    }
 }
 
 /// Draws the thumb on a panel's right border, when not all lines fit.

@@ -6,7 +6,7 @@
 //! ```
 
 use crate::base::ids::Offset;
-use crate::base::text::{Thousands, counted};
+use crate::base::text::Thousands;
 use crate::tui::app::browser::Browser;
 use crate::tui::data::log_position::describe_object_and_change;
 use crate::tui::theme;
@@ -70,15 +70,7 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
 
 fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
     let log_position = &browser.time_travel.log_position;
-    if let Some(following) = &browser.time_travel.following {
-        let changes = counted(Thousands(following.change_count as u64), "change", "changes");
-        let start = Thousands(following.start_offset.0.unsigned_abs());
-        writer.write(&format!("following · {changes} since offset {start}  "), theme::GOOD);
-    }
     let Some(first) = &log_position.last_step_first_change else {
-        if browser.time_travel.following.is_some() {
-            return;
-        }
         let message = match log_position.record_type_name {
             Some(record) if log_position.is_in_open_transaction => {
                 format!("{record}: pending until its transaction ends")

@@ -92,7 +92,9 @@ fn events_are_complete_and_in_the_same_order_in_both_tabs() {
         let mut model = open_overview(DEMO, size);
         for tab in ["", "2"] {
             keys(&mut model, tab);
-            assert!(!text(&model).contains('…'), "{}", text(&model));
+            // Only the long name of a topic is cut.
+            let screen = text(&model);
+            assert_eq!(screen.matches('…').count(), screen.matches("search-").count(), "{screen}");
             let (deletion, _) = line_with(&model, &["15:36:19"]);
             let (outage, _) = line_with(&model, &["16:57:02", "get a new leader"]);
             assert_eq!(outage, deletion + 1);

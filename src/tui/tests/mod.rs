@@ -2,12 +2,12 @@
 //! crash it.
 
 mod appearance;
-mod command_line;
 mod hostile;
 mod pages;
 pub(super) mod pictures;
 mod prompt;
 mod records;
+mod running_node;
 mod save;
 mod scenarios;
 mod search;
@@ -298,7 +298,7 @@ fn state_has_color_and_symbol() {
     assert_eq!(style_of(&model, &["✗ audit"], "✗"), (Color::Red, false));
     assert_eq!(style_of(&model, &["! orders"], "!"), (Color::Yellow, false));
     assert_eq!(style_of(&model, &["! orders", "2,3,1"], "2,"), (Color::Red, true));
-    for tab in 1..=9 {
+    for tab in 1..=8 {
         keys(&mut model, &tab.to_string());
         let mut terminal = Terminal::new(TestBackend::new(120, 40)).unwrap();
         terminal.draw(|frame| frame::draw(&model, Theme::Monochrome, frame)).unwrap();

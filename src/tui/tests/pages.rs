@@ -88,10 +88,9 @@ fn broker_page_leads_with_the_config_in_which_it_differs() {
 }
 
 #[test]
-fn controller_page_has_its_life_and_what_it_blocks() {
+fn controller_page_has_its_history_and_what_it_blocks() {
     for size in SIZES {
         let model = open_page("controller:3000", size);
-        line_with(&model, &["before 09:00:00", "registered"]);
         line_with(&model, &["10:40:15", "removed from the voters"]);
         line_with(&model, &["10:52:40", "decommissioned"]);
         line_with(&model, &["blocks 4.1-IV0"]);
@@ -150,7 +149,11 @@ fn which_broker_of_a_busy_cluster_leads_too_much() {
         let (mut model, _dir) = open_log(&[busy_cluster(50, 3)], size);
         line_with(&model, &["✗ 1, 2 and 3", "down"]);
         line_with(&model, &["! 4 ", "leads 60; median 20"]);
-        assert_eq!(line_with(&model, &["rack-1", "✗", "█"]).1.matches('▃').count(), 15);
+        if size.0 > 80 {
+            line_with(&model, &["rack-1", " 1✗", " 4█", " 7▃"]);
+        } else {
+            assert_eq!(line_with(&model, &["rack-1", "✗", "█"]).1.matches('▃').count(), 15);
+        }
 
         click_on(&mut model, "█", true);
         assert_eq!(breadcrumbs(&model), "overview › broker 4");
@@ -169,7 +172,7 @@ fn even_cluster_has_no_outlier_and_a_cell_for_each_broker() {
     assert_eq!(racks.map(|line| line.matches('▄').count()).sum::<usize>(), 200, "{screen}");
     assert!(!screen.contains("median"), "{screen}");
 
-    keys(&mut model, "444Gl");
+    keys(&mut model, "<Tab><Tab><Tab><Tab><Tab>Gl");
     model.update(Action::Resize(40, 10));
     line_with(&model, &["◆"]);
 }
@@ -181,19 +184,19 @@ fn pages_name_what_they_assume_without_static_configs() {
     line_with(&model, &["cleanup.policy", "delete", "assumed"]);
     line_with(&model, &["no ACLs"]);
     keys(&mut model, ":broker:1<Enter>");
-    line_with(&model, &["Assumptions", "min.insync.replicas"]);
-    assert!(!text(&open_page("broker:1", (120, 40))).contains("Assumptions"));
+    line_with(&model, &["min.insync.replicas"]);
+    assert!(!text(&open_page("broker:1", (120, 40))).contains("defaults to 1"));
 }
 
-/// 20 partitions have all their replicas on the three brokers, and 80 have some.
+/// 20 partitions have all their replicas on the three brokers, and 80 more have some.
 #[test]
 fn counts_in_a_problem_open_their_lists() {
     let idle = vec![record("NoOpRecord", 0)];
     for (label, count) in
-        [("20 partitions are offline", 20), ("80 partitions", 80), ("List all 3", 3)]
+        [("20 partitions are offline", 20), ("100 partitions", 100), ("List all 3", 3)]
     {
         let (mut model, _dir) = open_log(&[busy_cluster(50, 3), idle.clone()], (120, 40));
-        keys(&mut model, "9/broker-down<Enter>d");
+        keys(&mut model, ":broker-down<Enter>");
         click_on(&mut model, label, true);
         assert_eq!(row_count(&model), count, "{}", text(&model));
     }
@@ -204,9 +207,9 @@ fn a_count_leaves_out_the_partitions_of_another_cause() {
     // Its broker is up, so this partition only waits for an election.
     let partition = record("PartitionRecord", 0).set("TopicId", TOPIC).set("PartitionId", 1000);
     let offline = partition.set("Leader", -1).set("Replicas", vec![9]).set("Isr", vec![9]);
-    for (label, count) in [("20 partitions are offline", 20), ("80 partitions", 80)] {
+    for (label, count) in [("20 partitions are offline", 20), ("100 partitions", 100)] {
         let (mut model, _dir) = open_log(&[busy_cluster(50, 3), vec![offline.clone()]], (120, 40));
-        keys(&mut model, "9/broker-down<Enter>d");
+        keys(&mut model, ":broker-down<Enter>");
         click_on(&mut model, label, true);
         assert_eq!(row_count(&model), count, "{}", text(&model));
     }
@@ -257,6 +260,44 @@ fn links_lead_from_a_topic_to_its_partitions_brokers_and_users() {
         keys(&mut model, "nN<Enter>");
         assert_eq!(selection(&model).0, "/image/cluster/brokers/2");
     }
+}
+
+/// `audit` says that starting the node would lose a replica of orders, and nothing of clicks.
+#[test]
+fn page_of_a_topic_has_what_the_verdict_says_about_it() {
+    let mut model = open_overview("sample-snapshots/broken", (120, 40));
+    keys(&mut model, ":topic:orders<Enter>");
+    line_with(&model, &["✗", "could lose", "replicas"]);
+    keys(&mut model, ":topic:clicks<Enter>");
+    assert!(!text(&model).contains("could lose"));
+}
+
+#[test]
+fn events_have_their_date_if_the_log_has_several_days() {
+    let topic = |number: u8| {
+        let name = format!("t{number}");
+        vec![record("TopicRecord", 0).set("Name", name.as_str()).set("TopicId", Uuid([number; 16]))]
+    };
+    let batches: Vec<_> = (1..=25).map(topic).collect();
+    let (mut model, _dir) = open_log(&batches, (120, 40));
+    keys(&mut model, "2");
+    line_with(&model, &["2026-01-02 01:00:00", "t25"]);
+}
+
+#[test]
+fn moving_the_cursor_needs_no_log_files() {
+    let copy = tempfile::tempdir().unwrap();
+    let files = std::fs::read_dir(format!("{DEMO}/controller-3001/__cluster_metadata-0"));
+    for file in files.unwrap().map(Result::unwrap) {
+        std::fs::copy(file.path(), copy.path().join(file.file_name())).unwrap();
+    }
+    let mut model = open_overview(copy.path().to_str().unwrap(), (200, 50));
+    keys(&mut model, "3");
+
+    // Only the older segments have the rolling restart.
+    drop(copy);
+    keys(&mut model, "/^payments$<Enter>");
+    line_with(&model, &["12:24:00", "24 planned leader changes"]);
 }
 
 #[test]

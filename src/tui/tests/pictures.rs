@@ -23,8 +23,8 @@ const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
     ("overview", DEMO, (120, 36), ""),
     ("timeline", DEMO, (120, 28), "2/rolling<Enter><Esc> "),
     ("configs", DEMO, (100, 24), "5j"),
-    ("nodes", DEMO, (110, 30), "4G"),
-    ("topics", DEMO, (150, 28), "3/orders<Enter><Esc>"),
+    ("nodes", DEMO, (110, 30), "44G"),
+    ("topics", DEMO, (170, 30), "3/orders<Enter><Esc>"),
     ("broker", DEMO, (120, 26), ":broker:3<Enter>"),
     ("tree", DEMO, (110, 22), ":ls /image/cluster/brokers<Enter>jj"),
     ("bytes", DYNAMIC, (100, 30), ":/image/topics/byName/orders/3<Enter>bjj"),
@@ -32,12 +32,12 @@ const PICTURES: &[(&str, &str, (u16, u16), &str)] = &[
 
 /// The frames of the animation: the keys that lead to each, its seconds, and its caption.
 const TIME_TRAVEL: &[(&str, u32, &str)] = &[
-    ("", 3, "The log ends with broker 2 down. Has that happened before?"),
-    (":12:50", 2, "Type a time"),
-    ("<Enter>", 4, "At 12:50, a rolling restart took the same partition offline"),
+    ("", 3, "The log ends with broker 2 down. What was it like before?"),
+    (":9:30", 2, "Type a time"),
+    ("<Enter>", 3, "At 9:30, all was well"),
     ("3", 3, "Every tab shows that moment"),
-    ("1:9:30<Enter>", 3, "At 9:30, all was well"),
     (":9:30..<Enter>", 4, ":9:30.. shows what has changed since"),
+    ("1", 3, "Back at the end of the log, broker 2 is down"),
 ];
 
 /// The text and background colors of a cell, in GitHub's dark theme.

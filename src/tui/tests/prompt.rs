@@ -1,8 +1,8 @@
 //! Typed input: the `:` prompt, filters, and keys pressed while loading.
 
 use super::{
-    DYNAMIC, breadcrumbs, browser, keys, line_with, loading_model, open_tree, press, sample,
-    selection, settings, summary,
+    DYNAMIC, STATIC, breadcrumbs, browser, keys, line_with, loading_model, open_tree, press,
+    sample, selection, settings, summary,
 };
 use crate::query::tree::Secrets;
 use crate::tui::app::{Action, Effect, LoadingState, Mode, Model};
@@ -146,7 +146,7 @@ fn sorting_selects_first_row() {
 #[test]
 fn tab_key_returns_to_main_screen() {
     let mut model = open_tree(DYNAMIC, (120, 40));
-    keys(&mut model, "44jc");
+    keys(&mut model, "4jc");
     assert_eq!(breadcrumbs(&model), "brokers › configs of broker 2");
     keys(&mut model, "14");
     assert_eq!((&*breadcrumbs(&model), selection(&model).1), ("brokers", 1));
@@ -195,7 +195,7 @@ fn default_configs_show_their_source() {
     line_with(&model, &["▶", "86400000", "log.retention.ms"]);
     keys(&mut model, "/<C-u>^segment.bytes<Enter>");
     line_with(&model, &["segment.bytes", "1073741824", "default"]);
-    keys(&mut model, "44c");
+    keys(&mut model, "4c");
     line_with(&model, &["log.cleaner.threads", "2", "all brokers"]);
     line_with(&model, &["ssl.keystore.password", "[redacted]"]);
 }
@@ -238,4 +238,33 @@ fn every_key_typed_ahead_has_its_effect() {
         Some(Effect::CopyToClipboard)
     );
     assert!(matches!(model.update(Action::TaskDone), Some(Effect::Load { .. })));
+}
+
+/// `$` shows the command line that prints the current view.
+#[test]
+fn command_line_matches_view() {
+    let partition = "/image/topics/byName/orders/0";
+    let go = format!(":{partition}<Enter>");
+    for (sample, text, command) in [
+        (DYNAMIC, "1", format!("info {DYNAMIC}")),
+        (DYNAMIC, &go, format!("cat {DYNAMIC} partition:orders-0")),
+        (DYNAMIC, &format!("{go}pd"), format!("cat {DYNAMIC} {partition}")),
+        (DYNAMIC, &format!("{go}H"), format!("history {DYNAMIC} {partition}")),
+        (DYNAMIC, &format!("{go}b"), format!("records {DYNAMIC} --from 218 --to 218 --raw")),
+        // Offsets 159 to 172 are one batch.
+        (DYNAMIC, ":@172<Enter>D", format!("diff {DYNAMIC} --from 158 --to 172")),
+        (STATIC, "4c", format!("list {STATIC} effective-configs --where 'broker = 1'")),
+    ] {
+        let mut model = open_tree(sample, (120, 40));
+        keys(&mut model, text);
+        keys(&mut model, "$");
+        let message = model.status_message.unwrap_or_default();
+        assert_eq!(message, format!("kraftlens {command}"), "after {text}");
+    }
+    // A text filter has no flag in `records`, so the command is piped to grep.
+    for (filter, grep) in [("orders", "-iF -e orders"), ("!Orders|x", "-vE -e 'Orders|x'")] {
+        let mut model = open_tree(DYNAMIC, (120, 40));
+        keys(&mut model, &format!("8/{filter}<Enter>$"));
+        assert!(model.status_message.unwrap().ends_with(&format!(" | grep {grep}")), "{filter}");
+    }
 }

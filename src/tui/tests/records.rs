@@ -53,6 +53,14 @@ fn records_support_moving_filtering_and_jumping() {
     assert!(message.starts_with("kraftlens records sample-snapshots/"), "{message}");
 }
 
+#[test]
+fn the_condition_in_the_help_finds_records() {
+    let mut model = open_tree(DYNAMIC, (200, 40));
+    keys(&mut model, "8/leader = 3<Enter>");
+    line_with(&model, &[" 34 ", "orders-0", "leader=3"]);
+    assert!(!super::text(&model).contains("leader=2"));
+}
+
 /// The highlighted text of each screen row that has any.
 fn highlighted(model: &Model) -> Vec<String> {
     let terminal = screen(model);

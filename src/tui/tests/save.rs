@@ -70,7 +70,7 @@ fn file_has_the_filter_the_order_and_typed_values() {
 fn every_table_is_saved_with_all_rows_and_distinct_column_names() {
     let mut model = open_writable(DEMO);
     for typed in
-        ["", "2", "3", "4", "4", "4", "55", "6", "6", "9", ":9:00..<Enter>", ":features<Enter>"]
+        ["a", "2", "3", "4", "4", "4", "55", "6", "6", "6", ":9:00..<Enter>", ":features<Enter>"]
     {
         keys(&mut model, typed);
         let rows = saved_rows(&mut model);

@@ -11,9 +11,10 @@ use std::collections::BTreeSet;
 /// The lines of the menu for a text, with single spaces.
 fn matches(model: &mut Model, text: &str) -> Vec<String> {
     keys(model, ":");
-    model.prompt_search.start(text);
+    let line_meaning = browser(model).describe_prompt_line(text);
+    model.prompt_search.start(text, line_meaning);
     model.update(Action::TaskDone);
-    let (lines, _) = model.prompt_search.visible_results();
+    let (lines, _) = model.prompt_search.visible_results(400);
     keys(model, "<Esc>");
 
     let lines = lines.iter().map(|(name, about)| format!("{name} {about}"));
@@ -45,6 +46,32 @@ fn best_match_names_its_kind_and_enter_opens_it() {
         keys(&mut model, "<Esc>");
     }
     assert!(matches(&mut model, "zone-q").is_empty());
+}
+
+#[test]
+fn enter_does_what_the_first_row_says() {
+    for (text, first_row, opened, offset) in [
+        ("3000", "controller 3000", "overview › controller 3000", 484_208),
+        ("@483000", "go to @483000", "overview", 483_000),
+        ("483,000", "go to 483,000", "overview", 483_000),
+        ("audit", "topic audit", "overview › topic audit", 484_208),
+        ("topics", "view topics", "topics", 484_208),
+        ("list brokers", "command list brokers", "overview › brokers", 484_208),
+        ("12-07 09:00..12-08", "go to 12-07", "changes", 484_208),
+        ("from 09:00:00 to 2026-12-07 17:45:02 UTC", "go to from", "changes", 484_208),
+    ] {
+        let mut model = open_overview(DEMO, (80, 24));
+        let found = matches(&mut model, text);
+        assert!(found[0].starts_with(first_row), "{text}: {found:?}");
+        keys(&mut model, &format!(":{text}<Enter>"));
+        let position = browser(&model).ctx.log_position.offset.0;
+        assert_eq!((&*breadcrumbs(&model), position), (opened, offset), "{text}");
+    }
+
+    let mut model = open_overview(DEMO, (80, 24));
+    assert!(matches(&mut model, "3000")[1].contains("before the log begins"));
+    keys(&mut model, ":help<Enter>");
+    assert!(matches!(model.mode, Mode::Help { .. }));
 }
 
 /// The names and ids in the tables of the moment that is shown.

@@ -1,8 +1,9 @@
 //! Time travel: navigation keys, the changes at an offset, and comparison with a mark.
 
 use super::{DYNAMIC, browser, keys, line_with, open_tree, summary};
+use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
-use crate::tui::app::Model;
+use crate::tui::app::{Action, Model};
 
 fn offset(model: &Model) -> i64 {
     browser(model).time_travel.log_position.offset.0
@@ -58,6 +59,14 @@ fn l_goes_to_last_healthy_moment() {
     assert_eq!(browser(&model).ctx.diagnosis.as_ref().unwrap().count(Severity::Error), 0);
 }
 
+/// The batch at offset 148 is damaged, although all brokers stay up.
+#[test]
+fn l_goes_to_before_the_damage() {
+    let mut model = open_tree("sample-snapshots/broken", (80, 24));
+    keys(&mut model, "L");
+    assert_eq!(offset(&model), 147);
+}
+
 #[test]
 fn header_keeps_verdict_after_travel() {
     let mut model = open_tree("sample-snapshots/demo", (80, 24));
@@ -111,8 +120,6 @@ fn live_log_is_followed() {
     // Tests have no background polling, so restart following to poll again.
     keys(&mut model, "FF");
     assert_eq!(offset(&model), 235);
-    let following = browser(&model).time_travel.following.as_ref().unwrap();
-    assert!(following.change_count > 50, "{}", following.change_count);
     keys(&mut model, "K");
     assert!(browser(&model).time_travel.following.is_none());
     assert_eq!(offset(&model), 234);
@@ -152,8 +159,6 @@ fn following_restarts_after_truncation() {
         (time.log_position.offset.0, time.offset_range.0.0, time.offset_range.1.0),
         (98, 0, 98)
     );
-    let following = time.following.as_ref().unwrap();
-    assert_eq!((following.start_offset.0, following.change_count), (98, 0));
     let message = model.status_message.unwrap();
     assert!(message.contains("truncated"), "{message}");
 }
@@ -176,7 +181,7 @@ fn travel_into_truncated_log_is_refused() {
 /// exist.
 #[test]
 fn selection_survives_travel() {
-    for text in ["3jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "44j"] {
+    for text in ["3jj", ":partitions<Enter>jjjjjjj", ":partitions<Enter>/orders<Enter>jj", "4j"] {
         let mut model = open_tree(DYNAMIC, (120, 40));
         keys(&mut model, text);
         let path = super::selection(&model).0.to_owned();
@@ -222,12 +227,7 @@ fn following_resumes_after_log_returns() {
     keys(&mut model, "F");
     std::fs::rename(&path, &away).unwrap();
     let poll = |model: &mut Model| {
-        // Tests have no background polling, so this polls once.
-        if let Some(browser) = &mut model.browser {
-            let work = browser.ctx.executor.clone();
-            browser.time_travel.spawn_log_poller(&work);
-        }
-        model.update(crate::tui::app::Action::TaskDone);
+        model.update(Action::Tick(Timestamp(0)));
         model.status_message.take().unwrap_or_default()
     };
     let message = poll(&mut model);

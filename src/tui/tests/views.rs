@@ -88,17 +88,57 @@ fn tabs_keys_and_moments_can_be_clicked() {
 }
 
 #[test]
-fn row_subject_is_never_truncated() {
+fn rows_keep_their_subject_at_80_columns() {
     let mut model = open_overview(super::STATIC, (80, 24));
-    keys(&mut model, "9");
+    keys(&mut model, ":static-config-drift<Enter>");
     line_with(&model, &["background.threads of broker 2"]);
     assert!(!super::text(&model).contains(".checkpoint"));
     let mut model = open_tree(DYNAMIC, (80, 24));
     keys(&mut model, ":list configs<Enter>/keystore<Enter>");
-    line_with(&model, &["BROKER", "listener.name.plaintext.ssl.keystore.password"]);
+    line_with(&model, &["BROKER", "listener.", ".password"]);
     let mut model = open_overview(DEMO, (80, 24));
     keys(&mut model, "8/access control<Enter>");
     line_with(&model, &["access control entry", "TOPIC:invoices.v2"]);
+}
+
+/// The demo has a topic of Kafka Streams, and the principal of a certificate.
+#[test]
+fn long_names_lose_their_middle_and_cost_no_column() {
+    for (size, last_column) in [((80, 24), "under replicated"), ((120, 40), "reassigning")] {
+        let mut model = open_overview(DEMO, size);
+        keys(&mut model, "3/search<Enter>");
+        line_with(&model, &["name", "offline", last_column]);
+        line_with(&model, &["! search-r", "…", "partition "]);
+
+        keys(&mut model, "6/CN=<Enter>");
+        line_with(&model, &["User:CN=", "…", "C=DE", "topics connect-*", "ALL"]);
+        keys(&mut model, ":search");
+        line_with(&model, &["topic", "search-r", "…", "repartition", "6 partitions"]);
+    }
+}
+
+#[test]
+fn a_tab_shows_one_list_and_names_the_others() {
+    let mut model = open_overview(DEMO, (200, 50));
+    keys(&mut model, "4j");
+    line_with(&model, &["Brokers: 2/3 · Controllers · Copies", "Broker 1"]);
+    assert!(!super::text(&model).contains("decommissioned"));
+    keys(&mut model, "<Tab>");
+    line_with(&model, &["Brokers · Controllers: 1/4 · Copies", "Controller 3002"]);
+
+    // The demo has no tokens.
+    keys(&mut model, "6<Tab><Tab><Tab>");
+    assert_eq!(breadcrumbs(&model), "access");
+    assert!(!super::text(&model).contains("Tokens"));
+}
+
+#[test]
+fn time_travel_keeps_the_timeline_on_a_small_screen() {
+    let mut model = open_overview(DEMO, (80, 24));
+    for moment in [":12:50<Enter>", ":9:30<Enter>", "E"] {
+        keys(&mut model, moment);
+        line_with(&model, &["offline", "0-1 "]);
+    }
 }
 
 #[test]
@@ -126,8 +166,7 @@ fn prompt_finds_objects_by_fuzzy_match() {
         (":Kw2VS5wuTUquOQK7Rq2PBQ", topic),
         (":brokers 2", "/image/cluster/brokers/2"),
         (":scram alice", "/image/scram/SCRAM-SHA-256/alice"),
-        // Down selects the first match
-        (":topi<Down>", "/image/topics/byName/__transaction_state"),
+        (":topi", "/image/topics/byName/__transaction_state"),
     ] {
         keys(&mut model, text);
         keys(&mut model, "<Enter>");
@@ -142,7 +181,7 @@ fn s_reveals_secrets_only_if_allowed() {
         let mut model = Model::new(LoadingState::default(), settings, (200, 60));
         let loaded = sample("sample-snapshots/every-record");
         model.update(Action::Loaded(Box::new(Ok(loaded))));
-        keys(&mut model, "666a");
+        keys(&mut model, "66a");
         let masked = || screen(&model).backend().to_string().contains("[redacted]");
         assert!(masked());
         keys(&mut model, "S");

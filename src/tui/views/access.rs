@@ -31,7 +31,7 @@ use std::cmp::Reverse;
 
 /// All rights, or those of one user or on one topic.
 pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
-    let mut columns = vec![Column::untruncated("principal"), Column::untruncated("resource")];
+    let mut columns = vec![Column::name("principal"), Column::name("resource")];
     columns.extend(["access", "since", "until", "granted by"].map(Column::text));
     ListView::open("Access", columns, &[Command::Sort], move |ctx, _, progress| {
         let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
@@ -102,7 +102,7 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
         Status::Plain
     };
     let denial = if right.reason.is_allow() { "" } else { "denied: " };
-    let show = |time| short_event_time(time, ctx.log_position.time);
+    let show = |time| short_event_time(time, ctx.time_with_obvious_date());
     let cells = [
         right.scope.principal.to_string(),
         describe_resources(right),
@@ -133,8 +133,8 @@ fn right_details(right: &Right<'_>, user: &Subject, notes: &[String]) -> Page {
     }
 
     let mut rows = vec![resource, Row::new("Principal", user.title()).with_link(user.to_string())];
-    rows.extend(right.period.since.map(|time| time_row("began", time)));
-    rows.extend(right.period.until.map(|time| time_row("ended", time)));
+    rows.extend(right.period.since.map(|time| time_row("Began", time)));
+    rows.extend(right.period.until.map(|time| time_row("Ended", time)));
     rows.push(Row::new("Granted by", describe_rule(right)));
 
     let mut page = Page::from(rows);

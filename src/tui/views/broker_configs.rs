@@ -51,7 +51,7 @@ pub(crate) fn open_key(name: String) -> Box<dyn View> {
 
 fn columns() -> Vec<Column> {
     vec![
-        Column::untruncated("key"),
+        Column::name("key"),
         Column::text("majority"),
         Column::text("others").with_status_color(),
         Column::text("effective"),
@@ -198,7 +198,7 @@ impl<'w> ConfigLayerRenderer<'w> {
     }
 
     fn describe_origin(&self, broker: i32, setting: &Setting) -> Option<String> {
-        let since = |since: EventTime| short_event_time(since, self.ctx.log_position.time);
+        let since = |since: EventTime| short_event_time(since, self.ctx.time_with_obvious_date());
         Some(match setting.source {
             ConfigSource::File => format!("in {}", self.configs.properties_path(broker)?.display()),
             ConfigSource::BrokerStatic => {

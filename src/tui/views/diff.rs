@@ -31,7 +31,7 @@ pub(crate) enum DiffSource {
 
 pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
     let columns = vec![
-        Column::untruncated("object"),
+        Column::name("object"),
         Column::text("risk").with_status_color(),
         Column::wrapped("change"),
     ];
@@ -98,7 +98,7 @@ impl DiffSource {
         };
         let describe_position = |position: &LogPosition| {
             position.time.map_or(format!("offset {}", position.offset), |time| {
-                short_time(time, ctx.log_position.time)
+                short_time(time, ctx.time_with_obvious_date())
             })
         };
         let Some((old, new)) = old.zip(new) else { return Ok(None) };

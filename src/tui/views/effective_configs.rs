@@ -29,7 +29,7 @@ use std::sync::Arc;
 
 /// None unless the node is or belongs to a broker or topic.
 pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
-    let columns = vec![Column::untruncated("name"), Column::text("value"), Column::text("source")];
+    let columns = vec![Column::name("name"), Column::text("value"), Column::text("source")];
     Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
             ListView::open(

@@ -16,7 +16,6 @@ use crate::tui::theme::Status;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
-use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Line;
 use std::sync::Arc;
@@ -193,6 +192,8 @@ pub(super) struct ListView {
     grid: Grid,
     width: usize,
     list: ListCursor,
+    /// The title of the details whose row is to be selected once it is there.
+    title_to_select: Option<&'static str>,
 }
 
 impl ListView {
@@ -219,6 +220,7 @@ impl ListView {
             list: ListCursor::with_header(grid.header_height()),
             grid,
             width: usize::MAX,
+            title_to_select: None,
         })
     }
 
@@ -273,6 +275,14 @@ impl ListView {
         self.list.select(found.unwrap_or(0));
     }
 
+    fn select_details_with_title(&mut self, title: &str) {
+        let found = (0..self.matching_rows.len()).find(|line| {
+            let details = self.row_at_line(*line).and_then(|row| row.detail_subject.as_ref());
+            matches!(details, Some(Selection::Custom(details)) if details.title == title)
+        });
+        self.list.select(found.unwrap_or(0));
+    }
+
     fn selected_first_cell(&self) -> Option<Line<'static>> {
         self.row_at_line(self.list.cursor())?.grid_row.cells.first().cloned()
     }
@@ -309,10 +319,6 @@ impl View for ListView {
                 rows + wrapped.sum::<usize>() + self.grid.header_height()
             }
         }
-    }
-
-    fn detail_placement(&self) -> DetailPlacement {
-        DetailPlacement::Below
     }
 
     fn own_commands(&self) -> &'static [Command] {
@@ -369,6 +375,9 @@ impl View for ListView {
             self.apply_filter(subject);
             if jumps_to_end {
                 self.list.select(usize::MAX);
+            }
+            if let Some(title) = self.title_to_select.take() {
+                self.select_details_with_title(title);
             }
         }
         self.fit_to_height(height);
@@ -452,6 +461,15 @@ impl View for ListView {
         self.is_reversed = order == self.sort_order && !self.is_reversed;
         self.sort_order = order;
         self.apply_filter(None);
+    }
+
+    fn select_target(&mut self, target: &Target, _: &Context) {
+        if let Target::Problem(code) = target {
+            self.title_to_select = *code;
+            self.matcher = Matcher::default();
+            self.show_all = true;
+            self.invalidate();
+        }
     }
 
     fn on_state_changed(&mut self, _: &Context) {

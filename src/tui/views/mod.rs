@@ -54,7 +54,6 @@ pub(crate) enum ScreenId {
     Security,
     Tree,
     Records,
-    Problems,
     Partitions,
     Access,
     Controllers,
@@ -88,7 +87,7 @@ const fn screen(
 }
 
 /// How many of the screens have a tab and a number: the first ones.
-pub(super) const TAB_COUNT: usize = 9;
+pub(super) const TAB_COUNT: usize = 8;
 
 /// In the order of [`ScreenId`].
 pub(super) static SCREENS: &[ScreenEntry] = &[
@@ -102,23 +101,20 @@ pub(super) static SCREENS: &[ScreenEntry] = &[
     screen(
         ScreenId::Nodes,
         "Nodes",
-        "controllers, brokers, and each node's copy of the log",
+        "brokers, controllers, and each node's copy of the log",
         nodes::open,
     ),
     screen(ScreenId::Configs, "Configs", "broker configs that differ; dynamic configs", |_| {
         vec![broker_configs::open(), TableView::open(Kind::Config)]
     }),
-    screen(ScreenId::Security, "Security", "access, ACLs, SCRAM users, quotas and tokens", |_| {
+    screen(ScreenId::Security, "Security", "access, SCRAM users, quotas and tokens", |_| {
         let mut panels = vec![access::open(None)];
-        panels.extend([Kind::Acl, Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open));
+        panels.extend([Kind::Scram, Kind::Quota, Kind::Token].map(TableView::open));
         panels
     }),
     screen(ScreenId::Tree, "Tree", "the tree of kafka-metadata-shell", |_| vec![tree::open()]),
     screen(ScreenId::Records, "Records", "the log, record by record", |ctx| {
         vec![records::open(ctx)]
-    }),
-    screen(ScreenId::Problems, "Problems", "what is wrong, and how to fix it", |_| {
-        vec![problems::open(true)]
     }),
     screen(ScreenId::Partitions, "Partitions", "the partitions of all topics", |_| {
         vec![TableView::open(Kind::Partition)]
@@ -168,7 +164,6 @@ impl ScreenId {
             Node::Acls | Node::Objects(Kind::Acl) => Self::Security,
             Node::Objects(Kind::Feature) => Self::Features,
             Node::Objects(Kind::File) => Self::Files,
-            Node::Objects(Kind::Problem) => Self::Problems,
             _ => return None,
         })
     }
@@ -245,6 +240,8 @@ pub(crate) enum Target {
     /// With the index of a consequence, only the partitions that it counts.
     Affected(usize, Option<usize>),
     Screen(ScreenId),
+    /// The problems on the overview, and the details of the one with this code.
+    Problem(Option<&'static str>),
     /// The view in which a node is best seen.
     Node(Node),
     /// The same by its path or its notation (`broker:2`); it may not exist in this state.
@@ -360,7 +357,12 @@ pub(super) trait View {
     }
 
     fn detail_placement(&self) -> DetailPlacement {
-        DetailPlacement::Beside { min_width: 150, width_percent: 42 }
+        DetailPlacement::BesideOrBelow
+    }
+
+    /// Whether it has no rows, if that is known without loading them. A tab does not offer it then.
+    fn is_known_empty(&self, _ctx: &Context) -> bool {
+        false
     }
 
     /// The names of the columns that its rows can be sorted by, and the index of the current one.

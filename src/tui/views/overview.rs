@@ -16,8 +16,8 @@ use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 use std::cmp::Reverse;
 
-/// The panel that has the focus at first: the problems.
-pub(crate) const INITIAL_FOCUS_PANEL: usize = 2;
+/// It has the focus at first.
+pub(crate) const PROBLEMS_PANEL: usize = 2;
 const MAX_BROKER_LANES: usize = 6;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
@@ -25,9 +25,9 @@ const BAR_WIDTH: usize = 10;
 /// The panels, in the order that `layout::layout_overview` knows.
 pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
     vec![
-        broker_grid::open_if_many("Brokers", ctx).unwrap_or_else(open_brokers),
+        broker_grid::open_if_many(ctx).unwrap_or_else(open_brokers),
         controllers::open(true),
-        problems::open(false),
+        problems::open(),
         open_cluster_facts(),
         timeline::open_latest_events(),
         open_topics(),
@@ -37,8 +37,8 @@ pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
 
 fn open_brokers() -> Box<dyn View> {
     let mut columns = vec![
-        Column::untruncated("id"),
-        Column::untruncated("state").with_status_color(),
+        Column::name("id"),
+        Column::name("state").with_status_color(),
         Column::number("leaders"),
     ];
     columns.extend([Column::bar(), Column::text("rack")]);
@@ -46,12 +46,12 @@ fn open_brokers() -> Box<dyn View> {
 }
 
 fn open_topics() -> Box<dyn View> {
-    let columns = [Column::untruncated("topic"), Column::text("state").with_status_color()];
+    let columns = [Column::name("topic"), Column::text("state").with_status_color()];
     ListView::open("Topics", columns.map(Column::with_hidden_title).into(), &[], list_topics)
 }
 
 fn open_cluster_facts() -> Box<dyn View> {
-    let columns = [Column::untruncated("name"), Column::text("value")];
+    let columns = [Column::name("name"), Column::text("value")];
     ListView::open(
         "Cluster",
         columns.map(Column::with_hidden_title).into(),

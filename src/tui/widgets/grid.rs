@@ -1,5 +1,4 @@
-//! Draws all tables. A column that names the subject of a row is never cut; others are cut or
-//! dropped from the right.
+//! Draws all tables. A long name loses its middle; other columns are cut or dropped from the right.
 //!
 //! ```text
 //!    name     partitions▼  offline  out of sync ›
@@ -7,7 +6,7 @@
 //!    payments           3        0            0
 //! ```
 
-use crate::base::text::{display_width, truncate_end};
+use crate::base::text::{display_width, truncate_end, truncate_middle};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
@@ -22,6 +21,10 @@ const SYMBOL_WIDTH: usize = 3;
 const SOFT_MAX_TEXT_WIDTH: usize = 28;
 /// A text column is dropped rather than cut to less than this.
 const MIN_TEXT_WIDTH: usize = 10;
+/// The most that names take of the width while other columns wait for room.
+const MAX_NAME_PERCENT: usize = 40;
+/// A name up to this long is never cut to make room.
+const MIN_NAME_WIDTH: usize = 20;
 const MAX_WRAPPED_LINES: usize = 4;
 
 /// What happens to a column that lacks room.
@@ -31,8 +34,8 @@ enum ColumnKind {
     Text,
     /// It continues on the next lines. Only for the last column.
     Wrapped,
-    /// It is cut only by the edge of the pane.
-    Untruncated,
+    /// It loses its middle.
+    Name,
     /// It is dropped, since a part would mislead.
     Bar,
     /// The same, and right-aligned.
@@ -64,8 +67,8 @@ impl Column {
         }
     }
 
-    pub(crate) fn untruncated(title: &str) -> Self {
-        Self { kind: ColumnKind::Untruncated, ..Self::text(title) }
+    pub(crate) fn name(title: &str) -> Self {
+        Self { kind: ColumnKind::Name, ..Self::text(title) }
     }
 
     pub(crate) fn wrapped(title: &str) -> Self {
@@ -108,6 +111,8 @@ impl Column {
     fn cell_lines(&self, cell: &Line<'static>, width: usize) -> Vec<Line<'static>> {
         if self.kind == ColumnKind::Wrapped && cell.width() > width {
             wrap(cell, width)
+        } else if let (ColumnKind::Name, [span]) = (self.kind, &*cell.spans) {
+            vec![Span::styled(truncate_middle(&span.content, width), span.style).into()]
         } else {
             vec![truncate(cell.clone(), width)]
         }
@@ -189,7 +194,24 @@ impl Grid {
         format!("{}{arrow}", column.title)
     }
 
+    /// The width that each long name gets before the other columns have theirs.
+    fn name_width(&self, width: usize) -> usize {
+        let mut long_name_count = 0;
+        let mut left_by_others = width.saturating_sub(SYMBOL_WIDTH + 1);
+        for column in &self.columns {
+            if column.kind == ColumnKind::Name && column.max_cell_width > MIN_NAME_WIDTH {
+                long_name_count += 1;
+            } else {
+                let needed = column.max_cell_width.min(MIN_NAME_WIDTH) + COLUMN_GAP;
+                left_by_others = left_by_others.saturating_sub(needed);
+            }
+        }
+        let share = (width.saturating_mul(MAX_NAME_PERCENT) / 100).min(left_by_others);
+        (share / long_name_count.max(1)).max(MIN_NAME_WIDTH)
+    }
+
     fn visible_columns(&self, width: usize) -> Vec<VisibleColumn<'_>> {
+        let name_width = self.name_width(width);
         let mut remaining = width.saturating_add(COLUMN_GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
         for (index, column) in self
@@ -202,6 +224,7 @@ impl Grid {
             let title = display_width(&self.title_with_sort_arrow(index, column));
             let wanted = match column.kind {
                 ColumnKind::Text => column.max_cell_width.min(SOFT_MAX_TEXT_WIDTH),
+                ColumnKind::Name => column.max_cell_width.min(name_width),
                 ColumnKind::Wrapped => room,
                 _ => column.max_cell_width,
             };
@@ -218,10 +241,14 @@ impl Grid {
                 remaining = room - wanted.min(room);
             }
         }
-        for (_, column, width) in &mut visible {
-            let more = column.max_cell_width.saturating_sub(*width).min(remaining);
-            *width += more;
-            remaining -= more;
+
+        // What is left goes to the texts that were cut, and then to the names.
+        for kind in [ColumnKind::Text, ColumnKind::Name] {
+            for (_, column, width) in visible.iter_mut().filter(|(_, it, _)| it.kind == kind) {
+                let more = column.max_cell_width.saturating_sub(*width).min(remaining);
+                *width += more;
+                remaining -= more;
+            }
         }
         visible
     }

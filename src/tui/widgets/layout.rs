@@ -21,14 +21,18 @@ const MIN_PANEL_HEIGHT: u16 = 6;
 /// A panel that wants no more than this is completed before long lists grow.
 const MAX_HEIGHT_GRANTED_FIRST: u16 = 14;
 
+/// From this width on, a list keeps its columns beside a page.
+const MIN_WIDTH_FOR_PAGE_BESIDE: u16 = 160;
+const PAGE_WIDTH_PERCENT: u16 = 42;
+
 /// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DetailPlacement {
     /// Beside the view from this width on, taking this percentage. On a narrower screen below, if
     /// there is room.
     Beside { min_width: u16, width_percent: u16 },
-    /// Always below: the rows are wide, and the details explain them.
-    Below,
+    /// For a list and the page of its selected row: beside it on a wide screen, else below.
+    BesideOrBelow,
     /// Below, but only on a tall screen.
     BelowIfTall,
     /// Only when the user opens them: the view itself describes its selection.
@@ -51,8 +55,7 @@ pub(crate) struct LayoutRequest {
     pub(crate) has_time_bar: bool,
 }
 
-/// The areas, borders included. A panel of one line shows only its title, and an empty one is
-/// hidden.
+/// The areas, borders included. An empty one is hidden.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Layout {
     pub(crate) header: Rect,
@@ -89,16 +92,16 @@ impl Layout {
             [1, tabs, banner, body, time_bar, 1].map(take_rows(Rect::new(0, 0, width, height)));
         let wanted = request.panel_lines.iter().enumerate().map(|(index, lines)| match lines {
             0 if index == request.active_panel => bordered_height(1),
-            0 if !request.is_overview => 1,
             _ => bordered_height(*lines),
         });
         let wanted: Vec<u16> = wanted.collect();
-        let (area, detail) = split_body(body, wanted.iter().sum(), request);
-        let panels = if request.is_overview {
-            layout_overview(area, &wanted, request.active_panel)
+        let (area, detail) = split_body(body, wanted[request.active_panel], request);
+        let mut panels = vec![Rect::ZERO; wanted.len()];
+        if request.is_overview {
+            panels = layout_overview(area, &wanted, request.active_panel);
         } else {
-            layout_stacked(area, &wanted, request.active_panel)
-        };
+            panels[request.active_panel] = area;
+        }
         Some(Self { header, tabs, banner, body, panels, detail, time_bar, footer })
     }
 }
@@ -120,16 +123,17 @@ fn bordered_height(lines: usize) -> u16 {
 /// Divides the body into the areas of the panels and the details, given the heights that they want.
 fn split_body(body: Rect, panels_height: u16, request: &LayoutRequest) -> (Rect, Rect) {
     let details = bordered_height(request.detail_lines);
-    let is_beside = matches!(
-        request.detail_placement,
-        DetailPlacement::Beside { min_width, .. } if body.width >= min_width
-    );
+    let (min_width, width_percent) = match request.detail_placement {
+        DetailPlacement::Beside { min_width, width_percent } => (min_width, width_percent),
+        DetailPlacement::BesideOrBelow => (MIN_WIDTH_FOR_PAGE_BESIDE, PAGE_WIDTH_PERCENT),
+        DetailPlacement::BelowIfTall | DetailPlacement::OnRequest => (u16::MAX, 0),
+    };
     let height = body.height;
     let panels = match request.detail_placement {
         _ if request.is_overview => height * u16::from(!request.are_details_expanded),
         DetailPlacement::OnRequest if request.are_details_expanded => 0,
         DetailPlacement::OnRequest => height,
-        DetailPlacement::Beside { width_percent, .. } if is_beside => {
+        _ if body.width >= min_width && details > 0 => {
             let [panels, detail] =
                 Split::horizontal([Constraint::Fill(1), Constraint::Percentage(width_percent)])
                     .areas(body);
@@ -140,7 +144,7 @@ fn split_body(body: Rect, panels_height: u16, request: &LayoutRequest) -> (Rect,
         _ if details == 0 => height,
         _ if panels_height + details <= height => panels_height,
         _ if height < 2 * MIN_PANEL_HEIGHT => height,
-        DetailPlacement::Below => {
+        DetailPlacement::BesideOrBelow => {
             panels_height.min(height - details.min(height / 5 * 2).max(MIN_PANEL_HEIGHT))
         }
         _ if height >= 5 * MIN_PANEL_HEIGHT => panels_height.min(height - details.min(height / 3)),
@@ -160,20 +164,6 @@ fn split_rows(area: Rect, mut heights: Vec<u16>, wanted: &[u16]) -> Vec<Rect> {
         heights[row] += spare;
     }
     heights.into_iter().map(take_rows(area)).collect()
-}
-
-/// Panels one below the other. Where room is short the active one comes first, and others shrink to
-/// their title.
-fn layout_stacked(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
-    let titles =
-        u16::from(usize::from(area.height) >= wanted.len() + usize::from(MIN_PANEL_HEIGHT) - 1);
-    let order = std::iter::once(active).chain(0..wanted.len());
-    let others = wanted.iter().enumerate().filter(|(index, _)| *index != active);
-    let left_by_others =
-        area.height.saturating_sub(others.map(|(_, lines)| *lines.min(&MIN_PANEL_HEIGHT)).sum());
-    let first =
-        left_by_others.max(area.height / 3).max(MIN_PANEL_HEIGHT + 2).min(area.height * 2 / 3);
-    split_rows(area, allocate_heights(wanted, titles, order.collect(), first, area.height), wanted)
 }
 
 /// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and
@@ -206,12 +196,13 @@ fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     let row_of =
         |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
     let needs: Vec<u16> = rows.iter().map(tallest).collect();
-    let mut heights =
-        allocate_heights(&needs, 0, priority.to_vec(), MIN_PANEL_HEIGHT + 1, area.height);
+    // On a low screen, the nodes leave room for the problems and the strip of time.
+    let left_for_nodes = area.height.saturating_sub(2 * (MIN_PANEL_HEIGHT - 1));
+    let top_height = left_for_nodes.clamp(MIN_PANEL_HEIGHT - 1, MIN_PANEL_HEIGHT + 1);
+    let mut heights = allocate_heights(&needs, priority.to_vec(), top_height, area.height);
     if let Some(hidden) = row_of(active).filter(|row| heights[*row] == 0) {
         heights = allocate_heights(
             &needs,
-            0,
             [&[hidden], priority].concat(),
             MIN_PANEL_HEIGHT - 1,
             area.height,
@@ -228,17 +219,16 @@ fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
     panels
 }
 
-/// Shares lines among rows that start at `minimum` each. The first in `order` gets up to
+/// Shares lines among rows. The first in `order` gets up to
 /// `top_max_height` lines, and the others a useful height if that fits. Then the short rows are
 /// completed, and the long ones grow in turn.
 fn allocate_heights(
     wanted: &[u16],
-    minimum: u16,
     order: Vec<usize>,
     top_max_height: u16,
     available: u16,
 ) -> Vec<u16> {
-    let mut heights = vec![minimum; wanted.len()];
+    let mut heights = vec![0; wanted.len()];
     let grow = |heights: &mut [u16], row: usize, goal: u16| {
         let remaining = available.saturating_sub(heights.iter().sum());
         heights[row] += goal.min(wanted[row]).saturating_sub(heights[row]).min(remaining);
@@ -250,7 +240,7 @@ fn allocate_heights(
             grow(&mut heights, row, useful);
         }
     }
-    let shown: Vec<usize> = order.into_iter().filter(|row| heights[*row] > minimum).collect();
+    let shown: Vec<usize> = order.into_iter().filter(|row| heights[*row] > 0).collect();
     shown
         .iter()
         .filter(|row| wanted[**row] <= MAX_HEIGHT_GRANTED_FIRST)

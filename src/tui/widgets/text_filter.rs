@@ -47,7 +47,11 @@ impl Matcher {
         let is_regex =
             pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
         if !pattern.is_empty() {
-            let regex = if is_regex { compile(pattern).map(Syntax::Regex) } else { None };
+            let regex = match field_equals_regex(pattern) {
+                Some(regex) => compile(&regex).map(Syntax::Regex),
+                None if is_regex => compile(pattern).map(Syntax::Regex),
+                None => None,
+            };
             let syntax = regex.or_else(|| GlobPattern::new(pattern).map(Syntax::Glob));
             matcher.syntax = syntax
                 .or_else(|| compile(&regex::escape(pattern)).map(Syntax::Literal))
@@ -87,6 +91,14 @@ impl Matcher {
         self.is_empty()
             || cells.into_iter().any(|cell| self.find(cell.as_ref()).is_some()) != self.negated
     }
+}
+
+/// For `leader = 3`, an expression that finds it in rows that are only text, such as `leader=3`.
+fn field_equals_regex(pattern: &str) -> Option<String> {
+    let (field, value) = pattern.split_once(" = ")?;
+    let is_field = !field.is_empty() && field.chars().all(|c| c.is_alphanumeric() || c == '.');
+    let [field, value] = [field, value].map(regex::escape);
+    is_field.then(|| format!(r"\b{field}[ =:]+{value}\b"))
 }
 
 #[cfg(test)]

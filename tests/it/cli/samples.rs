@@ -144,7 +144,7 @@ fn planned_facts_can_be_read() {
         ),
         (
             vec!["ls", arg(&marked.join("option-a-and-g")), "/image/cluster/controllers"],
-            vec!["3000  decommissioned since offset 4999 or before\n3001\n"],
+            vec!["3000  decommissioned\n3001\n"],
         ),
         (
             vec!["ls", arg(&marked.join("static-quorum-log")), "/image/cluster/controllers"],

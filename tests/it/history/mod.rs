@@ -8,6 +8,8 @@ pub(crate) mod object;
 #[cfg(feature = "cli")]
 mod coverage;
 #[cfg(feature = "cli")]
+mod same_answers;
+#[cfg(feature = "cli")]
 mod same_facts;
 #[cfg(feature = "cli")]
 mod series;

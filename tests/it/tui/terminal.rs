@@ -97,7 +97,7 @@ fn truncated_mapped_file_is_reported() {
     let dir = tempfile::tempdir().unwrap();
     write_large_log(dir.path());
     let mut session = Session::browse(dir.path());
-    session.wait_for("1 Overview").press("3").wait_for("Topics: 6,000");
+    session.wait_for("1 Overview").press("3").wait_for("Topics: 1/6,000");
     truncate_files(dir.path());
     session.press("G");
     assert_eq!(session.wait_for_exit(), Ok(2));
@@ -111,6 +111,6 @@ fn no_mmap_survives_truncation() {
     let mut session = Session::browse_with(dir.path(), &["--no-mmap"]);
     session.wait_for("1 Overview").wait_for_full_screen(true);
     truncate_files(dir.path());
-    session.press("3").wait_for("Topics: 6,000").press("Gq");
+    session.press("3").wait_for("Topics: 1/6,000").press("Gq");
     assert_eq!(session.wait_for_exit(), Ok(0));
 }

@@ -32,17 +32,17 @@ fn every_view_opens_by_key() {
     // The expected contents come from Kafka's shell on the same files.
     for (key, heading, expected) in [
         ("2", "Timeline: ", "controller 3003"),
-        ("3", "Topics: 7", "weird_name-1.2"),
-        ("4", "Brokers: 3", "localhost:19001"),
-        ("5", "Dynamic configs: 16", "cleanup.policy"),
-        ("6", "ACLs: 3", "User:carol"),
-        ("6", "SCRAM credentials: 1", "SCRAM-SHA-256"),
+        ("3", "Topics: 1/7", "weird_name-1.2"),
+        ("4", "Brokers: 1/3", "localhost:19001"),
+        ("55", "Dynamic configs: 1/16", "cleanup.policy"),
+        ("6", "Access: ", "User:carol"),
+        ("6", "Credentials: 1/1", "SCRAM-SHA-256"),
         ("7", "Tree: ", "▸ clientQuotas"),
-        ("8", "Records: ", "broker registration change"),
-        ("9", "Problems: 0", "■ shut down"),
+        ("8", "Records: ", "partition change"),
+        (":problems<Enter>", "Problems: 0", "■ shut down"),
         ("1", "Cluster", "MkU3OEVBNTcwNTJENDM2Qg"),
         (":features<Enter>", "Features: ", "eligible.leader.replicas.version"),
-        (":partitions<Enter>", "Partitions: 19", "__transaction_state"),
+        (":partitions<Enter>", "Partitions: 1/19", "__transaction_state"),
     ] {
         session.press(key).wait_for(heading).wait_for(expected);
     }
@@ -104,7 +104,7 @@ fn screen_follows_terminal_size() {
     session.press("3").wait_for("weird_name-1.2");
     session
         .resize(40, 10)
-        .wait_for("Topics: 7")
+        .wait_for("Topics: 1/7")
         .wait_for_absence("weird_name-1.2")
         // Only the program drops the tab names, so this proves that it has seen the new size.
         .wait_for_absence("4 Nodes");
@@ -154,7 +154,7 @@ fn metadata_shell_commands_work_at_prompt() {
 #[test]
 fn moments_can_be_marked_and_compared() {
     let mut session = Session::browse(SAMPLE);
-    session.wait_for("1 Overview").press(":partitions<Enter>").wait_for("Partitions: 19");
+    session.wait_for("1 Overview").press(":partitions<Enter>").wait_for("Partitions: 1/19");
     session.press(":@163<Enter>").wait_for("(offset 163) · ");
     session.wait_for("partition orders-2  leader 3 -> 2");
     // The mark is set at the offset that the preceding keys selected.
@@ -163,7 +163,7 @@ fn moments_can_be_marked_and_compared() {
     session.wait_for("Changes: ").wait_for("3003");
     session.press("$").wait_for("--from 163 --to 186");
     // Commands use the same offset.
-    session.press(":list voters<Enter>").wait_for("Voters: 2");
+    session.press(":list voters<Enter>").wait_for("Voters: 1/2");
     session.press("$").wait_for(&format!("list {SAMPLE} voters --at 186"));
     session.press(":end<Enter>").wait_for("the end");
     session.quit();
@@ -201,11 +201,11 @@ fn keys_wait_for_rows() {
     let dir = tempfile::tempdir().unwrap();
     crate::cli::inputs::truncated_while_mapped::write_large_log(dir.path());
     let mut session = Session::browse(dir.path());
-    session.press("3G").wait_for("Topics: 6,000").wait_for("5999xxx");
+    session.press("3G").wait_for("Topics: 6,000/6,000").wait_for("5999xxx");
     session.press("q");
     assert_eq!(session.wait_for_exit(), Ok(0));
     let mut session = Session::browse("sample-snapshots/static-configs");
-    session.press("44c/log.roll.h").wait_for("Configs of broker 1: 1 of ");
+    session.press("4c/log.roll.h").wait_for("Configs of broker 1: 1 of ");
     // The first Ctrl-C clears the typed filter, and the second quits.
     session.press("<C-c>").wait_for_absence(": 1 of ");
     session.quit();
@@ -228,9 +228,9 @@ fn filtered_table_is_saved_before_the_browser_quits() {
 #[test]
 fn open_switches_to_another_path() {
     let mut session = Session::browse(SAMPLE);
-    session.press("4").wait_for("Brokers: 3");
+    session.press("4").wait_for("Brokers: 1/3");
     session.press(":open nowhere<Enter>").wait_for("nowhere: ");
-    session.press(":open sample-snapshots/static-configs<Enter>").wait_for("Brokers: 5");
+    session.press(":open sample-snapshots/static-configs<Enter>").wait_for("Brokers: 1/5");
     // Commands and reloading use the new path too.
     session.press(":ls /static-configs<Enter>").wait_for("▾ static-configs").press("$");
     session.wait_for("kraftlens ls sample-snapshots/static-configs /static-configs");

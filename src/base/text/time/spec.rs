@@ -1,8 +1,8 @@
 //! Parses user-entered times, in the active zone and relative to the log's clock.
 
-use super::zone::{from_wall_clock, wall_clock};
+use super::zone::{from_wall_clock, wall_clock, zone_label};
 use crate::base::ids::Timestamp;
-use crate::base::text::{DAY_MS, parse_time};
+use crate::base::text::{BareTime, DAY_MS, parse_time};
 
 const SECOND_MS: i64 = 1000;
 const MINUTE_MS: i64 = 60 * SECOND_MS;
@@ -26,6 +26,8 @@ pub(crate) enum TimeSpec {
     MsFromLastMidnight(i64),
     /// `14:00`.
     TimeOfDayMs(i64),
+    /// `01-05`, `01-05 14:00`, as screens show a date without its year.
+    DayWithoutYear { month: u8, day: u8, time_of_day_ms: i64 },
 }
 
 impl std::str::FromStr for TimeSpec {
@@ -33,6 +35,19 @@ impl std::str::FromStr for TimeSpec {
 
     fn from_str(text: &str) -> Result<Self, ParseTimeSpecError> {
         let text = text.trim();
+        // Times are printed with the name of their zone.
+        if let Some((local, label)) = text.rsplit_once(' ')
+            && let Ok(Self::Exact(time)) = Self::parse_without_zone_label(local)
+            && zone_label(time) == label
+        {
+            return Ok(Self::Exact(time));
+        }
+        Self::parse_without_zone_label(text)
+    }
+}
+
+impl TimeSpec {
+    fn parse_without_zone_label(text: &str) -> Result<Self, ParseTimeSpecError> {
         if let Some(time) = parse_time(text) {
             return Ok(Self::Exact(time));
         }
@@ -52,12 +67,13 @@ impl std::str::FromStr for TimeSpec {
             (_, Some(start)) => {
                 Ok(Self::Exact(from_wall_clock(Timestamp(start.0.saturating_add(time)))))
             }
-            _ => parse_time_of_day_ms(text).map(Self::TimeOfDayMs),
+            _ => match parse_month_and_day(day) {
+                Some((month, day)) => Ok(Self::DayWithoutYear { month, day, time_of_day_ms: time }),
+                None => parse_time_of_day_ms(text).map(Self::TimeOfDayMs),
+            },
         }
     }
-}
 
-impl TimeSpec {
     /// Resolves relative to `reference_time`, in a log that ends at `log_end`. A time of day past
     /// the end means the day before.
     pub(crate) fn resolve(self, reference_time: Timestamp, log_end: Timestamp) -> Timestamp {
@@ -69,8 +85,39 @@ impl TimeSpec {
                 let today = after_midnight(reference_time, time);
                 if today > log_end { after_midnight(reference_time, time - DAY_MS) } else { today }
             }
+            Self::DayWithoutYear { month, day, time_of_day_ms } => {
+                // A period may end a few days after the log does.
+                let latest = log_end.0.saturating_add(31 * DAY_MS);
+                let midnight = last_midnight_of(month, day, reference_time, Timestamp(latest));
+                let wall = midnight.unwrap_or(log_end).0.saturating_add(time_of_day_ms);
+                from_wall_clock(Timestamp(wall))
+            }
         }
     }
+}
+
+/// `01-05`.
+fn parse_month_and_day(text: &str) -> Option<(u8, u8)> {
+    // In a leap year every day exists.
+    parse_time(&format!("2000-{text}T00:00:00Z"))?;
+    let (month, day) = text.split_once('-')?;
+    Some((month.parse().ok()?, day.parse().ok()?))
+}
+
+/// The wall clock at the start of a day, in the year of `reference_time` or else in the last one
+/// before it in which that is not after `latest`.
+fn last_midnight_of(
+    month: u8,
+    day: u8,
+    reference_time: Timestamp,
+    latest: Timestamp,
+) -> Option<Timestamp> {
+    const MAX_YEARS_BETWEEN_LEAP_DAYS: i32 = 8;
+    let year: i32 = BareTime(reference_time).to_string().get(..4)?.parse().ok()?;
+    let years = (year - MAX_YEARS_BETWEEN_LEAP_DAYS..=year).rev();
+    let mut midnights =
+        years.filter_map(|year| parse_time(&format!("{year}-{month:02}-{day:02}T00:00:00Z")));
+    midnights.find(|midnight| *midnight <= latest)
 }
 
 /// When the clocks show `ms` after the midnight with which the day of `time` began.
@@ -135,6 +182,11 @@ mod tests {
             ("14:00", "2026-03-01T14:00:00Z"),
             ("9:05", "2026-03-02T09:05:00Z"),
             ("yesterday 14:00", "2026-03-01T14:00:00Z"),
+            ("2026-01-01 14:00:05 UTC", "2026-01-01T14:00:05Z"),
+            ("01-05", "2026-01-05T00:00:00Z"),
+            ("03-04 14:00:05", "2026-03-04T14:00:05Z"),
+            ("12-31", "2025-12-31T00:00:00Z"),
+            ("02-29", "2024-02-29T00:00:00Z"),
             ("today", "2026-03-02T00:00:00Z"),
             ("-2h30m", "2026-03-02T06:30:00Z"),
             ("+90 s", "2026-03-02T09:01:30Z"),
@@ -144,7 +196,20 @@ mod tests {
                 .map(|spec| Rfc3339(spec.resolve(current, last)).to_string());
             assert_eq!(found.as_deref(), Ok(expected), "{text}");
         }
-        for text in ["", "x", "14", "25:00", "2026-13-01", "-", "-2", "+2x", "12:00 noon", "日"] {
+        for text in [
+            "",
+            "x",
+            "14",
+            "02-30",
+            "2026-01-01 14:00 CET",
+            "25:00",
+            "2026-13-01",
+            "-",
+            "-2",
+            "+2x",
+            "12:00 noon",
+            "日",
+        ] {
             assert_eq!(text.parse::<TimeSpec>().err(), Some(ParseTimeSpecError), "{text}");
         }
     }

@@ -6,19 +6,22 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
+use crate::history::HistoryIndex;
 use crate::log::ServerProperties;
 use crate::model::DerivedState;
 use crate::plan::Premises;
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::fields_page;
 use crate::render::formats::rows::RowFormat;
-use crate::render::subject::{PageOptions, Subject, subject_page};
+use crate::render::subject::{
+    PageOptions, Subject, TopicWarnings, build_history_index, subject_page,
+};
 use clap::{Args, ValueEnum};
 use std::cell::LazyCell;
 use std::io;
 use std::ops::Deref;
 
-/// For more objects than this, the log is not replayed for each.
+/// For more objects than this, pages have neither a history nor a prediction.
 const MAX_COMPLETE_PAGES: usize = 5;
 
 /// Show the details of a topic, broker, user or other object
@@ -119,22 +122,30 @@ fn show_text<'a>(
     console: &mut Console<'_>,
 ) -> CommandResult {
     let tree = cwd.tree;
+    let secrets = if tree.reveals_secrets() { Secrets::Revealed } else { Secrets::Masked };
     let options = PageOptions {
-        secrets: if tree.reveals_secrets() { Secrets::Revealed } else { Secrets::Masked },
-        has_slow_sections: true,
+        secrets,
+        history: None,
         lists_all_rows: args.verbose,
         has_date_heading: false,
         premises: None,
+        topic_warnings: None,
     };
-    let premises = LazyCell::new(|| {
+    let history = LazyCell::new(|| {
+        build_history_index(derived.state(), derived.server_properties(), secrets, &())
+    });
+    let findings = LazyCell::new(|| {
         let assessment = assess_cluster(&args.entries.path, global).ok()?;
-        Some(Premises::new(&assessment, &global.server_properties))
+        let premises = Premises::new(&assessment, &global.server_properties);
+        Some((premises, TopicWarnings::new(&assessment)))
     });
     let mut printer = TextPrinter {
         tree,
         derived,
         options,
-        premises: &premises,
+        history: &history,
+        findings: &findings,
+        prints_complete_pages: true,
         is_first: true,
         has_printed_page: false,
     };
@@ -142,7 +153,7 @@ fn show_text<'a>(
     let mut has_failed = false;
     'arguments: for argument in &args.entries.nodes {
         // Users and deleted objects have a page, but no node.
-        printer.options.has_slow_sections = true;
+        printer.prints_complete_pages = true;
         for subject in named_subjects(argument, cwd) {
             if printer.try_print_page(&subject, console)? {
                 continue 'arguments;
@@ -152,7 +163,7 @@ fn show_text<'a>(
         let (nodes, is_missing) =
             cwd.find_or_report_missing(std::slice::from_ref(argument), ".", console);
         has_failed |= is_missing;
-        printer.options.has_slow_sections = nodes.len() <= MAX_COMPLETE_PAGES;
+        printer.prints_complete_pages = nodes.len() <= MAX_COMPLETE_PAGES;
         for node in &nodes {
             if is_directory_without_fields(node) {
                 report_directory(&tree.path(node), console);
@@ -161,7 +172,7 @@ fn show_text<'a>(
                 printer.print_node(node, console)?;
             }
         }
-        if printer.has_printed_page && !printer.options.has_slow_sections {
+        if printer.has_printed_page && !printer.prints_complete_pages {
             let note = format!("name at most {MAX_COMPLETE_PAGES} objects to see their history");
             writeln!(console.err, "note: {note}")?;
         }
@@ -200,8 +211,11 @@ struct TextPrinter<'p, 'a> {
     tree: Tree<'a>,
     derived: &'p DerivedState<'a>,
     options: PageOptions<'p>,
-    /// They take a diagnosis, so they are made only when the page of a broker asks.
-    premises: &'p dyn Deref<Target = Option<Premises>>,
+    /// It takes a replay, so it is built only when a page asks.
+    history: &'p dyn Deref<Target = Option<HistoryIndex>>,
+    /// They take a diagnosis, so they are made only when the page of a broker or topic asks.
+    findings: &'p dyn Deref<Target = Option<(Premises, TopicWarnings)>>,
+    prints_complete_pages: bool,
     is_first: bool,
     has_printed_page: bool,
 }
@@ -217,10 +231,17 @@ impl TextPrinter<'_, '_> {
     /// Returns whether the files have the subject.
     fn try_print_page(&mut self, subject: &Subject, console: &mut Console<'_>) -> io::Result<bool> {
         let mut options = self.options;
-        if options.has_slow_sections && matches!(subject, Subject::Broker(_)) {
-            options.premises = self.premises.as_ref();
+        if self.prints_complete_pages {
+            options.history = self.history.as_ref();
         }
-        let Some(mut page) = subject_page(subject, self.derived, options, &()) else {
+        if self.prints_complete_pages
+            && matches!(subject, Subject::Broker(_) | Subject::Topic(_))
+            && let Some((premises, topic_warnings)) = self.findings.as_ref()
+        {
+            options.premises = Some(premises);
+            options.topic_warnings = Some(topic_warnings);
+        }
+        let Some(mut page) = subject_page(subject, self.derived, options) else {
             return Ok(false);
         };
         if self.options.lists_all_rows

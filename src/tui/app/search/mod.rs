@@ -8,9 +8,8 @@ mod matching;
 mod names;
 mod suggestion;
 
-use super::prompt_commands::{COMMANDS_WITH_ARGUMENT, is_reserved_line};
 use crate::base::ids::Offset;
-use crate::base::text::{PadRight, display_width, escape};
+use crate::base::text::{PadRight, display_width, escape, truncate_middle};
 use crate::image::State;
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::Inputs;
@@ -22,8 +21,21 @@ use std::sync::{Arc, Weak};
 use suggestion::Suggestion;
 
 const MAX_VISIBLE_RESULTS: usize = 8;
-/// A longer name does not push the descriptions of the others aside.
-const MAX_ALIGNED_NAME_WIDTH: usize = 40;
+
+/// What a line does if it is run as it was typed.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LineMeaning {
+    noun: &'static str,
+    about: &'static str,
+    /// Whether it keeps this meaning even if an object has that name.
+    is_reserved: bool,
+}
+
+impl LineMeaning {
+    pub(super) fn new(noun: &'static str, about: &'static str, is_reserved: bool) -> Self {
+        Self { noun, about, is_reserved }
+    }
+}
 
 /// A value that is read in the background, once.
 #[derive(Default)]
@@ -59,8 +71,12 @@ impl<T: Send + Sync + 'static> Cached<T> {
 pub(crate) struct PromptSearch {
     /// Empty if nothing is looked for.
     text: String,
+    /// What was typed, and what it does by itself.
+    line: String,
+    line_meaning: Option<LineMeaning>,
     needs_search: bool,
     task: Option<Task<Vec<Suggestion>>>,
+    /// Enter opens the selected one, which is the first unless the user has moved.
     results: Vec<Suggestion>,
     result_cursor: ListCursor,
     /// Whether one of the results was selected by a key.
@@ -75,18 +91,26 @@ pub(crate) struct PromptSearch {
 
 impl PromptSearch {
     /// Looks for a text that is being typed. Commands and paths need no search.
-    pub(crate) fn start(&mut self, text: &str) {
-        let text = text.trim_start();
-        let is_command =
-            text.split_once(' ').is_some_and(|(name, _)| COMMANDS_WITH_ARGUMENT.contains(&name));
-        if text.is_empty() || text.starts_with(['/', '@']) || is_command {
-            return self.cancel();
+    pub(crate) fn start(&mut self, text: &str, line_meaning: Option<LineMeaning>) {
+        let text = text.trim();
+        let is_plain_command =
+            line_meaning.is_some_and(|it| it.is_reserved) && text.contains(['/', '@', ' ']);
+        let mut earlier_results = std::mem::take(&mut self.results);
+        earlier_results.retain(|result| result.target.is_some());
+        if text.is_empty() || is_plain_command {
+            self.cancel();
+            earlier_results.clear();
+        } else {
+            text.clone_into(&mut self.text);
+            self.needs_search = true;
         }
 
-        self.text = text.trim_end().to_owned();
-        self.needs_search = true;
+        text.clone_into(&mut self.line);
+        self.line_meaning = line_meaning;
         self.result_cursor = ListCursor::default();
         self.has_user_selection = false;
+        // They stay until the new ones are found, so that the menu does not flicker.
+        self.set_results(earlier_results);
     }
 
     /// Stops all work. Names that were read completely are kept.
@@ -111,32 +135,23 @@ impl PromptSearch {
 
     /// Whether more results could change where Enter leads.
     pub(crate) fn is_undecided(&self) -> bool {
-        self.is_busy() && !is_reserved_line(&self.text) && self.chosen().is_none()
+        let is_reserved = self.line_meaning.is_some_and(|meaning| meaning.is_reserved);
+        let is_named = !self.is_matching() && self.results.first().is_some_and(|it| it.is_exact);
+        self.is_busy() && !is_reserved && !is_named && !self.has_user_selection
     }
 
-    /// The result that wins over a command: one that was selected, or whose full name was typed.
-    pub(crate) fn chosen(&self) -> Option<Target> {
-        let selected = self.results.get(self.result_cursor.cursor())?;
-        let is_named = selected.is_exact && !self.is_matching() && !is_reserved_line(&self.text);
-        (self.has_user_selection || is_named).then(|| selected.target.clone())
+    /// Where the selected row leads. None if the line is to be run as it was typed.
+    pub(crate) fn selected_target(&self) -> Option<Target> {
+        self.results.get(self.result_cursor.cursor())?.target.clone()
     }
 
-    /// Where a line leads that is not a command.
-    pub(crate) fn best(&self) -> Option<Target> {
-        Some(self.results.first()?.target.clone())
-    }
-
-    /// Selects another result. Returns whether there are any.
+    /// Selects another result. Returns whether there is a choice.
     pub(crate) fn try_move_selection(&mut self, by: isize) -> bool {
-        if self.results.is_empty() {
+        if self.results.iter().all(|result| result.target.is_none()) {
             return false;
         }
 
-        if self.has_user_selection {
-            self.result_cursor.step(by);
-        } else {
-            self.result_cursor.select(if by < 0 { usize::MAX } else { 0 });
-        }
+        self.result_cursor.step(by);
         self.has_user_selection = true;
         true
     }
@@ -184,9 +199,20 @@ impl PromptSearch {
     }
 
     /// Results that arrive late do not move the selection to another object.
-    fn set_results(&mut self, results: Vec<Suggestion>) {
-        let selected = if self.has_user_selection { self.chosen() } else { None };
-        let line = results.iter().position(|result| Some(&result.target) == selected.as_ref());
+    fn set_results(&mut self, mut results: Vec<Suggestion>) {
+        if let Some(LineMeaning { noun, about, is_reserved }) = self.line_meaning {
+            let exact_count = results.iter().take_while(|result| result.is_exact).count();
+            let name = self.line.clone();
+            let row =
+                Suggestion { noun, name, about: about.to_owned(), target: None, is_exact: false };
+            results.insert(if is_reserved { 0 } else { exact_count }, row);
+        }
+
+        let mut line = None;
+        if self.has_user_selection {
+            let selected = self.selected_target();
+            line = results.iter().position(|result| result.target == selected);
+        }
 
         self.results = results;
         self.result_cursor.resize(self.results.len(), MAX_VISIBLE_RESULTS);
@@ -194,23 +220,26 @@ impl PromptSearch {
     }
 
     /// The visible results as escaped name and description, and the selected index.
-    pub(crate) fn visible_results(&self) -> (Vec<(String, String)>, Option<usize>) {
+    pub(crate) fn visible_results(&self, width: usize) -> (Vec<(String, String)>, Option<usize>) {
         let top = self.result_cursor.top();
         let visible = self.results.iter().skip(top).take(MAX_VISIBLE_RESULTS);
         let noun_width = visible.clone().map(|result| result.noun.len()).max().unwrap_or(0);
         let name_widths = visible.clone().map(|result| display_width(&escape(&result.name)));
-        let name_width = name_widths.max().unwrap_or(0).min(MAX_ALIGNED_NAME_WIDTH);
+        let name_width = name_widths.max().unwrap_or(0).min(width * 2 / 5);
 
         let mut lines = Vec::new();
         for Suggestion { noun, name, about, .. } in visible {
-            let name = format!("{noun:noun_width$}  {}", PadRight(&escape(name), name_width));
+            let name = truncate_middle(&escape(name), name_width);
+            let name = format!("{noun:noun_width$}  {}", PadRight(&name, name_width));
             lines.push((name, escape(about).into_owned()));
         }
         if let Some(task) = &self.logged_names.task {
             let note = format!("searching the log for deleted objects, {}%", task.percent());
             lines.push(("…".to_owned(), note));
         }
-        (lines, self.has_user_selection.then(|| self.result_cursor.cursor().saturating_sub(top)))
+        // Until the results are those of this text, none of them is what Enter opens.
+        let is_decided = !self.results.is_empty() && !self.is_undecided();
+        (lines, is_decided.then(|| self.result_cursor.cursor().saturating_sub(top)))
     }
 }
 
@@ -223,7 +252,8 @@ fn suggest(
     progress: &TaskProgress,
 ) -> Option<Vec<Suggestion>> {
     let mut results = Vec::new();
-    for entry in ScreenId::entries_with_prefix(text) {
+    // The full name of a view has the row of the line itself.
+    for entry in ScreenId::entries_with_prefix(text).filter(|it| it.name.len() > text.len()) {
         let name = entry.name.to_lowercase();
         results.push(Suggestion::new("view", &name, entry.about, Target::Screen(entry.id)));
     }
@@ -237,7 +267,7 @@ fn suggest(
     }
     for problem in ctx.diagnosis.iter().flat_map(|diagnosis| &diagnosis.problems) {
         if problem.code.starts_with(text) {
-            let target = Target::Screen(ScreenId::Problems);
+            let target = Target::Problem(Some(problem.code));
             results.push(Suggestion::new("problem", problem.code, &problem.message, target));
         }
     }

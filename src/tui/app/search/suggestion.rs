@@ -21,14 +21,21 @@ pub(crate) struct Suggestion {
     pub(crate) noun: &'static str,
     pub(crate) name: String,
     pub(crate) about: String,
-    pub(crate) target: Target,
+    /// None for the row that runs the line as it was typed.
+    pub(crate) target: Option<Target>,
     /// Whether the full name of an object was typed, so that nothing can fit better.
     pub(crate) is_exact: bool,
 }
 
 impl Suggestion {
     pub(super) fn new(noun: &'static str, name: &str, about: &str, target: Target) -> Self {
-        Self { noun, name: name.to_owned(), about: about.to_owned(), target, is_exact: false }
+        Self {
+            noun,
+            name: name.to_owned(),
+            about: about.to_owned(),
+            target: Some(target),
+            is_exact: false,
+        }
     }
 
     /// `all` are the matches that are listed with it.
@@ -43,7 +50,13 @@ impl Suggestion {
         let is_object =
             !matches!(name.meaning, Meaning::TreeNode(_) | Meaning::AclResource | Meaning::AclHost);
         let is_exact = is_object && found.fit == Fit::Exact;
-        Self { noun: name.meaning.noun(), name: name.text.clone(), about, target, is_exact }
+        Self {
+            noun: name.meaning.noun(),
+            name: name.text.clone(),
+            about,
+            target: Some(target),
+            is_exact,
+        }
     }
 
     /// The record at an offset, or the next one.
@@ -101,7 +114,7 @@ fn describe_object(id: &Id, ctx: &Context) -> String {
             let broker = image.cluster().brokers().get(id);
             broker.map_or(annotation, |broker| describe_broker_state(broker, ctx).1)
         }
-        Id::Controller(_) if annotation.is_empty() => "registered".to_owned(),
+        Id::Controller(_) if annotation.is_empty() => "its role and history".to_owned(),
         Id::Config(_, key) | Id::Quota(_, key) => {
             format!("set to {}", humanize_config_value(key, &annotation).unwrap_or(annotation))
         }
@@ -120,7 +133,7 @@ fn describe_topic(topic: &Topic) -> String {
 
 fn describe_absent(name: &Name, absence: Absence, ctx: &Context) -> String {
     let (Absence::AddedLater(point) | Absence::Removed(point)) = absence;
-    let time = short_event_time(point, ctx.log_position.time);
+    let time = short_event_time(point, ctx.time_with_obvious_date());
     // A change in a gap has two times, and its own preposition.
     let at_time = if point.is_exact { format!("at {time}") } else { time.clone() };
     let when = match (absence, &name.meaning) {

@@ -4,8 +4,8 @@
 //! ```text
 //!  ✗ 1, 2 and 3  down 1h
 //!  ! 4  leads 12,000; median 4,000
-//!  rack-0  ✗ ▃ ▃ ▃ ▃ ▃ ▃ ▃
-//!  rack-1  ✗ █ ▃ ▃ ▃ ▃ ▃ ▃
+//!  rack-0   3✗  6▃  9▃ 12▃ 15▃
+//!  rack-1   1✗  4█  7▃ 10▃ 13▃
 //! ```
 
 use crate::base::sort::sort_by_key;
@@ -30,6 +30,8 @@ use std::ops::Range;
 const MAX_LISTED_BROKERS: usize = 12;
 /// With more racks than this, they do not get lines of their own.
 const MAX_RACKS: usize = 8;
+/// Cells lose their ids if those would take more lines than this.
+const MAX_LINES_WITH_IDS: usize = 6;
 const MAX_RACK_WIDTH: usize = 16;
 const BARS: [&str; 9] = ["_", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"];
 
@@ -123,7 +125,6 @@ fn load_outliers(cells: &[BrokerCell], balance: LeaderBalance) -> Vec<Outliers> 
 
 #[derive(Default)]
 struct BrokerGrid {
-    title: &'static str,
     brokers: Brokers,
     task: Option<Task<Brokers>>,
     /// The revision of the context that the last task was started for.
@@ -134,32 +135,42 @@ struct BrokerGrid {
     width: usize,
     label_width: usize,
     cell_width: usize,
+    /// 0 if cells have no ids.
+    id_width: usize,
     list: ListCursor,
     /// The selected cell within its line.
     column: usize,
 }
 
 /// None if there are so few brokers that a list says more.
-pub(crate) fn open_if_many(title: &'static str, ctx: &Context) -> Option<Box<dyn View>> {
+pub(crate) fn open_if_many(ctx: &Context) -> Option<Box<dyn View>> {
     if ctx.state.image().cluster().brokers().len() <= MAX_LISTED_BROKERS {
         return None;
     }
-    Some(Box::new(BrokerGrid { title, ..BrokerGrid::default() }))
+    Some(Box::new(BrokerGrid::default()))
 }
 
 impl BrokerGrid {
-    /// Breaks the racks into lines. Cells have a space between them if each rack still fits.
+    /// Breaks the racks into lines. Cells have their ids, or at least a space, as far as there is room.
     fn lay_out(&mut self) {
         let cells = &self.brokers.cells;
         let racks: Vec<_> = cells.chunk_by(|a, b| a.rack == b.rack).collect();
         let widest = racks.iter().map(|rack| display_width(&rack[0].rack)).max().unwrap_or(0);
         self.label_width = widest.min(MAX_RACK_WIDTH) + 3;
         let room = self.width.saturating_sub(self.label_width + 1).max(1);
-        self.cell_width = if racks.iter().all(|rack| 2 * rack.len() <= room) { 2 } else { 1 };
+        self.id_width = cells.iter().map(|cell| cell.id.to_string().len()).max().unwrap_or(0);
+        self.cell_width = self.id_width + 2;
+        let per_line = (room / self.cell_width).max(1);
+        let line_count: usize = racks.iter().map(|rack| rack.len().div_ceil(per_line)).sum();
+        if line_count > MAX_LINES_WITH_IDS {
+            self.id_width = 0;
+            self.cell_width = if racks.iter().all(|rack| 2 * rack.len() <= room) { 2 } else { 1 };
+        }
+        let per_line = (room / self.cell_width).max(1);
 
         self.lines.clear();
         let mut start = 0;
-        for line in racks.iter().flat_map(|rack| rack.chunks(room)) {
+        for line in racks.iter().flat_map(|rack| rack.chunks(per_line)) {
             self.lines.push(start..start + line.len());
             start += line.len();
         }
@@ -223,14 +234,18 @@ impl BrokerGrid {
                 Status::Inactive => ("·", theme::DIM),
                 status => (status.symbol(), status.symbol_style()),
             };
-            writer.write_cell(glyph, self.cell_width, style);
+            if self.id_width > 0 {
+                let id_style = if selected == Some(column) { style } else { theme::DIM };
+                writer.write(&format!("{:>1$}", cell.id, self.id_width), id_style);
+            }
+            writer.write_cell(glyph, self.cell_width - self.id_width, style);
         }
     }
 }
 
 impl View for BrokerGrid {
     fn title(&self) -> String {
-        self.title.to_owned()
+        "Brokers".to_owned()
     }
 
     fn summary(&self, _: &Context) -> Option<String> {

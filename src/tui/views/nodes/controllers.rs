@@ -14,11 +14,8 @@ use crate::tui::widgets::grid::Column;
 
 /// The brief list is for the overview, and has fewer columns.
 pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
-    let mut columns = vec![
-        Column::untruncated("id"),
-        Column::untruncated("state").with_status_color(),
-        Column::text("since"),
-    ];
+    let mut columns =
+        vec![Column::name("id"), Column::name("state").with_status_color(), Column::name("since")];
     let more: &[&str] = if is_overview_panel { &[""] } else { &["release", "upgrades"] };
     columns.extend(more.iter().copied().map(Column::text));
     ListView::open("Controllers", columns, &[], move |ctx, _, progress| {
@@ -43,7 +40,7 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
         };
         let mut since = lifecycle
             .state_since
-            .map_or("-".to_owned(), |since| short_event_time(since, ctx.log_position.time));
+            .map_or("-".to_owned(), |since| short_event_time(since, ctx.time_with_obvious_date()));
         if is_overview_panel {
             since = since.replace("before", "<");
         }

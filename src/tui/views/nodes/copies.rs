@@ -11,10 +11,9 @@ use crate::tui::views::{Target, View, render_bar};
 use crate::tui::widgets::grid::Column;
 
 pub(crate) fn open() -> Box<dyn View> {
-    let mut columns =
-        vec![Column::untruncated("directory"), Column::id("node"), Column::id("offset")];
+    let mut columns = vec![Column::name("directory"), Column::id("node"), Column::id("offset")];
     columns.extend([
-        Column::untruncated("lag").with_status_color(),
+        Column::name("lag").with_status_color(),
         Column::bar(),
         Column::text("last record"),
     ]);
@@ -75,9 +74,9 @@ fn load(ctx: &Context) -> Listing {
         );
         let path = copy.path.to_string_lossy().into_owned();
         let facts = [
-            ("directory", Some(path)),
-            ("cluster", copy.cluster_id.clone()),
-            ("last record", Some(last_record)),
+            ("Directory", Some(path)),
+            ("Cluster", copy.cluster_id.clone()),
+            ("Last record", Some(last_record)),
         ];
         details.rows(
             facts

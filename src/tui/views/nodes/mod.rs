@@ -9,10 +9,11 @@ use super::table::TableView;
 use crate::model::Kind;
 use crate::tui::data::context::Context;
 
-/// The panels of the Nodes tab.
+/// The lists of the Nodes tab.
 pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
-    let mut panels = vec![controllers::open(false), TableView::open(Kind::Broker)];
-    panels.extend(broker_grid::open_if_many("Leaders", ctx));
-    panels.push(copies::open());
+    let mut panels = vec![TableView::open(Kind::Broker), controllers::open(false)];
+    if !ctx.input.copies_if_several.is_empty() {
+        panels.push(copies::open());
+    }
     panels
 }

@@ -74,9 +74,9 @@ impl RecordsView {
         self.list = ListCursor::with_header(1);
         self.grid = Grid::new(vec![
             Column::id("offset"),
-            Column::untruncated("time"),
-            Column::text("type").with_status_color(),
-            Column::untruncated("about"),
+            Column::id("time"),
+            Column::name("type").with_status_color(),
+            Column::name("about"),
             Column::text("value"),
             Column::id("epoch"),
         ]);
@@ -140,12 +140,12 @@ impl RecordsView {
     fn build_visible_rows(&mut self, ctx: &Context, width: usize, height: usize) {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
-        let now = ctx.log_position.time.map(|time| BareTime(time).to_string());
+        let now = ctx.time_with_obvious_date().map(|time| BareTime(time).to_string());
         let lines = shown.map(|row| {
             let (status, mut texts) = status_and_cells(ctx, self.topic_names.get(), *row);
             if width < MIN_WIDTH_FOR_DATE
                 && let Some((date, clock)) = texts[1].split_once(' ')
-                && now.as_ref().is_none_or(|now| now.starts_with(date))
+                && now.as_ref().is_some_and(|now| now.starts_with(date))
             {
                 texts[1] = clock.to_owned();
             }

@@ -15,7 +15,7 @@ pub(crate) struct LoadedPage {
     pub(crate) origin_offset: Option<Offset>,
 }
 
-/// Delivers first what the state alone shows, and then the page for which the log is replayed.
+/// Delivers first what the state alone shows, and then the page with its history.
 /// Dropping it cancels the work.
 #[derive(Default)]
 pub(crate) struct PageLoader {
@@ -45,17 +45,18 @@ impl PageLoader {
             }
 
             let mut diagnosis = None;
-            if is_final && matches!(subject, Subject::Broker(_)) {
+            if is_final && matches!(subject, Subject::Broker(_) | Subject::Topic(_)) {
                 diagnosis = DiagnosisSummary::get_or_diagnose(ctx, progress);
             }
             let options = PageOptions {
                 secrets: ctx.secrets,
-                has_slow_sections: is_final,
+                history: if is_final { ctx.history_index(progress) } else { None },
                 lists_all_rows: false,
-                has_date_heading: true,
+                has_date_heading: ctx.time_with_obvious_date().is_some(),
                 premises: diagnosis.as_ref().map(|diagnosis| &diagnosis.premises),
+                topic_warnings: diagnosis.as_ref().map(|diagnosis| &diagnosis.topic_warnings),
             };
-            subject_page(&subject, derived, options, progress)
+            subject_page(&subject, derived, options)
         })
     }
 

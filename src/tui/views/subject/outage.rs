@@ -13,8 +13,7 @@ use crate::tui::views::{Target, View};
 use crate::tui::widgets::grid::Column;
 
 pub(crate) fn open(broker: i32) -> Box<dyn View> {
-    let columns =
-        vec![Column::untruncated("partition"), Column::text("effect").with_status_color()];
+    let columns = vec![Column::name("partition"), Column::text("effect").with_status_color()];
     ListView::open(&format!("Without broker {broker}"), columns, &[], move |ctx, _, progress| {
         Some(load(broker, ctx, progress)?.with_command_line(&format!("whatif {broker}")))
     })

@@ -12,6 +12,7 @@ use crate::base::text::{Thousands, capitalize, counted, escape};
 use crate::model::{Field, FieldType, Id, Kind};
 use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
+use crate::render::formats::table::is_name_column;
 use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::data::table_file::RowSource;
@@ -132,12 +133,16 @@ impl TableView {
         };
         self.column_fields =
             self.kind.fields().filter(|field| self.shows_all_fields || is_usual(field)).collect();
+        // What differs between brokers comes before what is long and alike.
+        if self.kind == Kind::Broker {
+            self.column_fields.sort_by_key(|field| {
+                ["endpoints", "release", "staticConfigs"].contains(&field.name)
+            });
+        }
         let column = |(index, field): (usize, &&Field)| match field.name {
             _ if is_quantity(field) => Column::number(&column_title(field)),
             _ if field.value_type.is_numeric() => Column::id(&column_title(field)),
-            name if index == 0 || ["name", "resource", "resourceName", "user"].contains(&name) => {
-                Column::untruncated(&column_title(field))
-            }
+            name if index == 0 || is_name_column(name) => Column::name(&column_title(field)),
             _ => Column::text(&column_title(field)),
         };
         self.grid = Grid::new(self.column_fields.iter().enumerate().map(column).collect());
@@ -230,8 +235,8 @@ impl View for TableView {
         match (&self.scope, self.kind) {
             (Some(scope), _) => scope.title.clone(),
             (None, Kind::Acl) => "ACLs".to_owned(),
-            (None, Kind::Scram) => "SCRAM credentials".to_owned(),
-            (None, Kind::Token) => "Delegation tokens".to_owned(),
+            (None, Kind::Scram) => "Credentials".to_owned(),
+            (None, Kind::Token) => "Tokens".to_owned(),
             (None, Kind::Config) => "Dynamic configs".to_owned(),
             (None, kind) => capitalize(&kind.plural().replace('-', " ")),
         }
@@ -247,6 +252,17 @@ impl View for TableView {
             Some(_) => counted(shown, self.kind.name(), self.kind.plural()),
             None => shown.to_string(),
         })
+    }
+
+    fn is_known_empty(&self, ctx: &Context) -> bool {
+        let image = ctx.state.image();
+        match self.kind {
+            Kind::Config => image.configs().iter().next().is_none(),
+            Kind::Quota => image.quotas().iter().next().is_none(),
+            Kind::Scram => image.scram().is_empty(),
+            Kind::Token => image.delegation_tokens().is_empty(),
+            _ => false,
+        }
     }
 
     fn unfiltered_height(&self) -> usize {

@@ -193,8 +193,10 @@ impl TimelineView {
     fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
         let (index, is_unfolded) = *self.listed_and_unfolded.get(line)?;
         let row = self.row_at_line(line)?;
-        let time =
-            row.event_title.as_ref().map(|_| short_time(row.start.time, ctx.log_position.time));
+        let time = row
+            .event_title
+            .as_ref()
+            .map(|_| short_time(row.start.time, ctx.time_with_obvious_date()));
         let (arrow, text) = match (&row.event_title, is_unfolded) {
             (Some(title), true) => ("▾ ", title),
             _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
@@ -267,7 +269,7 @@ impl TimelineView {
         };
         let mut rows: Vec<Row> = steps.collect();
         rows.push(Row::new(
-            "when",
+            "When",
             format!("{}{until} {}", BareTime(start.time), zone_label(start.time)),
         ));
         rows.push(Row::new("Offsets", offsets).with_link(format!("@{}", start.offset)));

@@ -23,7 +23,7 @@ use std::ops::RangeInclusive;
 /// The outages that began at these offsets, or all of them.
 pub(crate) fn open(offsets: Option<RangeInclusive<Offset>>) -> Box<dyn View> {
     let columns = vec![
-        Column::untruncated("topic"),
+        Column::name("topic"),
         Column::text("was").with_status_color(),
         Column::text("from"),
         Column::text("for up to"),

@@ -24,7 +24,7 @@ fn list_latest_events(ctx: &Context) -> Listing {
 
     let mut rows = Vec::new();
     for event in past.take(MAX_EVENTS) {
-        let time = short_time(event.start.time, ctx.log_position.time);
+        let time = short_time(event.start.time, ctx.time_with_obvious_date());
         let row = ListRow::new(event.status, [&time, &event.folded_text])
             .with_cell_style(0, theme::DIM)
             .with_saved_time(0, Some(exact_time(event.start)));

@@ -20,7 +20,7 @@ pub(crate) fn open(
 ) -> Box<dyn View> {
     ListView::open(
         title,
-        [Column::untruncated("path"), Column::text("note")].map(Column::with_hidden_title).into(),
+        [Column::name("path"), Column::text("note")].map(Column::with_hidden_title).into(),
         &[],
         move |ctx, _, progress| {
             let tree = ctx.tree();

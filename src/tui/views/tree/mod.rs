@@ -12,7 +12,7 @@ pub(crate) mod find_results;
 mod rows;
 
 use super::{Response, Selection, Target, View};
-use crate::base::text::{escape, truncate_end};
+use crate::base::text::{escape, truncate_end, truncate_middle};
 use crate::query::tree::Node;
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
@@ -95,6 +95,8 @@ impl TreeView {
         };
         writer.write(arrow, style);
         let name = if row.name.is_empty() { "\"\"" } else { &row.name };
+        let name = truncate_middle(name, writer.remaining_width());
+        let name = name.as_str();
         let matched = self.query.filter.find(name).unwrap_or(0..0);
         writer.write(&escape(&name[..matched.start]), style);
         writer.write(&escape(&name[matched.clone()]), theme::FILTER_MATCH);
