@@ -1,11 +1,12 @@
 //! Faults that show in the same way all over the disks, and so have one explanation.
 
 use super::{Cause, Scope};
-use crate::base::ids::Timestamp;
+use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::base::text::{HumanTime, Thousands, counted};
-use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
+use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics, registered_dirs};
 use crate::evidence::{Cluster, NodeIndex};
+use crate::history::shutdown::has_broker_files;
 use crate::predict::Outcome;
 use std::collections::BTreeSet;
 
@@ -28,18 +29,54 @@ fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
         outcome.loss.messages.iter().map(|loss| loss.gone.count()).fold(0, u64::saturating_add);
     // A repair leaves the metadata without segments.
     let was_repaired = cluster.log_dirs().any(|disk| !disk.recovery_backup_dirs.is_empty());
-    if has_segment || was_repaired || gone == 0 {
+    if has_segment || was_repaired || (gone == 0 && !has_only_metadata_indexes(cluster)) {
         return None;
     }
 
-    let messages = counted(Thousands(gone), "message", "messages");
     let summary = "there are no .log files here, either for the metadata or for any topic";
-    let loss = format!(
-        "Unless they were left out of this copy, {messages} and the newest metadata are lost."
-    );
-    let problem =
-        Problem::without_location(Code::NoSegments, summary.to_owned()).kafka_behavior(loss);
+    let mut problem = Problem::without_location(Code::NoSegments, summary.to_owned());
+    if let Some(id) = only_node_of_cluster(cluster) {
+        let mut start = format!("no messages are left to recover. Start node {id}");
+        if !cluster.best_node().has_records() {
+            start += ", which creates an empty cluster";
+        }
+        problem = problem
+            .kafka_behavior(
+                "They were probably left out of this copy, for example by a *.log ignore rule.",
+            )
+            .fix(Fix::new("copy the log directory again, including its .log files"))
+            .fix(Fix::new(start).when("if the originals are gone too").with_nodes_to_start([id]));
+    } else {
+        let mut lost = "the newest metadata is".to_owned();
+        if gone > 0 {
+            let messages = counted(Thousands(gone), "message", "messages");
+            lost = format!("{messages} and the newest metadata are");
+        }
+        problem =
+            problem.kafka_behavior(format!("Unless they were left out of this copy, {lost} lost."));
+    }
     Some(cause_on(problem, cluster.node_indexes()))
+}
+
+/// Whether every node is an entire log directory whose metadata log has left its indexes behind.
+fn has_only_metadata_indexes(cluster: &Cluster) -> bool {
+    cluster.nodes.iter().all(|node| {
+        let Some(dir) = node.log.dir() else { return false };
+        let files = node.log.storage().list(dir).unwrap_or_default();
+        has_broker_files(&node.log)
+            && files.iter().any(|file| file.extension().is_some_and(|end| end == "index"))
+    })
+}
+
+/// The id of the node, if it is the only voter and no other node or disk can have messages.
+fn only_node_of_cluster(cluster: &Cluster) -> Option<NodeId> {
+    let [node] = cluster.nodes.as_slice() else { return None };
+    let id = node.id()?;
+    let image = node.state().image();
+    let is_only_broker = image.cluster().brokers().keys().all(|broker| *broker == id.0);
+    let has_all_disks = registered_dirs(image, id.0).into_iter().all(|dir| node.has_directory(dir))
+        && (node.config.is_none() || node.has_all_configured_disks());
+    (cluster.voters().ids == [id] && is_only_broker && has_all_disks).then_some(id)
 }
 
 /// Reports the `-stray` directories of partitions that the metadata has neither kept nor deleted.
@@ -56,6 +93,15 @@ fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
     let metadata = StateWithDeletedTopics::new(cluster.best_node().state(), cluster.log_dirs());
     strays.retain(|(_, dir)| metadata.has_no_trace_of(dir));
     if !strays.iter().any(|(_, dir)| dir.may_have_messages()) {
+        return None;
+    }
+
+    // A node that ran on its own before it joined has strays of topics that the cluster has too.
+    // That is a warning about this node.
+    let topics = metadata.state.image().topics();
+    let all_exist = strays.iter().all(|(_, dir)| topics.by_name(dir.topic()).is_some());
+    let brokers = cluster.nodes.iter().filter(|node| node.partition_dirs().next().is_some());
+    if all_exist && brokers.count() > 1 && strays.iter().all(|(node, _)| *node == strays[0].0) {
         return None;
     }
 
@@ -84,14 +130,14 @@ fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
              older than the new log."
         );
         problem.labeled_facts.push(("set aside".to_owned(), evidence));
-        problem.fixes = vec![
-            Fix::new("do not remove the *-stray directories or recreate the topics"),
-            Fix::new(advise_against_next_loss(cluster)),
-        ];
+        let mut keep = "do not remove the *-stray directories".to_owned();
+        if !all_exist {
+            keep += " or recreate the topics";
+        }
+        problem.fixes = vec![Fix::new(keep), Fix::new(advise_against_next_loss(cluster))];
     }
-    problem.fixes.push(
-        Fix::new("to restore them, stop all nodes and run `kraftlens recover`").needing_outage(),
-    );
+    let restore = Fix::new("to restore them, stop all nodes and run `kraftlens recover`");
+    problem.fixes.push(restore.needing_outage().running_recover());
     Some(cause_on(problem, nodes))
 }
 

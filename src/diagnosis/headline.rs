@@ -18,7 +18,9 @@ impl Diagnosis {
 
         let mut lines = first.describe_in_lines(cluster, self.offline_partition_count());
         // The rules judged the state before the shutdown, so the shutdown is said first.
-        if matches!(self.situation, Situation::Stopped { .. }) && first.scope == Scope::State {
+        let is_down =
+            matches!(self.situation, Situation::Stopped { .. } | Situation::Starting { .. });
+        if is_down && first.scope == Scope::State {
             if self.running_nodes_summary.is_some() {
                 lines.insert(0, self.describe_situation());
             } else {
@@ -88,12 +90,8 @@ impl Diagnosis {
 
     /// What is worth saying instead of "No problems found", although no action is needed.
     pub fn no_problem_caveat(&self) -> Option<String> {
-        if self.has_code(Code::OldLastRecord) {
-            return Some(
-                "No new records are arriving: the quorum has no leader, or a node cannot reach \
-                 it. Use --max-age to make this an error."
-                    .to_owned(),
-            );
+        if self.ends_without_leader && matches!(self.situation, Situation::Running { .. }) {
+            return Some("The quorum had no leader when these files were last written.".to_owned());
         }
 
         let mut events = self.outcome.nodes.iter().flat_map(|start| &start.metadata.events);

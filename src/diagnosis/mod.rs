@@ -27,19 +27,21 @@ pub use node_files::liveness::MaxAge;
 pub(crate) use node_files::liveness::describe_running_nodes;
 pub use situation::Situation;
 
-use crate::base::problem::{Code, Problem, Problems, Severity};
+use crate::base::problem::{Code, Problems, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
 use crate::image::{Progress, State};
-use crate::predict::{Outcome, QuorumElection, Scenario, StartCondition, has_majority};
+use crate::predict::{Outcome, QuorumElection, Scenario};
 use causes::{cause, disproved, links, severity_ranking};
 pub(crate) use consequences::{describe_consequence, describe_consequences, describe_objects};
-use cross_node::too_new_records;
+use cross_node::too_new_records::TooNewRecord;
+use cross_node::{rule_causes, start_checks};
 pub(crate) use headline::count_strayed_messages;
+use itertools::Itertools as _;
 use node_files::{denied, liveness, metadata_files};
-pub(crate) use not_checked::SERVER_PROPERTIES_NOT_CHECKED;
+pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
 use rule_runner::{Audit, AuditOptions};
 use std::cmp::Reverse;
 
@@ -92,6 +94,8 @@ pub struct Diagnosis {
     pub audited_state: State,
     /// When the last broker left, if the log ends with a shutdown.
     pub shutdown: Option<PointInTime>,
+    /// Whether the newest `quorum-state` is that of a node that was still looking for a leader.
+    pub ends_without_leader: bool,
     /// How many objects the baseline of the rules accepted.
     pub baselined_count: u64,
 }
@@ -104,79 +108,82 @@ pub fn diagnose(
     options: &DiagnoseOptions,
     progress: &dyn Progress,
 ) -> Option<Diagnosis> {
-    let best = cluster.best_node();
+    // The rules come first, because a refused configuration is a condition of a start.
+    let audit_options = rule_causes::options_for_cluster(cluster, options);
     let (mut audit, replayed) =
-        audit_longest_replay(best, &audit_options_for_cluster(cluster, options), progress)?;
+        audit_longest_replay(cluster.best_node(), &audit_options, progress)?;
+    let of_rules = rule_causes::check_rules(cluster, &audit, options);
+    let too_new = TooNewRecord::find(cluster, &options.audit_options.overrides);
+    let checks = start_checks::collect(cluster, &of_rules, too_new.as_ref(), options);
+
     let election = QuorumElection::new(cluster);
-    let mut outcome = Outcome::new(&election, &Scenario::default());
+    let scenario = Scenario {
+        before_shutdown: Some(audit.audited_state().image()),
+        checks: Some(&checks),
+        ..Scenario::default()
+    };
+    let outcome = Outcome::new(&election, &scenario);
 
-    let mut causes = check_nodes(&election, &outcome, &mut audit, replayed.as_ref(), options);
-    for problem in audit.rule_problems.iter().cloned() {
-        if rule_runner::is_node_rule(problem.code) || is_wrong_voter_list(&problem, options) {
-            causes.push(Cause::new(problem, Scope::Node, [cluster.best_node_index]));
-        } else {
-            causes.push(Cause::new(problem, Scope::State, []));
-        }
-    }
-    if !causes.iter().any(|cause| rule_runner::means_no_quorum_leader(cause.problem.code)) {
-        causes.extend(find_isolated_voter(cluster, options));
-    }
-    add_problems_of_other_copies(cluster, options, &mut causes);
-    let misaddressed = cross_node::voter_addresses::check_voter_addresses(cluster, &causes);
-    causes.extend(misaddressed);
-    record_config_checks(&mut outcome, cluster, &causes);
-    if options.audit_options.overrides.active_controller_release.is_some() {
-        record_release_checks(&mut outcome, &causes);
-    }
-    outcome.quorum.has_majority = has_majority(&election, &outcome.nodes);
-
+    let mut of_nodes = check_nodes(&election, &outcome, &mut audit, replayed.as_ref(), options);
+    of_nodes.extend(of_rules);
     let situation = Situation::from_audit(&audit);
-    let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
-    let overrides = &options.audit_options.overrides;
-    too_new_records::check_against_releases(cluster, overrides, &mut causes, &mut outcome);
-    causes.splice(0..0, replicas::describe_incomplete_replicas(&outcome));
-    causes.splice(0..0, all_disks::check_disks(cluster, &outcome));
-    causes.splice(0..0, cross_node::check_quorum(&election));
-    for cause in &mut causes {
-        severity_ranking::adjust_severity(cause, cluster, &situation);
-    }
-    let mut causes = links::move_symptoms_under_causes(causes);
-    node_files::report_interrupted_applies(cluster, &mut causes);
-    causes.extend(liveness::note_copy_order(cluster));
-    if let Some(max_age) = options.max_age {
-        causes.extend(max_age.check(cluster));
-    } else {
-        causes.extend(liveness::note_cut_off_nodes(cluster));
-    }
-    severity_ranking::sort_by_harm(&mut causes, &outcome);
-    if let Some(first) = causes.first_mut() {
-        headline::add_impact(first, cluster, &outcome);
-    }
 
-    denied::report_denied_paths(cluster, &mut causes);
+    let mut causes = cross_node::check_quorum(&election);
+    causes.extend(all_disks::check_disks(cluster, &outcome));
+    causes.extend(replicas::describe_incomplete_replicas(&outcome));
+    causes.extend(group_across_nodes(of_nodes, too_new.as_ref()));
+    let causes = link_and_rank(causes, cluster, &situation, &outcome, options);
 
-    let mut not_checked = not_checked::find_not_checked(cluster, &audit, &outcome);
-    if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
-        not_checked.push("older records that Kafka does not load (use `verify`)".to_owned());
-    }
-    let audited_state = audit.audited_state().clone();
-    let baselined_count = audit.baselined_count;
-    let shutdown = audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found.last_event);
     let mut diagnosis = Diagnosis {
-        disproved: Vec::new(),
-        shutdown,
         situation,
         running_nodes_summary: describe_running_nodes(cluster),
         causes,
-        not_checked,
+        disproved: Vec::new(),
+        not_checked: not_checked::find_not_checked(cluster, &audit, &outcome, options),
         outcome,
-        audited_state,
-        baselined_count,
+        audited_state: audit.audited_state().clone(),
+        shutdown: audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found.last_event),
+        ends_without_leader: liveness::ends_without_leader(cluster),
+        baselined_count: audit.baselined_count,
     };
     if options.lists_disproved && cluster.nodes.len() > 1 {
         diagnosis.disproved = disproved::find_disproved(cluster, &diagnosis, options, progress)?;
     }
     Some(diagnosis)
+}
+
+/// Reports a problem that several nodes share only once.
+fn group_across_nodes(causes: Vec<Cause>, too_new: Option<&TooNewRecord>) -> Vec<Cause> {
+    let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
+    if let Some(record) = too_new {
+        record.name_older_nodes(&mut causes);
+    }
+    causes
+}
+
+/// Puts symptoms under their causes, and the largest harm first.
+fn link_and_rank(
+    mut causes: Vec<Cause>,
+    cluster: &Cluster,
+    situation: &Situation,
+    outcome: &Outcome,
+    options: &DiagnoseOptions,
+) -> Vec<Cause> {
+    for cause in &mut causes {
+        severity_ranking::adjust_severity(cause, cluster, situation);
+    }
+    let mut causes = links::move_symptoms_under_causes(causes);
+    node_files::report_interrupted_applies(cluster, &mut causes);
+
+    // Nothing in the files explains a silent node, and it explains nothing in them.
+    causes.extend(liveness::check_liveness(cluster, options.max_age));
+
+    severity_ranking::sort_by_harm(&mut causes, outcome);
+    if let Some(first) = causes.first_mut() {
+        headline::add_impact(first, cluster, outcome);
+    }
+    denied::report_denied_paths(cluster, &mut causes);
+    causes
 }
 
 /// The problems of each node's own files. `replayed` is the longest replay of the best node's log.
@@ -188,10 +195,8 @@ fn check_nodes(
     options: &DiagnoseOptions,
 ) -> Vec<Cause> {
     let cluster = election.cluster;
-    let current = cluster.one_copy_per_node();
     let mut causes = Vec::new();
-    for (index, mut in_dirs) in node_files::check_log_dirs(cluster, outcome).into_iter().enumerate()
-    {
+    for (index, in_dirs) in node_files::check_log_dirs(cluster, outcome).into_iter().enumerate() {
         let node = &cluster.nodes[index];
         let start = &outcome.nodes[index];
 
@@ -206,119 +211,10 @@ fn check_nodes(
                 state = metadata_files::reopen_from_earliest(&node.log).map(State::read);
             }
             in_files = metadata_files::check_files(node, start, state.as_ref(), options);
-            if node.config.is_some() && (current.contains(&index) || node.has_foreign_config()) {
-                let audit_options = audit_options_for(node, options);
-                in_dirs
-                    .push_all(rule_runner::check_server_properties(node.state(), &audit_options));
-            }
         }
         causes.extend(node_causes(election, index, &in_files, &in_dirs));
     }
     causes
-}
-
-/// Adds to an outcome what the rules have found out about each node's configuration.
-fn record_config_checks(outcome: &mut Outcome, cluster: &Cluster, causes: &[Cause]) {
-    let has_fatal_config = causes.iter().any(|cause| cause.fatal_config().is_some());
-    for (start, node) in outcome.nodes.iter_mut().zip(&cluster.nodes) {
-        if node.config.is_some() && !has_fatal_config {
-            start.set_checked(StartCondition::Configuration);
-        }
-    }
-
-    for cause in causes {
-        let problem = &cause.problem;
-        if problem.code == Code::SERVER_PROPERTIES && problem.severity == Severity::Error {
-            for &node in &cause.nodes {
-                outcome.nodes[node]
-                    .set_failed(StartCondition::Configuration, problem.defect.clone());
-            }
-        }
-    }
-}
-
-/// Adds to an outcome what the rules have found out about the release that was given.
-fn record_release_checks(outcome: &mut Outcome, causes: &[Cause]) {
-    use rules::features::{old_metadata_version, unsupported_feature};
-    let codes = [old_metadata_version::RULE.code(), unsupported_feature::RULE.code()];
-    let mut problems = causes.iter().map(|cause| &cause.problem);
-    let refusal = problems
-        .find(|problem| codes.contains(&problem.code) && problem.severity == Severity::Error);
-    for start in &mut outcome.nodes {
-        if let Some(problem) = refusal {
-            start.set_failed(StartCondition::Release, problem.defect.clone());
-        } else if !start.metadata.events.iter().any(|event| event.code.depends_on_release()) {
-            start.set_checked(StartCondition::Release);
-        }
-    }
-}
-
-/// The failed elections of a node other than the best. Only records of those epochs clear them.
-fn find_isolated_voter(cluster: &Cluster, options: &DiagnoseOptions) -> Option<Cause> {
-    let (last_epoch, _) = cluster.best_node().log_end();
-    cluster.one_copy_per_node().into_iter().find_map(|index| {
-        let node = &cluster.nodes[index];
-        let epoch = node.log.side_files().quorum_state.as_ref()?.leader_epoch;
-        if index == cluster.best_node_index || epoch <= last_epoch {
-            return None;
-        }
-        let mut problem =
-            rule_runner::check_failed_elections(node.state(), &audit_options_for(node, options))?;
-        problem.summary = problem.summary.replace("this node", &cluster.node_name(index));
-        Some(Cause::new(problem, Scope::State, []))
-    })
-}
-
-/// The options for the copy to keep, with what the other nodes add.
-fn audit_options_for_cluster(cluster: &Cluster, options: &DiagnoseOptions) -> AuditOptions {
-    let mut audit_options = audit_options_for(cluster.best_node(), options);
-    audit_options.node_configs = cluster.server_properties(&[]);
-    if !audit_options.overrides.is_past_state {
-        let files = cluster.nodes.iter().flat_map(|node| &node.log.side_files().quorum_state);
-        let newest = files.max_by_key(|file| (file.leader_epoch, file.leader_id));
-        audit_options.newest_quorum_state = newest.cloned();
-    }
-    audit_options
-}
-
-/// Some rules about the state also read a node's own files, of which the copy to keep knows
-/// nothing.
-fn add_problems_of_other_copies(
-    cluster: &Cluster,
-    options: &DiagnoseOptions,
-    causes: &mut Vec<Cause>,
-) {
-    for index in cluster.one_copy_per_node() {
-        let node = &cluster.nodes[index];
-        if index == cluster.best_node_index || !cluster.agrees_with_best(index) {
-            continue;
-        }
-
-        let current = cluster.best_node().state();
-        let audit_options = audit_options_for(node, options);
-        for mut problem in rule_runner::check_other_copy(node.state(), current, &audit_options) {
-            let mut known = causes.iter().map(|cause| &cause.problem);
-            if is_wrong_voter_list(&problem, options) {
-                causes.push(Cause::new(problem, Scope::Node, [index]));
-            } else if known.all(|it| it.code != problem.code || it.severity < problem.severity) {
-                problem.summary = format!("on {}, {}", cluster.node_name(index), problem.summary);
-                causes.push(Cause::new(problem, Scope::State, []));
-            }
-        }
-    }
-}
-
-/// Such a list is a fault of its node: it has to be corrected before a start, and fails `verify`.
-fn is_wrong_voter_list(problem: &Problem, options: &DiagnoseOptions) -> bool {
-    let is_from_file = options.audit_options.overrides.static_voters.is_none();
-    is_from_file && problem.code == Code::STATIC_VOTERS && problem.severity == Severity::Error
-}
-
-fn audit_options_for(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
-    let mut audit_options = options.audit_options.clone();
-    audit_options.overrides.is_past_state |= node.log.cutoff_offset().is_some();
-    audit_options.set_server_properties(node.config.clone());
-    audit_options
 }
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest
@@ -385,6 +281,14 @@ impl Diagnosis {
     /// Whether a problem with this code was found, as a cause or as a symptom.
     pub fn has_code(&self, code: Code) -> bool {
         self.causes.iter().flat_map(Cause::problems).any(|problem| problem.code == code)
+    }
+
+    /// Whether the files have errors, and copying running nodes one by one would explain them all.
+    pub(crate) fn may_be_due_to_copying(&self) -> bool {
+        let errors = self.causes.iter().filter(|cause| {
+            cause.scope != Scope::State && cause.problem.severity == Severity::Error
+        });
+        errors.map(|cause| cause.may_be_due_to_copying).all_equal_value() == Ok(true)
     }
 
     /// The number of partitions without a leader, not counting those of a shutdown.

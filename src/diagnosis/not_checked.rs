@@ -1,10 +1,10 @@
 //! What the files could not show, so that "No problems found" claims no more than was checked.
 
+use super::DiagnoseOptions;
 use super::rule_runner::Audit;
-use crate::base::text::{join_all, join_and, join_with_noun};
-
+use crate::base::text::{Thousands, join_all, join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
-use crate::evidence::{Cluster, Node, NodeIndex};
+use crate::evidence::{Assumed, Cluster, Node, NodeIndex, Support, strip_common_prefix};
 use crate::history::Gap;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
@@ -26,7 +26,45 @@ const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
 /// The entry for a cluster that comes without any configuration file.
 pub(crate) const SERVER_PROPERTIES_NOT_CHECKED: &str = "server.properties";
 
-pub(super) fn find_not_checked(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
+pub(super) fn find_not_checked(
+    cluster: &Cluster,
+    audit: &Audit,
+    outcome: &Outcome,
+    options: &DiagnoseOptions,
+) -> Vec<String> {
+    let mut phrases = find_unseen_files(cluster, audit, outcome);
+    for uses in outcome.assumptions.chunk_by(|a, b| a.assumption == b.assumption) {
+        if uses[0].support == Support::NotChecked {
+            phrases.push(format!("whether {}", describe_uses(cluster, uses)));
+        }
+    }
+    if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
+        phrases.push("older records that Kafka does not load (use `verify`)".to_owned());
+    }
+    phrases
+}
+
+/// A clause for each kind of assumption that an outcome rests on.
+pub(crate) fn describe_assumptions(cluster: &Cluster, outcome: &Outcome) -> Vec<String> {
+    let by_kind = outcome.assumptions.chunk_by(|a, b| a.assumption == b.assumption);
+    by_kind.map(|uses| describe_uses(cluster, uses)).collect()
+}
+
+/// `uses` are of one kind, and not empty.
+fn describe_uses(cluster: &Cluster, uses: &[Assumed]) -> String {
+    let first = &uses[0];
+    let roots = cluster.nodes.iter().map(|node| node.path());
+    let mut place = strip_common_prefix(&first.path, roots);
+    if !first.offsets.is_empty() {
+        place += &format!(", {}", first.offsets.describe());
+    }
+    if uses.len() > 1 {
+        place += &format!(", and {} more", Thousands(uses.len() as u64 - 1));
+    }
+    format!("{} ({place})", first.assumption.describe())
+}
+
+fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!("masked values (for {})", join_all(CHECKS_SKIPPED_IF_MASKED)));
@@ -91,6 +129,10 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
 
+    if !cluster.outdated_bundles.is_empty() {
+        let nodes = cluster.node_names(&cluster.outdated_bundles);
+        phrases.push(format!("the current files of {nodes} (bundle all nodes at the same time)"));
+    }
     if cluster.is_series() {
         phrases.push(
             "the current log directories (only the newest copy of each node was checked)"
@@ -98,7 +140,8 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
         );
     }
 
-    let absent = cluster.absent_voters();
+    let mut absent = cluster.absent_voters();
+    absent.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
     if !absent.is_empty() {
         phrases.push(format!("metadata on {}", join_with_noun("node", &absent)));
     }

@@ -8,9 +8,8 @@ use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{AffectedObject, AffectedObjects, Code, Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted, join_with_noun, tree_path};
-use crate::predict::{
-    Doubt, IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, ReplicaRecovery,
-};
+use crate::evidence::Assumption;
+use crate::predict::{IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, ReplicaRecovery};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -47,7 +46,7 @@ pub(super) fn describe_incomplete_replicas(outcome: &Outcome) -> Vec<Cause> {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Harm {
     Loss,
-    PossibleLoss(Doubt),
+    PossibleLoss(Assumption),
     None,
 }
 
@@ -136,6 +135,7 @@ impl Group<'_> {
         let nodes = self.replicas().map(|replica| replica.node).sorted().dedup();
         let mut cause = Cause::new(problem, Scope::Node, nodes);
         cause.summary_names_nodes = true;
+        cause.may_be_due_to_copying = self.replicas().all(|replica| replica.may_be_earlier_copy);
         if self.harm == Harm::Loss {
             cause.lost_messages = Some(self.sum(|entry| entry.lost_count()));
             cause.message_loss = self.describe_loss();
@@ -194,20 +194,20 @@ impl Group<'_> {
         let text = match self.harm {
             Harm::Loss => return self.describe_loss().join(" "),
             Harm::None => "Kafka would fetch the missing data from the leader",
-            Harm::PossibleLoss(Doubt::OthersMayRun) => {
-                "This is harmless only if another in-sync replica is running"
-            }
-            Harm::PossibleLoss(Doubt::CopiedWhileRunning) => {
+            Harm::PossibleLoss(Assumption::CopiedWhileRunning) => {
                 "If the files were copied while Kafka was running, the cluster has lost nothing"
             }
-            Harm::PossibleLoss(Doubt::LeftOutOfCopy) => {
+            Harm::PossibleLoss(Assumption::LeftOutOfCopy) => {
                 "All partitions may have been left out when the files were copied"
             }
-            Harm::PossibleLoss(Doubt::OnlyEpochDamaged) => {
+            Harm::PossibleLoss(Assumption::OnlyEpochDamaged) => {
                 "If the segment was copied from another partition, its messages are wrong too"
             }
-            Harm::PossibleLoss(Doubt::MayBeCompacted) => {
+            Harm::PossibleLoss(Assumption::MayBeCompacted) => {
                 "This is normal only if server.properties enables compaction"
+            }
+            Harm::PossibleLoss(assumption) => {
+                return format!("This is harmless only if {}", assumption.describe());
             }
         };
         format!("{text}.")
@@ -337,22 +337,22 @@ impl Group<'_> {
             Harm::None => {
                 Fix::new("find out how the files were lost. Kafka will recover on its own")
             }
-            Harm::PossibleLoss(Doubt::OthersMayRun) => Fix::new(
+            Harm::PossibleLoss(Assumption::OthersMayRun) => Fix::new(
                 "run `kraftlens audit` on all brokers together before starting any of them",
             )
             .when("if the other brokers are down too"),
-            Harm::PossibleLoss(Doubt::CopiedWhileRunning | Doubt::LeftOutOfCopy) => {
+            Harm::PossibleLoss(Assumption::CopiedWhileRunning | Assumption::LeftOutOfCopy) => {
                 Fix::new("restore the missing files before starting the broker")
                     .when("if these are the original log directories")
             }
-            Harm::PossibleLoss(Doubt::MayBeCompacted) => {
+            Harm::PossibleLoss(Assumption::MayBeCompacted) => {
                 Fix::new("run this again with --server-properties")
             }
-            Harm::PossibleLoss(Doubt::OnlyEpochDamaged) => {
+            Harm::PossibleLoss(Assumption::OnlyEpochDamaged) => {
                 Fix::new("replace these replicas while the broker is stopped")
                     .when("if another broker has an intact replica")
             }
-            Harm::Loss => self.fix_for_loss(),
+            Harm::Loss | Harm::PossibleLoss(_) => self.fix_for_loss(),
         };
         vec![fix]
     }

@@ -5,7 +5,7 @@ use crate::base::problem::Code;
 use crate::base::text::{HumanTime, counted};
 use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
 use crate::history::PointInTime;
-use crate::history::shutdown::{NodeExit, StopKind};
+use crate::history::shutdown::{NodeExit, StopKind, restarted_combined_nodes};
 use crate::log::{FileKind, Log, METADATA_DIR, SINGLE_FILES_SUFFIX, file_name};
 use serde::Serialize;
 use std::path::Path;
@@ -123,7 +123,14 @@ impl Situation {
         if log.dir().is_none() || log.segments().is_empty() {
             return Self::SingleFile { last };
         }
-        let brokers_up = image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
+        let mut brokers_up =
+            image.cluster().brokers().values().filter(|broker| !broker.fenced).count();
+        if let Some((election, restarted)) = restarted_combined_nodes(image) {
+            brokers_up -= restarted.len();
+            if brokers_up == 0 {
+                return Self::Starting { since: election };
+            }
+        }
         let stopped_cleanly = NodeExit::detect(log) == NodeExit::CleanlyStopped;
         Self::Running {
             last,

@@ -27,12 +27,12 @@ pub(super) fn find_outdated_disks<'a>(
     broker: &BrokerInventory<'a>,
 ) -> Vec<&'a LogDir> {
     let Some(run) = LastRun::find(inventory, broker) else { return Vec::new() };
-    broker.node.log_dirs.iter().filter(|disk| run.is_later_than(disk)).collect()
+    broker.node.log_dirs.iter().filter(|disk| run.is_later_than(disk, broker)).collect()
 }
 
-/// Whether the only replica of a partition is from before its broker last led it, even if the rest
-/// of its disk is current.
-pub(super) fn is_outdated_only_replica(
+/// Whether the only replica of a partition lacks the epoch in which its broker last led it. It is
+/// then outdated even if the rest of its disk is current, unless [`omits_empty_epochs`].
+pub(super) fn lacks_last_epoch(
     inventory: &Inventory<'_>,
     broker: &BrokerInventory<'_>,
     dir: &PartitionDir,
@@ -40,6 +40,20 @@ pub(super) fn is_outdated_only_replica(
     let Some(run) = LastRun::find(inventory, broker) else { return false };
     run.lacks_epoch_that_it_led(dir) == Some(true)
         && *broker.had_time_to_lead.get_or_init(|| run.had_time_to_lead())
+}
+
+/// Whether a broker's software lists a leader epoch only once it has messages, as Confluent Server
+/// does. Apache Kafka lists one even for an empty partition as soon as the broker leads it.
+pub(super) fn omits_empty_epochs(inventory: &Inventory<'_>, broker: &BrokerInventory<'_>) -> bool {
+    *broker.omits_empty_epochs.get_or_init(|| {
+        let Some(run) = LastRun::find(inventory, broker) else { return false };
+        let dirs = broker.node.partition_dirs().map(|(_, dir)| dir);
+        let empty_and_led = dirs.filter(|dir| {
+            !dir.may_have_messages()
+                && run.partition_of(dir).is_some_and(|view| view.replicas.iter().eq([run.id]))
+        });
+        empty_and_led.map(|dir| dir.leader_epoch).all_equal_value() == Ok(None)
+    })
 }
 
 /// What the cluster knows of the last run of a broker.
@@ -70,7 +84,7 @@ impl<'a> LastRun<'a> {
         Some(Self { inventory, image, id: broker.id, node: broker.node, registered })
     }
 
-    fn is_later_than(&self, disk: &LogDir) -> bool {
+    fn is_later_than(&self, disk: &LogDir, broker: &BrokerInventory<'_>) -> bool {
         if disk.partitions.is_empty() {
             return false;
         }
@@ -81,7 +95,7 @@ impl<'a> LastRun<'a> {
 
         // The partitions show their age also if the metadata is on another disk, or was replaced.
         self.has_old_metadata(disk)
-            || self.lacks_epochs_that_it_led(disk)
+            || (self.lacks_epochs_that_it_led(disk) && !omits_empty_epochs(self.inventory, broker))
             || disk.partitions.iter().any(|dir| self.lacks_epoch_that_it_followed(disk, dir))
     }
 

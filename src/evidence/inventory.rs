@@ -62,6 +62,9 @@ pub struct BrokerInventory<'a> {
     /// Whether its last run was long enough to learn which partitions it leads. Finding out can
     /// take a pass through the log.
     pub(super) had_time_to_lead: OnceLock<bool>,
+    /// Whether it lists only leader epochs with messages. Finding out takes a pass over its
+    /// partitions.
+    pub(super) omits_empty_epochs: OnceLock<bool>,
 }
 
 impl<'a> Inventory<'a> {
@@ -160,6 +163,7 @@ impl<'a> BrokerInventory<'a> {
             outdated_disks: Vec::new(),
             shows_all_files,
             had_time_to_lead: OnceLock::new(),
+            omits_empty_epochs: OnceLock::new(),
         }
     }
 

@@ -37,5 +37,6 @@ pub use divergence::snapshot_mismatch::compare_snapshots;
 pub(crate) use incomplete_state::IncompleteState;
 pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
 pub use node::{Node, NodeIndex, RunState};
+pub use partition_assessment::assumption::{Assumed, Assumption, Support};
 pub use running::Sighting;
 pub(crate) use running::reread_mismatches;

@@ -48,6 +48,8 @@ pub struct Node {
     pub config: Option<ServerProperties>,
     /// Set if it was seen to run.
     pub sighting: Option<Sighting>,
+    /// When the bundle that it came in was made.
+    pub(super) bundled_at: Option<Timestamp>,
     /// How the bundle that it came in differs from its manifest.
     pub(super) bundle_defect: Option<Defect>,
     /// Whether `log` has the files of another node. Its own were checked, and found equal.
@@ -64,6 +66,7 @@ impl Node {
             log_dirs: Vec::new(),
             config: None,
             sighting: None,
+            bundled_at: None,
             bundle_defect: None,
             has_shared_log: false,
             state: OnceLock::new(),
@@ -118,6 +121,7 @@ impl Node {
         Ok(Self {
             config: self.config.clone(),
             sighting: self.sighting.clone(),
+            bundled_at: self.bundled_at,
             ..Self::load(metadata.as_deref(), log_dirs, options)?
         })
     }

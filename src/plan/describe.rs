@@ -194,6 +194,7 @@ impl Condition {
                 format!("if {} are permanently lost", join_all_with_noun("voter", voters))
             }
             Self::LossAccepted => "if you accept the loss".to_owned(),
+            Self::NotCopies => "if these are the nodes' own files and not copies".to_owned(),
         }
     }
 }
@@ -264,6 +265,25 @@ enum Preserved {
 impl Plan {
     /// What matters most, in a sentence or two. `None` if the steps speak for themselves.
     pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
+        let summary = self.summary_for_files(cluster)?;
+        match self.running_cluster_note() {
+            Some(note) => Some(format!("{summary} {note}")),
+            None => Some(summary),
+        }
+    }
+
+    /// The answer for the cluster, if the steps are only for starting Kafka on what may be copies.
+    pub(crate) fn running_cluster_note(&self) -> Option<&'static str> {
+        let note = "If these files are copies of a cluster that is still running, this loss does \
+                    not affect that cluster.";
+        self.may_be_for_copies().then_some(note)
+    }
+
+    fn may_be_for_copies(&self) -> bool {
+        self.steps.iter().any(|step| step.only_if == Some(Condition::NotCopies))
+    }
+
+    fn summary_for_files(&self, cluster: &Cluster) -> Option<String> {
         let warning = self.do_not_start_warning(cluster);
         let Some(is_lossless) = self.is_recovery_lossless() else {
             let warning = warning?;
@@ -289,6 +309,9 @@ impl Plan {
 
     /// The line above the steps.
     pub(crate) fn steps_heading(&self, cluster: &Cluster) -> &'static str {
+        if self.may_be_for_copies() {
+            return "To start Kafka on these files:";
+        }
         match self.is_recovery_lossless() {
             Some(_) if self.has_step_for_running_cluster() => return "Next steps:",
             Some(true) => return "To recover without loss:",
@@ -330,6 +353,9 @@ impl Plan {
             _ => None,
         })?;
         let yet = if self.safety == Safety::DoNotStart { "" } else { " yet" };
+        if self.may_be_for_copies() {
+            return Some(format!("Do not start Kafka on these files{yet}."));
+        }
         Some(format!("Do not start {stopped}{yet}."))
     }
 

@@ -19,6 +19,7 @@ mod shell_commands;
 mod simulation;
 pub(crate) mod upgrade;
 
+pub use crate::predict::Safety;
 pub(crate) use describe::with_condition;
 pub(crate) use instructions::{Instruction, InstructionOptions};
 pub use planner::plan;
@@ -38,7 +39,7 @@ use serde::Serialize;
 use std::path::PathBuf;
 
 /// The steps for one cluster, in the order in which to take them.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
     /// Whether the steps keep everything.
     pub safety: Safety,
@@ -46,21 +47,6 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// What the steps lose. If the plan is not to start, what even the best start would lose.
     pub loss: Loss,
-}
-
-/// What the simulation of a plan showed.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
-pub enum Safety {
-    /// Whoever is elected, nothing that is on these disks is lost, apart from the replicas in
-    /// `loss`.
-    #[default]
-    Safe,
-    /// It depends on what the files do not show, such as voters that are not here.
-    Unknown,
-    /// No start is safe. Steps that accept the loss carry a condition.
-    DoNotStart,
 }
 
 /// One thing to do.
@@ -248,9 +234,20 @@ pub enum Condition {
     },
     /// The operator accepts the plan's loss.
     LossAccepted,
+    /// Kafka is to be started on these very files. They may be copies of a cluster that is still
+    /// running, whose nodes must not be stopped.
+    NotCopies,
 }
 
 impl Plan {
+    /// Replaces the steps with others that were not simulated, and so are not known to be safe.
+    pub(crate) fn replace_steps(&mut self, steps: Vec<Step>) {
+        self.steps = steps;
+        if self.safety != Safety::DoNotStart {
+            self.safety = Safety::Unknown;
+        }
+    }
+
     /// Whether it has nothing but the advice of single problems, which can then be read beside
     /// each.
     pub(crate) fn has_only_advice_steps(&self) -> bool {
@@ -278,6 +275,7 @@ pub fn assess(
     let mut assessment = assess_by_hand(cluster, options, progress)?;
     repair::offer_repair(&mut assessment);
     running::keep_cluster_running(&mut assessment);
+    running::spare_copied_cluster(&mut assessment);
     Some(assessment)
 }
 

@@ -1,12 +1,14 @@
-//! The answer for a cluster that runs: its problems are seen twice, and its steps cost neither the
-//! quorum nor the last in-sync replica of a partition.
+//! The answer for a cluster that runs: its problems are seen twice, and no step stops a node
+//! that `whatif` says it cannot do without.
 
-use super::{Action, Assessment, FileEdit, Safety, Step};
-use crate::base::ids::NodeId;
+use super::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step};
 use crate::base::problem::{Code, Fix};
-use crate::diagnosis::{Scope, Situation};
+use crate::diagnosis::{Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, NodeIndex, reread_mismatches};
 use crate::log::LogOptions;
+use crate::predict::outage::{
+    Component, FailedComponents, Impact, Outage, Readiness, ServingCluster,
+};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -47,22 +49,39 @@ fn find_mismatches(assessment: &Assessment) -> BTreeSet<(Code, Option<Arc<Path>>
     in_files.map(|cause| (cause.problem.code, cause.problem.location.file.clone())).collect()
 }
 
+/// Makes sure that no step stops a node if its files may only have been copied in turn. The copies
+/// of a healthy cluster look exactly like disks that were restored from snapshots.
+pub(super) fn spare_copied_cluster(Assessment { cluster, diagnosis, plan }: &mut Assessment) {
+    if cluster.has_running_node() || !diagnosis.may_be_due_to_copying() {
+        return;
+    }
+    for step in &mut plan.steps {
+        if matches!(step.action, Action::Stop { .. }) {
+            step.only_if.get_or_insert(Condition::NotCopies);
+        }
+    }
+}
+
 /// Adapts steps that were planned for stopped nodes.
-pub(super) fn keep_cluster_running(assessment: &mut Assessment) {
-    let running = assessment.cluster.running_nodes();
-    if running.is_empty() {
+pub(super) fn keep_cluster_running(Assessment { cluster, diagnosis, plan }: &mut Assessment) {
+    let running = cluster.running_nodes();
+    if running.is_empty() || plan.steps.is_empty() {
         return;
     }
 
-    if has_quorum_to_keep(assessment) {
-        let to_stop = running_nodes_to_stop(&assessment.plan.steps, &running);
-        if let Some(cost) = cost_of_stopping(&assessment.cluster, &to_stop) {
-            avoid_outage(assessment, &to_stop, &cost);
+    let files = cluster.server_properties(&[]);
+    let readiness = Readiness::new(cluster, &diagnosis.outcome);
+    let serving = ServingCluster::new(diagnosis.audited_state.image(), &files, readiness);
+    let whatif = WhatIf { cluster, serving };
+    if has_quorum_to_keep(diagnosis, &whatif.serving) {
+        let to_stop = running_nodes_to_stop(&plan.steps, &running);
+        if let Some(cost) = whatif.cost_of_stopping(&to_stop) {
+            avoid_outage(plan, &whatif, &to_stop, &cost);
         }
-        restrict_fixes(assessment);
+        restrict_fixes(plan, diagnosis, &whatif);
     }
 
-    let steps = &mut assessment.plan.steps;
+    let steps = &mut plan.steps;
     let stopped = running_nodes_to_stop(steps, &running);
     steps.retain_mut(|step| {
         let Action::Start { nodes } = &mut step.action else { return true };
@@ -73,11 +92,11 @@ pub(super) fn keep_cluster_running(assessment: &mut Assessment) {
 
 /// Without a leader there is no quorum to keep, and only the repair brings one back. With two
 /// histories, each minute adds to what one side will lose.
-fn has_quorum_to_keep(Assessment { cluster, diagnosis, .. }: &Assessment) -> bool {
+fn has_quorum_to_keep(diagnosis: &Diagnosis, serving: &ServingCluster<'_>) -> bool {
     !matches!(diagnosis.situation, Situation::NoLeader { .. })
         && !diagnosis.has_code(Code::SplitBrain)
         && !diagnosis.has_code(Code::ReformattedVoter)
-        && has_majority_without(cluster, &ids_of_stopped_nodes(cluster))
+        && serving.has_majority() != Some(false)
 }
 
 fn running_nodes_to_stop(steps: &[Step], running: &[NodeIndex]) -> Vec<NodeIndex> {
@@ -92,62 +111,54 @@ fn running_nodes_to_stop(steps: &[Step], running: &[NodeIndex]) -> Vec<NodeIndex
     nodes
 }
 
-fn ids_of_stopped_nodes(cluster: &Cluster) -> BTreeSet<NodeId> {
-    let nodes = cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]);
-    nodes.filter(|node| !node.is_running()).filter_map(|node| node.id()).collect()
+/// Asks about steps what `whatif` would be asked.
+struct WhatIf<'a> {
+    cluster: &'a Cluster,
+    serving: Arc<ServingCluster<'a>>,
 }
 
-fn has_majority_without(cluster: &Cluster, down: &BTreeSet<NodeId>) -> bool {
-    let voters = cluster.voters();
-    let remaining = voters.ids.iter().filter(|id| !down.contains(id));
-    voters.ids.is_empty() || remaining.count() >= voters.majority()
-}
-
-/// What the cluster lacks while these running nodes are down together, as a phrase.
-fn cost_of_stopping(cluster: &Cluster, nodes: &[NodeIndex]) -> Option<String> {
-    let stopping: BTreeSet<_> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
-    if stopping.is_empty() {
-        return None;
-    }
-
-    // Of a voter that is not here, only its broker shows that it is down.
-    let image = cluster.best_node().state().image();
-    let mut down = &ids_of_stopped_nodes(cluster) | &stopping;
-    for id in cluster.absent_voters() {
-        if image.cluster().brokers().get(&id.0).is_some_and(|broker| broker.fenced) {
-            down.insert(id);
+impl WhatIf<'_> {
+    /// What happens while these running nodes are down together, as a clause. `None` if nothing.
+    fn cost_of_stopping(&self, nodes: &[NodeIndex]) -> Option<String> {
+        let image = self.serving.image;
+        let ids = nodes.iter().filter_map(|&node| self.cluster.nodes[node].id());
+        let mut parts: Vec<Component> = ids.map(|id| Component::Node(id.0)).collect();
+        // The cluster does not miss a node that never joined it.
+        parts.retain(|part| {
+            FailedComponents::resolve(image, &[], std::slice::from_ref(part)).is_ok()
+        });
+        if parts.is_empty() {
+            return None;
         }
-    }
-    let stops_voter = cluster.voters().ids.iter().any(|id| stopping.contains(id));
-    if stops_voter && !has_majority_without(cluster, &down) {
-        return Some("its quorum".to_owned());
-    }
 
-    for topic in image.topics().sorted_by_name() {
-        for partition in topic.partitions() {
-            let isr = image.partition_view(partition).isr;
-            if isr.iter().all(|id| down.contains(&NodeId(id)))
-                && isr.iter().any(|id| stopping.contains(&NodeId(id)))
-            {
-                let name = format!("{}-{}", topic.name(), partition.id());
-                return Some(format!("the last in-sync replica of {name}"));
-            }
+        let failed = FailedComponents::resolve(image, &[], &parts).ok()?;
+        let outage = Outage::simulate(&self.serving, failed);
+        if outage.quorum.has_majority == Some(false) || outage.quorum.is_at_risk() {
+            return Some("the cluster would lose its quorum".to_owned());
         }
+
+        let worst = outage.affected_partitions.first()?;
+        let name = format!("{}-{}", worst.topic.name(), worst.partition.id());
+        Some(match worst.impact {
+            Impact::UncleanElection => format!("{name} would lose messages"),
+            Impact::NoLeader => format!("{name} would go offline"),
+            Impact::LosesLastReplica => format!("{name} would lose its last complete replica"),
+            Impact::UnderMinIsr => format!("{name} would reject writes with acks=all"),
+        })
     }
-    None
 }
 
-fn avoid_outage(assessment: &mut Assessment, to_stop: &[NodeIndex], cost: &str) {
-    let Assessment { cluster, plan, .. } = assessment;
+fn avoid_outage(plan: &mut Plan, whatif: &WhatIf<'_>, to_stop: &[NodeIndex], cost: &str) {
     if plan.safety == Safety::Safe
-        && let Some(steps) = plan_rolling_repair(cluster, &plan.steps)
+        && let Some(steps) = plan_rolling_repair(whatif, &plan.steps)
     {
         plan.steps = steps;
         return;
     }
 
     // What is left keeps stopped nodes down, saves their files, and gathers evidence.
-    plan.steps.retain_mut(|step| match &mut step.action {
+    let mut steps = std::mem::take(&mut plan.steps);
+    steps.retain_mut(|step| match &mut step.action {
         Action::Stop { nodes } => {
             nodes.retain(|node| !to_stop.contains(node));
             !nodes.is_empty() && step.only_if.is_none()
@@ -156,20 +167,18 @@ fn avoid_outage(assessment: &mut Assessment, to_stop: &[NodeIndex], cost: &str) 
         _ => false,
     });
 
-    let names = cluster.node_names(to_stop);
-    let keep = Fix::new(format!("keep {names} running, or the cluster will lose {cost}"));
+    let names = whatif.cluster.node_names(to_stop);
+    let keep = Fix::new(format!("keep {names} running, or {cost}"));
     let repair =
         Fix::new(format!("stop {names}, and run `kraftlens audit` again for the next steps"));
-    plan.steps.insert(0, advice_step(keep));
-    plan.steps.push(advice_step(repair.when(IN_AN_OUTAGE)));
-    if plan.safety == Safety::Safe {
-        plan.safety = Safety::Unknown;
-    }
+    steps.insert(0, advice_step(keep));
+    steps.push(advice_step(repair.when(IN_AN_OUTAGE)));
+    plan.replace_steps(steps);
 }
 
 /// The same edits, on one node after the other. `None` if they depend on each other, or if the
 /// cluster cannot do without one of these nodes.
-fn plan_rolling_repair(cluster: &Cluster, steps: &[Step]) -> Option<Vec<Step>> {
+fn plan_rolling_repair(whatif: &WhatIf<'_>, steps: &[Step]) -> Option<Vec<Step>> {
     let mut rolling = Vec::new();
     let mut edits = Vec::new();
     let mut fixes = Vec::new();
@@ -189,7 +198,7 @@ fn plan_rolling_repair(cluster: &Cluster, steps: &[Step]) -> Option<Vec<Step>> {
 
     let wait = Fix::new("wait until it has caught up and all of its replicas are back in the ISR");
     for node in edits.iter().map(|(node, _)| *node).unique() {
-        if cost_of_stopping(cluster, &[node]).is_some() {
+        if whatif.cost_of_stopping(&[node]).is_some() {
             return None;
         }
         rolling.push(Step { action: Action::Stop { nodes: vec![node] }, only_if: None });
@@ -210,7 +219,8 @@ fn is_independent(edit: &FileEdit) -> bool {
 }
 
 /// The advice of a problem is written without regard to which nodes run.
-fn restrict_fixes(Assessment { cluster, diagnosis, plan }: &mut Assessment) {
+fn restrict_fixes(plan: &mut Plan, diagnosis: &Diagnosis, whatif: &WhatIf<'_>) {
+    let cluster = whatif.cluster;
     for step in &mut plan.steps {
         let Action::Fix { cause_index, nodes, fix } = &mut step.action else { continue };
         if fix.needs_outage {
@@ -224,8 +234,8 @@ fn restrict_fixes(Assessment { cluster, diagnosis, plan }: &mut Assessment) {
             continue;
         }
         let running = nodes.iter().copied().filter(|&node| cluster.nodes[node].is_running());
-        if let Some(cost) = running.clone().find_map(|node| cost_of_stopping(cluster, &[node])) {
-            fix.action += &format!(", but {IN_AN_OUTAGE}, because the cluster would lose {cost}");
+        if let Some(cost) = running.clone().find_map(|node| whatif.cost_of_stopping(&[node])) {
+            fix.action += &format!(", but {IN_AN_OUTAGE}, because {cost}");
         } else if running.count() > 1 {
             fix.action += ", one broker at a time, and wait until each is back in the ISR";
         }

@@ -13,17 +13,19 @@ mod partition_start;
 mod quorum_election;
 mod startup;
 pub mod upgrade;
+mod verdict;
 
 pub(crate) use data_ahead::find_later_message;
 pub use data_ahead::{DataAhead, UnknownNumber};
 pub(crate) use data_loss::admin_changes_since;
 pub use data_loss::{Loss, MessageLoss, ReplicaFate, ReplicaLoss};
-pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartCondition};
+pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCondition};
+pub(crate) use outcome::metadata_for_node;
 pub use outcome::{Outcome, QuorumOutcome, Scenario, outcome};
-pub(crate) use outcome::{has_majority, metadata_for_node};
 pub use partition_start::{
-    Doubt, IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery, offsets_after_start,
+    IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery, offsets_after_start,
 };
 pub use quorum_election::QuorumElection;
 pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction};
+pub use verdict::{Safety, Unknown, Verdict, verdict};

@@ -1,18 +1,22 @@
 //! The outcome of a start: which nodes come up, who can lead, and what is lost.
 //!
-//! "Safe" and "will start" come only from here. A question about a change is an edit of the
-//! evidence, and then the same function.
+//! An outcome is complete when it is made, and [`verdict`](super::verdict) judges it. A question
+//! about a change is an edit of the evidence, and then the same function.
 
 use super::data_ahead::{DataAhead, find_data_ahead};
-use super::node_start::NodeStart;
+use super::node_start::{NodeStart, StartChecks};
 use super::partition_start::{IncompleteReplica, PartitionOutcome, predict_partitions};
+use super::verdict::StartContext;
 use super::{Loss, QuorumElection};
+use crate::base::offset_set::OffsetSet;
+use crate::base::sort::sort_by;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::log_dirs::missing_records_error;
-use crate::evidence::{Cluster, Node, NodeIndex};
-use crate::image::State;
+use crate::evidence::{Assumed, Assumption, Cluster, Node, NodeIndex};
+use crate::image::{Image, State};
 use rayon::prelude::*;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// How a cluster is started. The default is all nodes at once, as they are.
@@ -22,6 +26,10 @@ pub struct Scenario<'a> {
     pub before_edits: Option<&'a Cluster>,
     /// The voters that elect a leader before any other node starts.
     pub first_voters: Option<&'a [NodeIndex]>,
+    /// The state before the cluster was shut down, which shows the brokers that were down already.
+    pub before_shutdown: Option<&'a Image>,
+    /// What is known about configurations and releases.
+    pub checks: Option<&'a StartChecks>,
 }
 
 /// What happens when Kafka is started on the evidence. Where that depends on a race, the worst.
@@ -39,6 +47,9 @@ pub struct Outcome {
     pub data_ahead: Vec<DataAhead>,
     /// What is lost, once whatever keeps a node from starting is out of the way.
     pub loss: Loss,
+    /// The harmless explanations that all this rests on, by kind and path.
+    pub assumptions: Vec<Assumed>,
+    pub(super) context: StartContext,
 }
 
 /// The election of the active controller.
@@ -66,8 +77,9 @@ impl Outcome {
         }
 
         let indexes = cluster.node_indexes().into_par_iter();
-        let nodes: Vec<_> =
-            indexes.map(|index| NodeStart::predict(election, &inventory, index)).collect();
+        let nodes: Vec<_> = indexes
+            .map(|index| NodeStart::predict(election, &inventory, index, scenario.checks))
+            .collect();
 
         let mut voters = election.voting_nodes();
         voters.retain(|&node| election.has_usable_log(node));
@@ -84,21 +96,29 @@ impl Outcome {
         let leader = worst_leader(election, &quorum);
         let surviving_state = election.state_after_start(leader);
         let rivals = quorum.possible_leaders.iter().map(|&node| election.state_after_start(node));
-        let partitions = predict_partitions(cluster, &inventory, &rivals.collect::<Vec<_>>());
+        let predictions = predict_partitions(cluster, &inventory, &rivals.collect::<Vec<_>>());
+        let partitions = predictions.incomplete;
         let data_ahead = find_data_ahead(cluster, &inventory);
 
+        let original = scenario.before_edits.unwrap_or(cluster);
         let mut loss = Loss::default();
         // No node starts on a single file.
         if !cluster.one_copy_per_node().is_empty() {
             let end = election.startups[leader].applied_end_offset();
-            loss.add_lost_records(scenario.before_edits.unwrap_or(cluster), &surviving_state, end);
+            loss.add_lost_records(original, &surviving_state, end);
         }
         loss.may_reuse_ids_or_epochs |= !data_ahead.is_empty();
         let is_metadata_stale = !loss.offsets.is_empty() || !data_ahead.is_empty();
         loss.add_lost_replicas(cluster, &surviving_state, is_metadata_stale);
         loss.messages = partitions.iter().filter_map(PartitionOutcome::message_loss).collect();
 
-        Self { nodes, quorum, surviving_state, partitions, data_ahead, loss }
+        let mut assumptions = assumptions_about_nodes(election);
+        assumptions.extend(predictions.assumptions);
+        sort_by(&mut assumptions, |a, b| (a.assumption, &a.path).cmp(&(b.assumption, &b.path)));
+
+        let last_served = scenario.before_shutdown.unwrap_or(inventory.image);
+        let context = StartContext::new(original, cluster, last_served);
+        Self { nodes, quorum, surviving_state, partitions, data_ahead, loss, assumptions, context }
     }
 
     /// Whether every node comes up with all its disks, a leader is not ruled out, and nothing is
@@ -109,13 +129,25 @@ impl Outcome {
             && self.data_ahead.is_empty()
             && self.loss.is_empty()
             && self.incomplete_replicas().all(|(_, replica)| {
-                replica.is_harmless() || replica.doubt == Some(super::Doubt::OnlyEpochDamaged)
+                replica.is_harmless() || replica.doubt == Some(Assumption::OnlyEpochDamaged)
             })
     }
 
     /// Whether the election of some replica would cost messages that a disk still has.
     pub fn endangers_messages(&self) -> bool {
         self.incomplete_replicas().any(|(_, replica)| replica.makes_start_unsafe())
+    }
+
+    /// The brokers whose start can cost messages that are still on a disk. One that runs has
+    /// started already, and stopping it could cost the quorum.
+    pub(crate) fn brokers_that_erase_messages(&self) -> BTreeSet<NodeIndex> {
+        let mut nodes = BTreeSet::new();
+        for (_, replica) in self.incomplete_replicas() {
+            if replica.makes_start_unsafe() && !self.context.running_nodes.contains(&replica.node) {
+                nodes.insert(replica.node);
+            }
+        }
+        nodes
     }
 
     /// Each replica that lacks something, with its partition.
@@ -128,6 +160,39 @@ impl Outcome {
     }
 }
 
+/// Why some copies are not judged, and why some logs may be shorter than others.
+fn assumptions_about_nodes(election: &QuorumElection<'_>) -> Vec<Assumed> {
+    let cluster = election.cluster;
+    let mut all = Vec::new();
+    if cluster.nodes.len() == 1 {
+        return all;
+    }
+
+    let current = cluster.one_copy_per_node();
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        if cluster.outdated_bundles.contains(&index) {
+            all.push(Assumed::new(Assumption::RestartedSinceBundled, node.path()));
+        } else if !current.contains(&index) && node.metadata_dir().is_some() {
+            all.push(Assumed::new(Assumption::UnusedCopy, node.path()));
+        }
+    }
+
+    let best = cluster.best_node();
+    let (_, end) = best.log_end();
+    for index in election.voting_nodes() {
+        let node = &cluster.nodes[index];
+        let behind = OffsetSet::from(node.log_end().1..end);
+        if !behind.is_empty() && cluster.is_keeping_up(index) {
+            all.push(Assumed::new(Assumption::ReadEarlier, node.path()).covering(behind));
+        }
+    }
+    if let Some(limit) = election.commit_limit().filter(|limit| *limit < end) {
+        let assumed = Assumed::new(Assumption::NeverCommitted, best.path());
+        all.push(assumed.covering(OffsetSet::from(limit..end)));
+    }
+    all
+}
+
 /// Compares the disks with the metadata to keep. What a leader with less metadata would cost
 /// besides is in the lost records and the strayed replicas.
 fn take_inventory(cluster: &Cluster) -> Inventory<'_> {
@@ -138,10 +203,11 @@ fn take_inventory(cluster: &Cluster) -> Inventory<'_> {
 }
 
 /// The metadata to compare a node's log directories with: that to keep, or its own if that has
-/// diverged. `None` if the metadata that Kafka would use is not here.
+/// diverged or is an older copy. `None` if the metadata that Kafka would use is not here.
 pub(crate) fn metadata_for_node(cluster: &Cluster, index: NodeIndex) -> Option<&State> {
     let node = &cluster.nodes[index];
-    let source = if cluster.agrees_with_best(index) { cluster.best_node() } else { node };
+    let follows_best = cluster.agrees_with_best(index) && !cluster.is_older_copy(index);
+    let source = if follows_best { cluster.best_node() } else { node };
     applies_to(source.state(), node).then_some(source.state())
 }
 
@@ -162,7 +228,7 @@ fn applies_to(state: &State, node: &Node) -> bool {
     !(is_observer && image.cluster().brokers().is_empty())
 }
 
-pub(crate) fn has_majority(election: &QuorumElection<'_>, nodes: &[NodeStart]) -> Option<bool> {
+fn has_majority(election: &QuorumElection<'_>, nodes: &[NodeStart]) -> Option<bool> {
     let up = election.voting_nodes().into_iter().filter(|&node| nodes[node].comes_up()).count();
     count_votes(up, election.cluster.absent_voters().len(), election.voters.ids.len())
 }

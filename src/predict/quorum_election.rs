@@ -99,7 +99,10 @@ impl<'a> QuorumElection<'a> {
         let copy = &self.cluster.nodes[node];
         let log = &self.cluster.nodes[source].log;
         let mut from = self.startups[node].recovered_log_end.1;
-        let end = self.startups[source].recovered_log_end.1;
+        let mut end = self.startups[source].recovered_log_end.1;
+        if let Some(limit) = self.commit_limit() {
+            end = end.min(limit);
+        }
 
         // A follower truncates its log where it diverges from the leader's.
         if !self.cluster.lineage_of(source).nodes.contains(&node)
@@ -130,6 +133,39 @@ impl<'a> QuorumElection<'a> {
         let is_on_its_way =
             self.cluster.agrees_with_best(source) && self.cluster.is_keeping_up(node);
         if is_on_its_way { None } else { Some(from) }
+    }
+
+    /// An offset from which no record can have been committed, because so many voters had been shut
+    /// down that the others were no majority. `None` if the files do not prove that.
+    // Checked with Kafka 3.5.1: a leader without a majority does not resign, and keeps appending.
+    pub(super) fn commit_limit(&self) -> Option<Offset> {
+        if self.cluster.nodes.len() == 1 || self.cluster.lineages.len() > 1 {
+            return None;
+        }
+
+        let mut voters = self.voting_nodes();
+        voters.retain(|&node| self.ends_with_last_shutdown(node));
+        let mut ends: Vec<Offset> =
+            voters.into_iter().map(|node| self.startups[node].recovered_log_end.1).collect();
+        ends.sort_unstable();
+        ends.get(self.voters.ids.len().checked_sub(self.voters.majority())?).copied()
+    }
+
+    /// Whether a combined node's log has the controlled shutdown of its broker's last run, and so
+    /// is neither a backup nor truncated.
+    fn ends_with_last_shutdown(&self, index: NodeIndex) -> bool {
+        let node = &self.cluster.nodes[index];
+        let is_closed = node.log_dirs.iter().any(|disk| disk.has_clean_shutdown_file)
+            && node.log_dirs.iter().all(|disk| !disk.has_lock_file);
+        if !is_closed || node.damage_error_and_warning_counts() != (0, 0) {
+            return false;
+        }
+
+        let Some(id) = node.id() else { return false };
+        let own = node.state().image().cluster().brokers().get(&id.0);
+        let latest = self.cluster.best_node().state().image().cluster().brokers().get(&id.0);
+        own.zip(latest)
+            .is_some_and(|(own, latest)| own.in_controlled_shutdown && own.epoch == latest.epoch)
     }
 
     /// The voters that take `node` for their leader, in an epoch that it has forgotten. It stops if

@@ -281,7 +281,7 @@ codes! {
     MetadataBehindData = "metadata-behind-data", Error;
     /// The `-delete` directories of a deleted topic, which still have its messages.
     DeletedTopicData = "deleted-topic-data", Info;
-    /// A node whose last record is older than --max-age allows.
+    /// A running node without a record for a minute, or one older than --max-age allows.
     OldLastRecord = "old-last-record", Error;
     /// The log directory of a broker in ZooKeeper mode.
     ZookeeperDirectory = "zookeeper-directory", Info;

@@ -178,6 +178,9 @@ pub struct Fix {
     /// Whether it stops all controllers at once.
     #[serde(skip)]
     pub needs_outage: bool,
+    /// Whether it says to run `recover`. A plan replaces it with the actual command.
+    #[serde(skip)]
+    pub runs_recover: bool,
     /// The node whose blank disk it formats, after which that node can start.
     #[serde(skip)]
     pub node_to_format: Option<NodeId>,
@@ -220,6 +223,7 @@ impl Fix {
             command: None,
             nodes_to_start: Vec::new(),
             needs_outage: false,
+            runs_recover: false,
             node_to_format: None,
             note: None,
         }
@@ -237,6 +241,10 @@ impl Fix {
 
     pub(crate) fn needing_outage(self) -> Self {
         Self { needs_outage: true, ..self }
+    }
+
+    pub(crate) fn running_recover(self) -> Self {
+        Self { runs_recover: true, ..self }
     }
 
     pub(crate) fn with_nodes_to_start(self, nodes: impl IntoIterator<Item = NodeId>) -> Self {

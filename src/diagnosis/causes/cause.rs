@@ -45,6 +45,9 @@ pub struct Cause {
     /// Whether the summary of the problem says itself which nodes it is about.
     #[serde(skip)]
     pub summary_names_nodes: bool,
+    /// Whether a healthy cluster would show it too, if its nodes were copied one by one.
+    #[serde(skip)]
+    pub may_be_due_to_copying: bool,
     /// Who is hurt, as a sentence, if the summary does not say that.
     #[serde(skip)]
     pub impact: Option<String>,
@@ -70,6 +73,7 @@ impl Cause {
             omitted_count: 0,
             lost_messages: None,
             summary_names_nodes: false,
+            may_be_due_to_copying: false,
             impact: None,
             message_loss: Vec::new(),
             further_impact: None,
@@ -86,6 +90,12 @@ impl Cause {
         self.scope == Scope::Files
             && self.problem.lost.is_some()
             && self.problem.severity == Severity::Error
+    }
+
+    /// Whether it is an only node without any segment, which its own advice may start.
+    pub(crate) fn leaves_nothing_to_protect(&self) -> bool {
+        self.problem.code == Code::NoSegments
+            && self.problem.fixes.iter().any(|fix| !fix.nodes_to_start.is_empty())
     }
 
     /// Its error about a dynamic config that keeps nodes from starting, if it has one.

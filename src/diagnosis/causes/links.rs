@@ -67,9 +67,10 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], covers_symptom_nodes),
         // That some nodes have less than others hardly matters if none has it all.
         (&[MissingLogEnd], &[RecordsAtRisk], |cause, symptom| {
-            is_error(cause)
-                && covers_symptom_nodes(cause, symptom)
-                && cause.nodes.len() > symptom.nodes.len()
+            let is_on_more_nodes =
+                covers_symptom_nodes(cause, symptom) && cause.nodes.len() > symptom.nodes.len();
+            let last_lost = |one: &Cause| one.problem.lost_offsets().map(|(_, last)| last);
+            is_error(cause) && (is_on_more_nodes || last_lost(cause) > last_lost(symptom))
         }),
         // Between files, log directories and the state.
         (&[MissingLogDir, NoTopicId], &[MissingLogDir, NoTopicId], |cause, symptom| {
@@ -86,7 +87,12 @@ const CAUSAL_LINKS: &[CausalLink] = {
             always,
         ),
         (&[NoSegments], &[MissingReplica], always),
-        (&[NoSegments], &[MissingLogEnd], |_, symptom| !is_error(symptom)),
+        (&[NoSegments], &[MissingLogEnd], |cause, symptom| {
+            !is_error(symptom) || cause.leaves_nothing_to_protect()
+        }),
+        (&[Code::REMOVED_DIRECTORY], &[UnregisteredDirectory], |_, symptom| {
+            symptom.problem.caused_by.is_some()
+        }),
         (&[StrayDirectory], &[StrayDirectory], |cause, symptom| {
             cause.summary_names_nodes && symptom.needs_action()
         }),

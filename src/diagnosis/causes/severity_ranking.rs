@@ -70,7 +70,9 @@ pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
     // Lost metadata can cost entire topics. But damage that another node makes up for costs
     // nothing.
     let loss = &outcome.loss;
-    let affects_objects = !loss.objects.is_empty() || !loss.replicas.is_empty();
+    // Records that cannot be read may have had any object.
+    let affects_objects =
+        !loss.objects.is_empty() || !loss.replicas.is_empty() || loss.may_reuse_ids_or_epochs;
     let loses_objects = !loss.offsets.is_empty() && affects_objects;
     let loses_metadata = loses_objects || !outcome.data_ahead.is_empty();
     sort_by_key(causes, |cause| {

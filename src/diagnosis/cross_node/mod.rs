@@ -1,6 +1,8 @@
 //! The problems between the nodes of a cluster. Every check runs, whatever the others find.
 
 pub(super) mod config_conflicts;
+pub(super) mod rule_causes;
+pub(super) mod start_checks;
 pub(super) mod too_new_records;
 pub(super) mod voter_addresses;
 
@@ -416,17 +418,19 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
     let mut problem = Problem::without_location(Code::RecordsAtRisk, summary).kafka_behavior(kafka);
     problem.labeled_facts.extend(at_risk_objects_fact(&cluster.nodes[source], from));
     problem.lost = Some(DataLoss::from_offsets(from..last.plus(1)));
-    if nodes.iter().all(|&node| may_be_earlier_copy(cluster, node)) {
+    let may_be_due_to_copying = nodes.iter().all(|&node| may_be_earlier_copy(cluster, node));
+    if may_be_due_to_copying {
         let remark = "This is harmless if the nodes were copied one after another while Kafka was \
             running. Bundles would show whether they were.";
         problem.labeled_facts.push(("harmless if".to_owned(), remark.to_owned()));
     }
-    vec![quorum_cause(cluster, &nodes, problem)]
+    vec![Cause { may_be_due_to_copying, ..quorum_cause(cluster, &nodes, problem) }]
 }
 
 fn may_be_earlier_copy(cluster: &Cluster, index: NodeIndex) -> bool {
     let node = &cluster.nodes[index];
-    node.has_records() && node.run_state() == RunState::KilledOrCopied && !cluster.is_damaged(index)
+    let may_be_copy = node.run_state() == RunState::KilledOrCopied && !node.is_in_place();
+    may_be_copy && node.has_records() && !cluster.is_damaged(index)
 }
 
 fn check_too_few_voters(election: &QuorumElection<'_>) -> Vec<Cause> {

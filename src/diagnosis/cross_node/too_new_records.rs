@@ -3,52 +3,75 @@
 use crate::base::problem::{Code, Defect, Fix, Problem, Severity};
 use crate::base::text::{join_with_noun, to_sentence};
 use crate::diagnosis::Cause;
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, NodeIndex};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
-use crate::predict::Outcome;
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use std::collections::BTreeSet;
 
-/// Makes such a record a warning that names the nodes, if their release does not know it. Only a
-/// patched build writes one, and the files do not show which nodes have the patch.
-pub(in crate::diagnosis) fn check_against_releases(
-    cluster: &Cluster,
-    overrides: &ClusterOverrides,
-    causes: &mut [Cause],
-    outcome: &mut Outcome,
-) {
-    // No start reads what a snapshot covers, so the longest replay does not count.
-    let current = cluster.one_copy_per_node().into_iter().chain([cluster.best_node_index]);
-    let loaded = current.flat_map(|node| cluster.nodes[node].defects().stored());
-    let Some(defect) = loaded.max_by_key(|defect| defect.needed_level) else { return };
-    let Some(level) = defect.needed_level else { return };
-    let Some(needed) = levels::first_release_knowing(level) else { return };
+/// A record that the release of some nodes does not know. Only a patched build writes one, and the
+/// files do not show which nodes have the patch.
+pub(in crate::diagnosis) struct TooNewRecord {
+    defect: Defect,
+    /// The first release that knows it.
+    needed: Release,
+    /// The ids of the nodes that run an older one.
+    older_nodes: Vec<i32>,
+}
 
-    let nodes = find_older_nodes(cluster, overrides, level, needed);
-    if nodes.is_empty() {
-        return;
-    }
+impl TooNewRecord {
+    /// The one that needs the highest metadata.version.
+    pub(in crate::diagnosis) fn find(
+        cluster: &Cluster,
+        overrides: &ClusterOverrides,
+    ) -> Option<Self> {
+        // No start reads what a snapshot covers, so the longest replay does not count.
+        let current = cluster.one_copy_per_node().into_iter().chain([cluster.best_node_index]);
+        let loaded = current.flat_map(|node| cluster.nodes[node].defects().stored());
+        let defect = loaded.max_by_key(|defect| defect.needed_level)?;
+        let level = defect.needed_level?;
+        let needed = levels::first_release_knowing(level)?;
 
-    for (start, node) in outcome.nodes.iter_mut().zip(&cluster.nodes) {
-        let mut defects = node.defects().stored().iter();
-        if node.id().is_none_or(|id| nodes.contains(&id.0))
-            && defects.any(|defect| defect.needed_level == Some(level))
-        {
-            start.release_caveat = Some(format!(
-                "Kafka would stop at a record unless it is patched, or is {needed} or later."
-            ));
+        let older_nodes = find_older_nodes(cluster, overrides, level, needed);
+        if older_nodes.is_empty() {
+            return None;
         }
+        Some(Self { defect: defect.clone(), needed, older_nodes })
     }
 
-    let mut causes =
-        causes.iter_mut().filter(|cause| cause.problem.code == Code::PrematureRecordVersion);
-    if let Some(cause) =
-        causes.find(|cause| cause.problems().any(|problem| problem.needed_level == Some(level)))
-    {
-        let former = std::mem::replace(&mut cause.problem, describe(defect, &nodes, needed));
+    /// The nodes that would read it at their next start, each with what Kafka would do.
+    pub(in crate::diagnosis) fn caveats(&self, cluster: &Cluster) -> Vec<(NodeIndex, String)> {
+        let text = format!(
+            "Kafka would stop at a record unless it is patched, or is {} or later.",
+            self.needed
+        );
+
+        let mut caveats = Vec::new();
+        for (index, node) in cluster.nodes.iter().enumerate() {
+            let mut defects = node.defects().stored().iter();
+            if node.id().is_none_or(|id| self.older_nodes.contains(&id.0))
+                && defects.any(|defect| defect.needed_level == self.defect.needed_level)
+            {
+                caveats.push((index, text.clone()));
+            }
+        }
+        caveats
+    }
+
+    /// Makes the note about this record a warning that names the nodes.
+    pub(in crate::diagnosis) fn name_older_nodes(&self, causes: &mut [Cause]) {
+        let level = self.defect.needed_level;
+        let Some(cause) = causes.iter_mut().find(|cause| {
+            cause.problem.code == Code::PrematureRecordVersion
+                && cause.problems().any(|problem| problem.needed_level == level)
+        }) else {
+            return;
+        };
+
+        let warning = describe(&self.defect, &self.older_nodes, self.needed);
+        let former = std::mem::replace(&mut cause.problem, warning);
         cause.symptoms.insert(0, former);
-        cause.symptoms.retain(|symptom| symptom.summary != defect.summary);
+        cause.symptoms.retain(|symptom| symptom.summary != self.defect.summary);
         cause.summary_names_nodes = true;
     }
 }

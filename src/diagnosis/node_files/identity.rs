@@ -1,7 +1,7 @@
 //! Compares the identities of a node's log directories with the registrations and the voters.
 
 use crate::base::error::Location;
-use crate::base::ids::NodeId;
+use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Problem, Problems, Severity};
 use crate::base::text::join_and;
 use crate::diagnosis::rule_runner::run_log_dir_rules;
@@ -10,9 +10,10 @@ use crate::evidence::inventory::Presence;
 use crate::evidence::log_dirs::{
     LogDir, MetaPropertiesError, is_or_was_controller, registered_dirs,
 };
-use crate::image::{Image, State};
+use crate::image::{Image, State, record_location};
 use crate::kafka::levels;
 use crate::predict::NodeStart;
+use crate::predict::partition_dirs::assigned_directory;
 use itertools::Itertools as _;
 
 /// A problem in the `meta.properties` of a log directory.
@@ -130,6 +131,16 @@ fn check_is_registered(
         return None;
     }
 
+    // A directory that fails is taken out of the registration, but keeps its replicas.
+    if let Some(assignment) = find_assignment(image, dir, id, directory) {
+        let summary =
+            format!("the directory that broker {id} is not using is {}", dir.path.display());
+        let mut problem = meta_properties_problem(Code::UnregisteredDirectory, dir, summary)
+            .severity(Severity::Info);
+        problem.caused_by = Some((assignment, "replicas are still assigned to it".to_owned()));
+        return Some(problem);
+    }
+
     let summary = format!("broker {id} has not registered this log directory");
     let problem = meta_properties_problem(Code::UnregisteredDirectory, dir, summary)
         .expected_found(
@@ -141,4 +152,13 @@ fn check_is_registered(
     // While a registered disk may be fine elsewhere, this one may just have been added.
     let may_be_added = start.disks.iter().any(|(_, presence)| *presence == Presence::NotGiven);
     Some(if may_be_added { problem.severity(Severity::Info) } else { problem })
+}
+
+/// The record of a partition on a disk whose replica is assigned to that disk's `directory` id.
+fn find_assignment(image: &Image, disk: &LogDir, id: NodeId, directory: Uuid) -> Option<Location> {
+    disk.partitions.iter().find_map(|dir| {
+        let partition = image.topics().by_id(dir.valid_topic_id()?)?.partition(dir.partition)?;
+        let assigned = assigned_directory(&image.partition_view(partition), id.0)?;
+        (assigned == directory).then(|| record_location(image.log(), partition.last_record()))
+    })
 }

@@ -2,10 +2,10 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Timestamp};
-use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::base::problem::{Code, Fix, Problem};
 use crate::base::text::{HumanDuration, HumanTime, capitalize, counted};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
-use crate::evidence::{Cluster, Node, NodeIndex, state_changing_records};
+use crate::evidence::{Cluster, Node, NodeIndex, RunState, state_changing_records};
 use std::path::Path;
 
 /// How old the last record of a node may be.
@@ -19,6 +19,40 @@ pub struct MaxAge {
 
 const CHECK_BACKUP_JOB: &str = "check the backup job";
 const CHECK_QUORUM: &str = "check that the quorum has a leader and that this node can reach it";
+
+/// How long a running node may go without a record. An idle leader writes two a second.
+const MAX_SILENCE_MS: i64 = 60_000;
+
+/// Reports the nodes that show no sign of life.
+pub(in crate::diagnosis) fn check_liveness(
+    cluster: &Cluster,
+    max_age: Option<MaxAge>,
+) -> Vec<Cause> {
+    let mut causes = Vec::from_iter(note_copy_order(cluster));
+    if let Some(max_age) = max_age {
+        causes.extend(max_age.check(cluster));
+    } else {
+        causes.extend(check_cut_off_nodes(cluster));
+    }
+    causes
+}
+
+/// Whether the node that knows the latest epoch was looking for a leader, and was not shut down.
+pub(in crate::diagnosis) fn ends_without_leader(cluster: &Cluster) -> bool {
+    let best = cluster.best_node();
+    if best.log.cutoff_offset().is_some() {
+        return false;
+    }
+
+    let nodes = cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]);
+    let files = nodes.filter_map(|node| Some((node, node.log.side_files().quorum_state.as_ref()?)));
+    let latest = files.max_by_key(|(_, file)| (file.leader_epoch, file.leader_id));
+    latest.is_some_and(|(node, file)| {
+        file.leader_id.0 < 0
+            && file.leader_epoch >= best.log_end().0
+            && matches!(node.run_state(), RunState::Running | RunState::KilledOrCopied)
+    })
+}
 
 impl MaxAge {
     /// An error for each node whose newest copy is too old.
@@ -90,26 +124,46 @@ fn fixes_for_old_log(cluster: &Cluster, index: NodeIndex) -> Vec<Fix> {
     }
 }
 
-/// Notes the nodes that run, but get no records. Only `--max-age` lets the clock raise an alarm.
-pub(crate) fn note_cut_off_nodes(cluster: &Cluster) -> Option<Cause> {
+/// Reports the nodes that run, but get no records.
+fn check_cut_off_nodes(cluster: &Cluster) -> Option<Cause> {
     let mut nodes = cluster.running_nodes();
     nodes.retain(|&index| is_cut_off(&cluster.nodes[index]));
     let first = &cluster.nodes[*nodes.first()?];
 
-    let summary = format!("{} received no metadata for over a minute", cluster.node_names(&nodes));
+    let age = nodes.iter().filter_map(|&index| cluster.nodes[index].last_record_age_ms()).min()?;
+    let (is, has) = if nodes.len() == 1 { ("is", "has") } else { ("are", "have") };
+    let summary = format!(
+        "{} {is} running, but {has} received no metadata for {}",
+        cluster.node_names(&nodes),
+        HumanDuration::in_seconds(age)
+    );
     let problem = Problem::new(Code::OldLastRecord, Location::file(first.path()), summary)
-        .severity(Severity::Info)
-        .fix(Fix::new(CHECK_QUORUM));
+        .kafka_behavior("Either the quorum has no leader, or that leader cannot be reached.")
+        .fix(Fix::new("check that a majority of the voters is running and can be reached"))
+        .fix(
+            Fix::new("compare this machine's clock with the leader's")
+                .when("if the quorum is healthy"),
+        );
     Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, nodes) })
 }
 
 fn is_cut_off(node: &Node) -> bool {
+    if node.last_record_age_ms() <= Some(MAX_SILENCE_MS) {
+        return false;
+    }
+    let file = node.log.side_files().quorum_state.as_ref();
+    file.is_some_and(|file| file.leader_id.0 < 0) || gets_idle_records(node)
+}
+
+/// The leader's metadata.max.idle.interval.ms decides, and only its records are sure to show that.
+fn gets_idle_records(node: &Node) -> bool {
     let interval = node.config.as_ref().and_then(|file| file.get("metadata.max.idle.interval.ms"));
-    interval != Some("0") && node.last_record_age_ms() > Some(60_000)
+    let mut records = node.log.applicable_batches().rev().flat_map(|batch| batch.records());
+    interval != Some("0") && records.any(|record| record.is_ok_and(|record| record.is_no_op()))
 }
 
 /// Notes changes that only some copies have, if the order of copying explains that.
-pub(crate) fn note_copy_order(cluster: &Cluster) -> Option<Cause> {
+fn note_copy_order(cluster: &Cluster) -> Option<Cause> {
     if cluster.nodes.len() == 1 || cluster.has_running_node() {
         return None;
     }

@@ -28,7 +28,7 @@ pub(super) fn check_log_dirs(cluster: &Cluster, outcome: &Outcome) -> Vec<Proble
     let best = StateWithDeletedTopics::new(cluster.best_node().state(), cluster.log_dirs());
     let checked = cluster.node_indexes().into_par_iter().map(|index| {
         let metadata = match metadata_for_node(cluster, index) {
-            Some(_) if cluster.agrees_with_best(index) => Some(&best),
+            Some(state) if std::ptr::eq(state, cluster.best_node().state()) => Some(&best),
             Some(state) => Some(&StateWithDeletedTopics::new(state, cluster.log_dirs())),
             None => None,
         };
@@ -68,9 +68,14 @@ fn check_node_log_dirs(
     let mut problems = Problems::default();
 
     for obstacle in &start.obstacles {
-        if obstacle.condition != StartCondition::MetadataLog
-            && !is_reported_with_metadata(node, &obstacle.defect)
-        {
+        // The others come from the rules and from the metadata files, which report them.
+        let is_about_log_dirs = matches!(
+            obstacle.condition,
+            StartCondition::Identity
+                | StartCondition::SpaceAndRights
+                | StartCondition::PartitionDirs
+        );
+        if is_about_log_dirs && !is_reported_with_metadata(node, &obstacle.defect) {
             problems.push(obstacles::describe_obstacle(&obstacle.defect, node, image));
         }
     }
@@ -166,7 +171,8 @@ fn check_message_times(cluster: &Cluster, node: &Node) -> Option<Problem> {
     let location = Location::file(disk.path.join(&*dir.name));
     let fix =
         Fix::new("look for a newer copy, or run `kraftlens recover`, before starting any node")
-            .when("if the metadata is from a backup");
+            .when("if the metadata is from a backup")
+            .running_recover();
     let problem = Problem::new(Code::MetadataBehindData, location, summary)
         .severity(Severity::Warning)
         .kafka_behavior(

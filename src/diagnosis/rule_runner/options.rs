@@ -1,6 +1,6 @@
 //! What the rules are given besides the log.
 
-use crate::base::ids::Timestamp;
+use crate::base::ids::{NodeId, Timestamp};
 use crate::diagnosis::rule_runner::Baseline;
 use crate::diagnosis::rules::framework::{Context, Rule, Violations};
 use crate::image::{Image, State};
@@ -19,6 +19,8 @@ pub struct AuditOptions {
     pub node_configs: Vec<ServerProperties>,
     /// The `quorum-state` with the highest epoch among all nodes.
     pub newest_quorum_state: Option<QuorumState>,
+    /// The other nodes whose own files show that they were shut down.
+    pub stopped_nodes: Vec<NodeId>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
     /// Previously accepted problems.
@@ -36,6 +38,7 @@ impl Default for AuditOptions {
             server_properties: None,
             node_configs: Vec::new(),
             newest_quorum_state: None,
+            stopped_nodes: Vec::new(),
             now: None,
             baseline: Baseline::default(),
             max_listed_objects: 100,
@@ -73,6 +76,7 @@ impl AuditOptions {
             self.now.unwrap_or(default_now),
         );
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
+        context.stopped_nodes = &self.stopped_nodes;
         context
     }
 

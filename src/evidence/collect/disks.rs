@@ -55,7 +55,7 @@ impl Collector<'_> {
         dirs.retain(|dir| dir.properties().is_some() || dir.metadata_dir.is_none());
         sort_by_key(&mut dirs, |dir| dir.properties().is_none());
         for dir in dirs {
-            let owner = find_owner_by_identity(nodes, &dir)
+            let owner = find_owner_by_identity(nodes, &dir, |path| self.is_named_by_config(path))
                 .or_else(|| self.find_owner_by_place(nodes, &dir));
             if let Some(owner) = owner {
                 let disks = &mut nodes[owner].log_dirs;
@@ -194,8 +194,12 @@ impl Collector<'_> {
 }
 
 /// The node with a disk's node id and either its cluster id or its registration. Of several copies
-/// of that node, the nearest.
-fn find_owner_by_identity(nodes: &[Node], dir: &LogDir) -> Option<usize> {
+/// of that node, the nearest, and of those the one that `log.dirs` names.
+fn find_owner_by_identity(
+    nodes: &[Node],
+    dir: &LogDir,
+    is_in_log_dirs: impl Fn(&Path) -> bool,
+) -> Option<usize> {
     let file = dir.properties()?;
     let id = file.node_id?;
     let candidates = nodes.iter().positions(|node| {
@@ -206,6 +210,13 @@ fn find_owner_by_identity(nodes: &[Node], dir: &LogDir) -> Option<usize> {
     let nearest = candidates.max_set_by_key(|&index| {
         nodes[index].path().iter().zip(dir.path.iter()).take_while(|(a, b)| a == b).count()
     });
+    if nearest.len() > 1
+        && let Ok(&named) =
+            nearest.iter().filter(|&&index| is_in_log_dirs(nodes[index].path())).exactly_one()
+    {
+        return Some(named);
+    }
+
     // The bundle of each disk may have the node's metadata again. The first of these is judged.
     let &first = nearest.first()?;
     let is_one_node = nearest[1..].iter().all(|&other| {

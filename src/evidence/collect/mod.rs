@@ -283,6 +283,7 @@ impl Collector<'_> {
                         self.add_bundled_disks(node, manifest, root);
                         set_recorded_volumes(node, manifest, root);
                         node.sighting = find_recorded_sighting(node, manifest, root);
+                        node.bundled_at = parse_time(&manifest.created);
                     }
                     Err(message) => {
                         let location = Location::file(&**path);

@@ -24,6 +24,7 @@ struct CopyRank {
     errors_and_warnings: Reverse<(u64, u64)>,
     start: Reverse<Offset>,
     is_voter: bool,
+    is_in_log_dirs: bool,
 }
 
 impl Cluster {
@@ -63,7 +64,14 @@ impl Cluster {
             errors_and_warnings: Reverse(node.damage_error_and_warning_counts()),
             start: Reverse(first_batch.map_or(node.log_end().1, |batch| batch.header.base_offset)),
             is_voter: voters.contains(node),
+            is_in_log_dirs: node.has_configured_name() && self.has_twin(index),
         }
+    }
+
+    /// Whether another copy has the same node id.
+    fn has_twin(&self, index: NodeIndex) -> bool {
+        let id = self.nodes[index].id();
+        self.nodes.iter().filter(|node| node.id() == id).count() > 1
     }
 
     fn has_intact_records(&self, node: NodeIndex) -> bool {

@@ -3,7 +3,9 @@
 mod best_copy;
 mod commit_point;
 pub(super) mod copy_identity;
+mod current_copy;
 pub(super) mod node_names;
+mod roles;
 
 use super::log_dirs::LogDir;
 use super::node::{Node, NodeIndex, normalize_cluster_id};
@@ -37,6 +39,8 @@ pub struct Cluster {
     pub damaged_headers: BTreeMap<NodeIndex, Location>,
     /// The copy to keep: the newest intact one of the history that has the best claim.
     pub best_node_index: NodeIndex,
+    /// Bundles of nodes that have registered again since. They do not show what a start would do.
+    pub outdated_bundles: Vec<NodeIndex>,
     /// How many older copies of a series were given too, and are not among the nodes.
     pub superseded_copy_count: usize,
     /// The `server.properties` that were given for nodes whose directories are not here.
@@ -120,6 +124,7 @@ impl Cluster {
             non_overlapping_pairs,
             damaged_headers: BTreeMap::new(),
             best_node_index: 0,
+            outdated_bundles: Vec::new(),
             superseded_copy_count: 0,
             other_configs: Vec::new(),
             superseded_nodes: BTreeMap::new(),
@@ -147,6 +152,7 @@ impl Cluster {
             }
         }
         cluster.best_node_index = cluster.choose_best_copy();
+        cluster.outdated_bundles = cluster.find_outdated_bundles();
         cluster
     }
 
@@ -191,30 +197,6 @@ impl Cluster {
         nodes.map(Voters::from_node).find(|voters| !voters.ids.is_empty()).unwrap_or_default()
     }
 
-    /// The nodes that a start would run: of several copies of a node only the best, and no single
-    /// files.
-    pub fn one_copy_per_node(&self) -> Vec<NodeIndex> {
-        let mut by_id: BTreeMap<Option<NodeId>, NodeIndex> = BTreeMap::new();
-        for node in self.node_indexes().filter(|&node| self.nodes[node].metadata_dir().is_some()) {
-            let rank = |node: NodeIndex| {
-                (
-                    node == self.best_node_index,
-                    self.agrees_with_best(node),
-                    self.nodes[node].log_end(),
-                )
-            };
-            let chosen = by_id.entry(self.nodes[node].id()).or_insert(node);
-            if rank(node) > rank(*chosen) {
-                *chosen = node;
-            }
-        }
-        // Beside known nodes, a copy without an identity is most likely a backup of one of them.
-        if by_id.len() > 1 {
-            by_id.remove(&None);
-        }
-        by_id.into_values().collect()
-    }
-
     /// Whether a node is here at several times of one history, as in nightly backups. Only its
     /// newest copy is judged.
     pub(crate) fn is_series(&self) -> bool {
@@ -243,10 +225,12 @@ impl Cluster {
         self.nodes.iter().flat_map(|node| &node.log_dirs)
     }
 
-    /// The voters of which no disk is here. They are unknown, not lost.
+    /// The voters of which no disk is here, or only an outdated bundle. They are unknown, not lost.
     pub(crate) fn absent_voters(&self) -> Vec<NodeId> {
         let mut ids = self.voters().ids;
-        ids.retain(|id| self.nodes.iter().all(|node| node.id() != Some(*id)));
+        for index in self.node_indexes().filter(|index| !self.outdated_bundles.contains(index)) {
+            ids.retain(|id| self.nodes[index].id() != Some(*id));
+        }
         ids
     }
 

@@ -78,6 +78,10 @@ pub struct PartitionSummary {
     /// The latest timestamp in the batches that were read, in milliseconds since 1970.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_timestamp: Option<i64>,
+    /// The latest timestamp in its oldest segment, by which retention goes. `None` if that segment
+    /// is also the newest, or was not read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub oldest_segment_timestamp: Option<i64>,
     /// The base offsets of the segments whose time index ends long before their messages. That is
     /// normal for the newest segment of a log that was not closed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -204,6 +208,9 @@ impl PartitionSummary {
         }
 
         if let Some(next_base) = segment.next_base {
+            if segment.base == self.start_offset {
+                self.oldest_segment_timestamp = scan.max_timestamp;
+            }
             if scan.end < next_base {
                 self.gaps.push(scan.end..next_base);
             }

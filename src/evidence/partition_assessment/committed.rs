@@ -13,7 +13,8 @@ pub(super) fn committed_offsets(replicas: &[Replica<'_>], spares: &[ReplicaCopy<
         copies.extend(spares);
     }
 
-    // Each replica applies retention by itself. What one has removed, the others are about to.
+    // Each replica applies retention by itself. What one has removed, the others are about to. A
+    // start that nothing explains has already been moved back.
     let start = copies.iter().map(|copy| copy.start).max().unwrap_or_default();
     OffsetSet::from(start..committed_end(replicas, &copies))
 }

@@ -2,14 +2,18 @@
 //!
 //! Every statement about missing messages rests on this, in a diagnosis and in a repair.
 
+pub(super) mod assumption;
 mod committed;
 mod divergence;
+mod log_start;
 mod misplaced;
 mod replica_copy;
+mod topic_configs;
 
 pub use replica_copy::ReplicaCopy;
 
-use super::disk_age::is_outdated_only_replica;
+use super::Assumption;
+use super::disk_age::{lacks_last_epoch, omits_empty_epochs};
 use super::inventory::{BrokerInventory, Inventory, Presence};
 use super::log_dirs::{Checkpointed, DirSuffix, LogDir, PartitionDir};
 use crate::base::ids::{Offset, Uuid};
@@ -106,14 +110,18 @@ impl PartitionKey<'_> {
     /// Its entries in the checkpoints of a disk, unless they may be those of an earlier topic with
     /// the same name.
     fn checkpointed_on(self, disk: &LogDir) -> Checkpointed {
-        let has_namesake = disk.dirs_named(self.topic, self.partition).iter().any(|dir| {
-            dir.suffix != Some(DirSuffix::Stray)
-                && dir.valid_topic_id().is_some_and(|id| id != self.topic_id)
-        });
-        if has_namesake {
+        if self.has_namesake_on(disk) {
             return Checkpointed::default();
         }
         disk.checkpoints.get(self.topic, self.partition)
+    }
+
+    /// Whether a disk has a directory of an earlier topic with the same name.
+    fn has_namesake_on(self, disk: &LogDir) -> bool {
+        disk.dirs_named(self.topic, self.partition).iter().any(|dir| {
+            dir.suffix != Some(DirSuffix::Stray)
+                && dir.valid_topic_id().is_some_and(|id| id != self.topic_id)
+        })
     }
 }
 
@@ -132,7 +140,14 @@ impl<'a> Inventory<'a> {
         if replicas.len() == 1 {
             for copy in &mut copies {
                 let broker = &self.brokers[&copy.broker];
-                copy.is_outdated |= is_outdated_only_replica(self, broker, copy.dir);
+                if !lacks_last_epoch(self, broker, copy.dir) {
+                    continue;
+                }
+                if omits_empty_epochs(self, broker) {
+                    copy.assume(Assumption::EpochsWithoutMessages, OffsetSet::default());
+                } else {
+                    copy.is_outdated = true;
+                }
             }
         }
         self.assess_replicas(key, replicas, copies)

@@ -1,15 +1,16 @@
 //! Which offsets one partition directory has, given its topic's configs and its neighbors.
 
 use super::PartitionKey;
+use super::log_start::find_log_starts;
+use super::topic_configs::TopicConfigs;
 use crate::base::ids::{Epoch, Offset};
 use crate::base::offset_set::OffsetSet;
 use crate::evidence::inventory::{BrokerInventory, Inventory};
 use crate::evidence::log_dirs::{
     Checkpointed, DamageKind, LogDir, PartitionDir, PartitionSummary, WrongEpoch,
 };
-use crate::evidence::{NodeIndex, RunState};
-use crate::image::Image;
-use crate::model::effective_configs::EffectiveConfigs;
+use crate::evidence::{Assumed, Assumption, NodeIndex, RunState};
+use crate::log::ReadDepth;
 use itertools::Itertools as _;
 use std::path::PathBuf;
 
@@ -51,6 +52,11 @@ pub struct ReplicaCopy<'a> {
     /// Whether its checkpointed log start offset is one that the partition never reached.
     /// `checkpointed` lacks that entry then.
     pub has_wrong_log_start: bool,
+    /// Whether its segments begin after `start`, and none of its files shows that they ever began
+    /// where they do.
+    pub(crate) has_unexplained_start: bool,
+    /// The harmless explanations on which `holds`, `start` and `is_outdated` rest.
+    pub assumptions: Vec<Assumed>,
     /// Whether the lists of epochs of its partition differ, and compaction may explain that.
     pub(super) epochs_may_begin_late: bool,
     /// Whether its newest segment was open, and is meant to be longer than its batches.
@@ -79,33 +85,53 @@ pub(super) fn find_copies<'a>(
     let cleaned = copies.iter().filter_map(|copy| key.checkpointed_on(copy.disk).cleaned).max();
     let lists_differ = copies.iter().any(|copy| copy.summary.epochs != copies[0].summary.epochs);
     let second_highest_end = copies.iter().map(|copy| copy.end).k_largest(2).nth(1);
+    let in_segments = offsets_in_segments(&copies);
     for copy in &mut copies {
-        let broker = &inventory.brokers[&copy.broker];
-        let configs = TopicConfigs {
-            image: inventory.image,
-            broker,
-            topic: key.topic,
-            is_compacted: key.is_compacted,
-        };
+        let configs = TopicConfigs::new(inventory, copy.broker, key);
+        let broker = configs.broker;
         copy.epochs_may_begin_late = lists_differ && configs.may_be_compacted();
         // The high watermark of a follower is its own end, even while it lags.
         let is_ahead = second_highest_end.is_some_and(|end| end < copy.end)
             && copy.checkpointed.high_watermark < Some(copy.end)
             && broker.run_state != RunState::Running;
-        copy.remove_unexplained_gaps(&configs, cleaned, is_ahead);
+        copy.remove_unexplained_gaps(&configs, cleaned, &in_segments);
+        copy.check_offset_jump(&configs, cleaned, is_ahead);
         // Kafka: FileRecords.trim runs when a segment is rolled or closed.
         copy.is_preallocated = !copy.summary.damage.is_empty()
             && broker.run_state != RunState::Stopped
             && configs.contains("preallocate", "true");
-        copy.add_former_start(&configs);
+        if copy.is_preallocated {
+            copy.assume(Assumption::Preallocation, OffsetSet::default());
+        }
+        if copy.dir.suffix.is_none() && key.has_namesake_on(copy.disk) {
+            copy.assume(Assumption::EarlierTopic, OffsetSet::default());
+        }
         // The end of a running broker's log moves while its files are read.
         if broker.run_state != RunState::Running {
             copy.add_former_end();
             copy.expires_early_below = copy.find_early_expiry(&configs);
         }
     }
+    find_log_starts(inventory, key, &mut copies);
     correct_last_epochs(&mut copies);
     copies
+}
+
+/// The offsets that the segments of some replica cover. Empty unless a replica has a gap.
+fn offsets_in_segments(copies: &[ReplicaCopy<'_>]) -> OffsetSet {
+    let mut offsets = OffsetSet::default();
+    if copies.iter().all(|copy| copy.summary.gaps.is_empty()) {
+        return offsets;
+    }
+
+    // Of a running broker, only the newest segment may have been read.
+    for copy in copies.iter().filter(|copy| copy.summary.depth >= ReadDepth::SegmentEnds) {
+        if copy.dir.suffix.is_none() {
+            let gaps = copy.summary.gaps.iter().cloned().collect();
+            offsets = offsets.union(&copy.holds.without(&gaps));
+        }
+    }
+    offsets
 }
 
 impl<'a> ReplicaCopy<'a> {
@@ -140,6 +166,8 @@ impl<'a> ReplicaCopy<'a> {
             last_epoch: summary.last_epoch,
             is_outdated: broker.is_outdated(disk),
             has_wrong_log_start: false,
+            has_unexplained_start: false,
+            assumptions: Vec::new(),
             epochs_may_begin_late: false,
             is_preallocated: false,
         })
@@ -172,75 +200,68 @@ impl<'a> ReplicaCopy<'a> {
         all.filter(|wrong| !wrong.is_last || self.last_epoch == Some(wrong.listed))
     }
 
-    /// Only compaction leaves offsets out. `cleaned` is how far a cleaner got.
+    pub(super) fn assume(&mut self, assumption: Assumption, offsets: OffsetSet) {
+        self.assumptions.push(Assumed::new(assumption, self.path()).covering(offsets));
+    }
+
+    /// Only compaction leaves offsets out. `cleaned` is how far a cleaner got, and `in_segments`
+    /// is what any replica has.
     fn remove_unexplained_gaps(
+        &mut self,
+        configs: &TopicConfigs<'_>,
+        cleaned: Option<Offset>,
+        in_segments: &OffsetSet,
+    ) {
+        if self.summary.gaps.is_empty() {
+            return;
+        }
+
+        let mut missing: OffsetSet =
+            self.summary.unexplained_gaps(cleaned).iter().cloned().collect();
+        let mut unconfirmed = OffsetSet::default();
+        if configs.may_be_compacted() {
+            // Kafka: LogCleanerManager writes its checkpoint only after the last group of segments.
+            // Until then, there are `.cleaned` or `.deleted` files.
+            let is_being_cleaned =
+                self.dir.leftover_bytes.is_some() && configs.broker.run_state != RunState::Stopped;
+            if is_being_cleaned {
+                missing = OffsetSet::default();
+            }
+            unconfirmed = missing.without(in_segments);
+            missing = missing.intersection(in_segments);
+        }
+        self.holds = self.holds.without(&missing);
+
+        let excused = self.presumably_compacted();
+        for (assumption, offsets) in [
+            (Assumption::Compaction, excused.without(&unconfirmed)),
+            (Assumption::UnconfirmedCompaction, excused.intersection(&unconfirmed)),
+        ] {
+            if !offsets.is_empty() {
+                self.assume(assumption, offsets);
+            }
+        }
+    }
+
+    /// Finds a last batch whose base offset is wrong, which no CRC shows.
+    fn check_offset_jump(
         &mut self,
         configs: &TopicConfigs<'_>,
         cleaned: Option<Offset>,
         is_ahead_of_others: bool,
     ) {
-        let gaps = self.summary.unexplained_gaps(cleaned);
-        let mut jump = self.summary.offset_jump.as_ref().filter(|jump| Some(jump.end) > cleaned);
-        if gaps.is_empty() && jump.is_none() {
-            return;
+        let Some(jump) = &self.summary.offset_jump else { return };
+        // The cleaner never touches the newest segment, so only a follower that lags can end in a
+        // jump.
+        if Some(jump.end) <= cleaned || (configs.may_be_compacted() && !is_ahead_of_others) {
+            return self.assume(Assumption::Compaction, OffsetSet::from(jump.clone()));
         }
 
-        if !configs.may_be_compacted() {
-            self.holds = self.holds.without(&gaps.iter().cloned().collect());
-        } else if !is_ahead_of_others {
-            // The cleaner never touches the newest segment, so only a follower that lags can end in
-            // a jump.
-            jump = None;
-        }
-
-        // The base offset of the last batch is wrong, which no CRC shows.
-        if let Some(jump) = jump {
-            let batch_end = jump.start.plus(self.end.0.saturating_sub(jump.end.0));
-            self.corrupt = self.corrupt.union(&OffsetSet::from(jump.start..batch_end));
-            self.holds = self.holds.below(jump.start);
-            self.end = jump.start;
-            self.former_end = batch_end;
-        }
-    }
-
-    /// Takes from the files beside the segments where the log began.
-    // Checked with Kafka 4.4.0: it does not compare a log with its checkpoints, and starts with
-    // what is left.
-    fn add_former_start(&mut self, configs: &TopicConfigs<'_>) {
-        // With tiered storage, the list of epochs also covers the remote segments.
-        if let Some(lost) = self.summary.lost_prefix()
-            && !configs.contains("remote.storage.enable", "true")
-            && !self.may_be_applying_retention(lost.start, configs)
-        {
-            self.start = lost.start;
-        }
-        // Without any segment, only that list shows what retention had removed.
-        if self.summary.newest_segment_base_and_size.is_none()
-            && let Some((_, first)) = self.summary.epochs.first()
-        {
-            self.start = *first;
-        }
-        self.start = self.start.max(self.checkpointed.log_start.unwrap_or_default());
-    }
-
-    /// Whether the files may be from the moment in which retention removed the offsets from
-    /// `start`.
-    // Kafka: UnifiedLog.deleteSegments renames the segments at once, but writes the list of epochs
-    // in the background.
-    fn may_be_applying_retention(&self, start: Offset, configs: &TopicConfigs<'_>) -> bool {
-        if !matches!(configs.broker.run_state, RunState::Running | RunState::KilledOrCopied) {
-            return false;
-        }
-        // The cleaner renames segments too, but puts a new one with an index in their place.
-        let is_renamed = self.summary.deleted_from.is_some_and(|deleted| deleted <= start);
-        if is_renamed && self.summary.former_start.is_none() {
-            return true;
-        }
-
-        // A copy may lack the renamed files. A live directory has been read twice.
-        !configs.broker.node.is_live()
-            && self.summary.former_start.is_none()
-            && configs.expires_within_an_hour()
+        let batch_end = jump.start.plus(self.end.0.saturating_sub(jump.end.0));
+        self.corrupt = self.corrupt.union(&OffsetSet::from(jump.start..batch_end));
+        self.holds = self.holds.below(jump.start);
+        self.end = jump.start;
+        self.former_end = batch_end;
     }
 
     /// Takes from the files beside the segments where the log ended.
@@ -291,8 +312,7 @@ fn reject_wrong_log_starts(inventory: &Inventory<'_>, copies: &mut [ReplicaCopy<
 /// Whether any broker compacts a partition, or once did.
 pub(super) fn may_be_compacted(inventory: &Inventory<'_>, key: PartitionKey<'_>) -> bool {
     inventory.brokers.values().any(|broker| {
-        let PartitionKey { topic, is_compacted, .. } = key;
-        let configs = TopicConfigs { image: inventory.image, broker, topic, is_compacted };
+        let configs = TopicConfigs::new(inventory, broker.id, key);
         let mut disks = broker.node.log_dirs.iter();
         configs.may_be_compacted() || disks.any(|disk| key.checkpointed_on(disk).cleaned.is_some())
     })
@@ -316,40 +336,5 @@ fn correct_last_epochs(copies: &mut [ReplicaCopy<'_>]) {
         if is_confirmed {
             copies[index].last_epoch = Some(entry.0);
         }
-    }
-}
-
-/// The configs of a topic on one broker, with the defaults of its `server.properties`.
-struct TopicConfigs<'a> {
-    image: &'a Image,
-    broker: &'a BrokerInventory<'a>,
-    topic: &'a str,
-    is_compacted: bool,
-}
-
-impl TopicConfigs<'_> {
-    fn contains(&self, key: &str, text: &str) -> bool {
-        self.value(key).is_some_and(|value| value.contains(text))
-    }
-
-    /// The oldest messages of such a topic are always about to be deleted.
-    fn expires_within_an_hour(&self) -> bool {
-        let millis = self.value("retention.ms").and_then(|value| value.parse::<u64>().ok());
-        self.contains("cleanup.policy", "delete") && millis.is_some_and(|ms| ms <= 3_600_000)
-    }
-
-    /// In lower case.
-    fn value(&self, key: &str) -> Option<String> {
-        let configs = EffectiveConfigs::new(self.image, self.broker.node.config.as_ref());
-        let settings = configs.topic_settings(self.topic, self.broker.id, key);
-        let effective = settings.first().and_then(|setting| setting.value.as_deref());
-        effective.map(str::to_lowercase)
-    }
-
-    /// Kafka compacts its internal topics, which is known even if their configs are lost.
-    fn may_be_compacted(&self) -> bool {
-        ["__consumer_offsets", "__transaction_state"].contains(&self.topic)
-            || self.is_compacted
-            || self.contains("cleanup.policy", "compact")
     }
 }

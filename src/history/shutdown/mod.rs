@@ -498,6 +498,37 @@ pub(crate) fn stopped_voters_if_no_quorum(image: &Image) -> Option<Vec<i32>> {
     })
 }
 
+/// The combined nodes whose broker is unfenced although its process has ended, and the election
+/// after which that showed. `None` if there are none.
+///
+/// Broker and controller are one process. So once the controller has registered anew, the broker
+/// from before is dead. It is fenced only when its session expires.
+pub(crate) fn restarted_combined_nodes(image: &Image) -> Option<(PointInTime, Vec<i32>)> {
+    let log = image.log();
+    let now = image.provenance();
+    let election = log.origin(image.quorum().leader_of(now.epoch)?.record)?;
+    // A controller also registers after an upgrade to 3.7-IV0. Its broker then outlives a session.
+    if election.in_snapshot || now.time.millis_since(election.time) > MAX_FENCING_SPREAD_MS {
+        return None;
+    }
+
+    let mut ids = Vec::new();
+    for broker in image.cluster().brokers().values().filter(|broker| !broker.fenced) {
+        let Some(controller) = image.cluster().controllers().get(&broker.id) else { continue };
+        let registered = log.origin(controller.registration)?;
+        let unfenced = log.origin(broker.fenced_change_record)?;
+        let broker_registered = log.origin(broker.registration)?;
+        let is_new = !registered.in_snapshot && registered.offset > election.offset;
+        if is_new && unfenced.offset.max(broker_registered.offset) < election.offset {
+            ids.push(broker.id);
+        }
+    }
+    if ids.is_empty() {
+        return None;
+    }
+    Some((PointInTime { offset: election.offset, time: election.time }, ids))
+}
+
 fn departed_voters_if_no_quorum(image: &Image, has_left: impl Fn(i32) -> bool) -> Option<Vec<i32>> {
     let voters = image.quorum().voter_ids();
     let left: Vec<i32> = voters.iter().map(|voter| voter.0).filter(|id| has_left(*id)).collect();

@@ -13,8 +13,8 @@ pub(crate) use dynamic::why_broker_ignores;
 pub(crate) use listeners::listener_error;
 pub(crate) use roles::{ConfigReader, SHARED_CONFIGS, is_compared_across_roles};
 pub(crate) use valid_values::{
-    is_known_word, parse_java_double, static_value_error, topic_value_error,
-    value_error_since_release,
+    first_release_rejecting, is_known_word, parse_java_double, static_value_error,
+    topic_value_error, value_error_since_release,
 };
 
 use super::codes::ConfigResourceType;

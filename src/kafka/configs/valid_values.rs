@@ -74,17 +74,19 @@ static BROKER_VALIDATORS: LazyLock<BTreeMap<&str, BTreeMap<Release, Validator>>>
             .collect()
     });
 
+/// The release that began to reject a topic config value which earlier ones accept.
+pub(crate) fn first_release_rejecting(key: &str, value: &str) -> Option<Release> {
+    let bytes: i64 = value.trim().parse().ok()?;
+    let is_small = (OLD_MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES).contains(&bytes);
+    (key == "segment.bytes" && is_small).then_some(Release::new(4, 1))
+}
+
 /// Returns why a broker of the newest release rejects a topic config value, or `None` if it accepts
 /// it. Unknown keys accept any value.
 pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
     let definition = exact_definition(Scope::Topic, key)
         .filter(|definition| definition.is_in_latest_release())?;
-    if key == "segment.bytes"
-        && value
-            .trim()
-            .parse()
-            .is_ok_and(|bytes| (OLD_MIN_SEGMENT_BYTES..MIN_SEGMENT_BYTES).contains(&bytes))
-    {
+    if first_release_rejecting(key, value).is_some() {
         return Some(format!(
             "Kafka 4.1 and later require at least {MIN_SEGMENT_BYTES} (earlier releases: \
              {OLD_MIN_SEGMENT_BYTES})"

@@ -5,7 +5,9 @@ use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::plan::{Action, Condition, Safety};
-use crate::predict::{Loss, QuorumElection, StartupPrediction, truncated_ranges};
+use crate::predict::{
+    Loss, QuorumElection, StartupPrediction, Unknown, Verdict, truncated_ranges, verdict,
+};
 use std::sync::Arc;
 
 impl Planner<'_> {
@@ -43,8 +45,7 @@ impl Planner<'_> {
         nodes.dedup();
 
         // No controller can bring back what a broker lacks.
-        if nodes.is_empty() || !self.brokers_that_erase_messages(&self.diagnosis.outcome).is_empty()
-        {
+        if nodes.is_empty() || !self.diagnosis.outcome.brokers_that_erase_messages().is_empty() {
             return self.plan_start_without_repair();
         }
         self.plan.loss.messages = self.diagnosis.outcome.loss.messages.clone();
@@ -52,7 +53,13 @@ impl Planner<'_> {
         self.push(Action::Stop { nodes: self.current_copies(&nodes) }, None);
         self.push_backup(&nodes);
         let mut condition = None;
-        if !dependent.is_empty() {
+        if dependent.is_empty() {
+            // The voters that are not here may have whatever these nodes would lose by themselves.
+            self.verdict = verdict(&self.predict_start(election, None));
+            if self.verdict.safety() == Safety::DoNotStart {
+                self.verdict = Verdict::Unknown(Unknown::AbsentVoters);
+            }
+        } else {
             self.require_audit_of_absent_voters();
             condition = Some(self.leader_has_all_records());
         }
@@ -90,7 +97,7 @@ impl Planner<'_> {
 
     /// Makes the rest of the plan depend on the voters that are not here.
     pub(super) fn require_audit_of_absent_voters(&mut self) {
-        self.plan.safety = Safety::Unknown;
+        self.verdict = Verdict::Unknown(Unknown::AbsentVoters);
         self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
     }
 

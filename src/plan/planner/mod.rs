@@ -8,7 +8,7 @@ mod absent_voters;
 mod advice;
 mod identity;
 mod restart;
-mod verdict;
+mod unsafe_start;
 
 use super::node_repair::{
     fall_back_to_snapshot, simulate_node_repair, simulate_partition_file_repair,
@@ -18,7 +18,7 @@ use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::problem::Code;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
-use crate::predict::{Outcome, QuorumElection, Scenario};
+use crate::predict::{Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict};
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
 pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
@@ -29,21 +29,11 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         present_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         nodes_covered_by_steps: Vec::new(),
-        plan: Plan::default(),
+        plan: Plan { safety: Safety::Unknown, steps: Vec::new(), loss: Loss::default() },
+        verdict: Verdict::Unknown(Unknown::NotSimulated),
     };
-    if cluster.has_unfinished_recovery() {
-        planner.plan.safety = Safety::DoNotStart;
-        planner.push(Action::Stop { nodes: planner.present_nodes.clone() }, None);
-        planner.add_steps_to_finish_apply();
-        return planner.plan;
-    }
-
-    planner.plan_start();
-    planner.replace_lost_voters();
-    planner.end_plan_before_masked_copy();
-    planner.add_fixes();
-    planner.withhold_unproven_safety();
-    planner.plan
+    planner.add_steps();
+    Plan { safety: planner.verdict.safety(), ..planner.plan }
 }
 
 struct Planner<'a> {
@@ -56,10 +46,45 @@ struct Planner<'a> {
     /// The nodes whose metadata files the steps take care of.
     nodes_covered_by_steps: Vec<NodeIndex>,
     plan: Plan,
+    /// About the start that the steps lead to.
+    verdict: Verdict,
 }
 
 impl Planner<'_> {
+    fn add_steps(&mut self) {
+        if verdict(&self.diagnosis.outcome) == Verdict::UnfinishedRecovery {
+            self.verdict = Verdict::UnfinishedRecovery;
+            self.push(Action::Stop { nodes: self.present_nodes.clone() }, None);
+            return self.add_steps_to_finish_apply();
+        }
+
+        self.plan_start();
+        self.replace_lost_voters();
+        self.end_plan_before_masked_copy();
+        self.add_fixes();
+    }
+
+    /// The start of the edited files.
+    fn predict_start(
+        &self,
+        election: &QuorumElection<'_>,
+        first_voters: Option<&[NodeIndex]>,
+    ) -> Outcome {
+        let scenario = Scenario {
+            before_edits: Some(self.cluster),
+            first_voters,
+            before_shutdown: Some(self.diagnosis.audited_state.image()),
+            checks: None,
+        };
+        Outcome::new(election, &scenario)
+    }
+
     fn plan_start(&mut self) {
+        // Without any segment, an only node has nothing left that a start could destroy.
+        if self.diagnosis.actionable_causes().any(Cause::leaves_nothing_to_protect) {
+            self.verdict = Verdict::Unknown(Unknown::MissingLogEnd);
+            return;
+        }
         // Where disks are in the wrong machines, every id that a repair would use is in doubt.
         if self.present_nodes.is_empty() || self.has_swapped_disks() {
             return self.plan_start_without_repair();
@@ -111,10 +136,10 @@ impl Planner<'_> {
     fn plan_start_without_repair(&mut self) {
         let outcome = &self.diagnosis.outcome;
         if self.may_lose_only_uncommitted_records() {
-            self.plan.safety = Safety::Unknown;
+            self.verdict = Verdict::Unknown(Unknown::AbsentVoters);
             return;
         }
-        self.forbid_start_if_lossy(outcome);
+        self.judge(outcome);
 
         let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
         let comes_back = outcome.is_intact() && outcome.quorum.has_majority == Some(true);
@@ -178,8 +203,7 @@ impl Planner<'_> {
 
     /// The plan if no node has a log to go on from.
     fn plan_without_usable_log(&mut self, election: &QuorumElection<'_>) {
-        let scenario = Scenario { before_edits: Some(self.cluster), ..Scenario::default() };
-        self.forbid_start_if_lossy(&Outcome::new(election, &scenario));
+        self.judge(&self.predict_start(election, None));
         if self.is_start_forbidden() {
             return;
         }
@@ -189,7 +213,8 @@ impl Planner<'_> {
                 || self.cluster.nodes[node].log.find_record_loss_defect().is_some()
         });
         if had_log {
-            self.forbid_start(self.present_nodes.clone());
+            self.verdict = Verdict::LosesMetadata;
+            self.keep_down(self.present_nodes.clone());
             return self.ask_for_better_copy();
         }
 

@@ -8,8 +8,8 @@ use crate::evidence::NodeIndex;
 use crate::image::Image;
 use crate::kafka::admin_commands::AdminCommand;
 use crate::model::nodes::admin_endpoints;
-use crate::plan::{Action, Condition, FileEdit, Safety};
-use crate::predict::{Outcome, QuorumElection, Scenario};
+use crate::plan::{Action, Condition, FileEdit};
+use crate::predict::{QuorumElection, Unknown, Verdict};
 use std::cmp::Reverse;
 
 /// How the nodes come up after the edits.
@@ -133,9 +133,7 @@ impl Planner<'_> {
     fn judge_and_add_steps(&mut self, order: &RestartOrder) {
         let edited = self.simulation.cluster();
         let election = QuorumElection::new(&edited);
-        let scenario =
-            Scenario { before_edits: Some(self.cluster), first_voters: Some(&order.first_voters) };
-        let outcome = Outcome::new(&election, &scenario);
+        let outcome = self.predict_start(&election, Some(&order.first_voters));
 
         let mut leader = outcome.quorum.possible_leaders.last().copied();
         // With too few voters here, the others have to join.
@@ -144,7 +142,7 @@ impl Planner<'_> {
         }
         let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
 
-        self.forbid_start_if_lossy(&outcome);
+        self.judge(&outcome);
         if self.is_start_forbidden() {
             // So far, only the nodes that must not start are stopped.
             let mut nodes = order.to_stop.clone();
@@ -195,10 +193,12 @@ impl Planner<'_> {
             self.push(Action::AuditWithBrokers { brokers: self.absent_brokers(image) }, None);
         }
 
-        let condition = match self.plan.safety {
-            Safety::Safe => None,
-            Safety::Unknown => Some(Condition::VotersLost { voters: self.cluster.absent_voters() }),
-            Safety::DoNotStart => Some(Condition::LossAccepted),
+        let condition = if self.is_start_forbidden() {
+            Some(Condition::LossAccepted)
+        } else if self.verdict == Verdict::Unknown(Unknown::AbsentVoters) {
+            Some(Condition::VotersLost { voters: self.cluster.absent_voters() })
+        } else {
+            None
         };
         self.push_edits(&order.to_refetch, condition.as_ref());
 

@@ -106,7 +106,7 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
 
 fn advises_recover(step: &Step) -> bool {
     let Action::Fix { fix, .. } = &step.action else { return false };
-    fix.action.contains("run `kraftlens recover`")
+    fix.runs_recover
 }
 
 impl Assessment {

@@ -59,6 +59,20 @@ pub struct Obstacle {
     pub defect: Defect,
 }
 
+/// What the checks of configurations and releases have found. The default is that none ran.
+#[derive(Clone, Debug, Default)]
+pub struct StartChecks {
+    /// Whether each `server.properties` was checked, and no dynamic config keeps nodes from
+    /// starting.
+    pub are_configs_checked: bool,
+    /// Whether the metadata was checked against a release that the operator gave.
+    pub is_release_checked: bool,
+    /// Why Kafka refuses to start a node.
+    pub refusals: Vec<(NodeIndex, StartCondition, Defect)>,
+    /// See [`NodeStart::release_caveat`].
+    pub release_caveats: Vec<(NodeIndex, String)>,
+}
+
 /// How one node's start goes.
 #[derive(Clone, Debug)]
 pub struct NodeStart {
@@ -83,6 +97,7 @@ impl NodeStart {
         election: &QuorumElection<'_>,
         inventory: &Inventory<'_>,
         index: NodeIndex,
+        checks: Option<&StartChecks>,
     ) -> Self {
         let node = &election.cluster.nodes[index];
         let image = metadata_for_node(election.cluster, index).map(State::image);
@@ -116,6 +131,9 @@ impl NodeStart {
         let may_have_replicas = is_broker && !inventory.image.topics().is_empty();
         let shows_replicas = broker.is_some_and(|broker| broker.shows_replicas());
         start.mark_checked(node, shows_replicas || !may_have_replicas);
+        if let Some(checks) = checks {
+            start.add_checks(node, index, checks);
+        }
         start
     }
 
@@ -135,14 +153,30 @@ impl NodeStart {
         }
     }
 
-    /// Records that a condition was checked in full. The configuration and the release are not seen
-    /// until a diagnosis has run its rules on them.
-    pub(crate) fn set_checked(&mut self, condition: StartCondition) {
+    fn add_checks(&mut self, node: &Node, index: NodeIndex, checks: &StartChecks) {
+        if checks.are_configs_checked && node.config.is_some() {
+            self.set_checked(StartCondition::Configuration);
+        }
+        let depends_on_release =
+            self.metadata.events.iter().any(|event| event.code.depends_on_release());
+        if checks.is_release_checked && !depends_on_release {
+            self.set_checked(StartCondition::Release);
+        }
+
+        for (_, condition, defect) in checks.refusals.iter().filter(|(node, ..)| *node == index) {
+            self.set_failed(*condition, defect.clone());
+        }
+        let caveat = checks.release_caveats.iter().find(|(node, _)| *node == index);
+        self.release_caveat = caveat.map(|(_, text)| text.clone());
+    }
+
+    /// Records that a condition was checked in full.
+    fn set_checked(&mut self, condition: StartCondition) {
         self.checked.push(condition);
     }
 
     /// Records that a condition fails, and that this stops the node.
-    pub(crate) fn set_failed(&mut self, condition: StartCondition, defect: Defect) {
+    fn set_failed(&mut self, condition: StartCondition, defect: Defect) {
         self.obstacles.push(Obstacle { condition, stops_node: true, defect });
     }
 

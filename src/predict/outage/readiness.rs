@@ -1,8 +1,8 @@
 //! What the outcome of a start says about who can take over when something fails.
 
 use crate::base::ids::{NodeId, Uuid};
-use crate::evidence::{Cluster, Node};
-use crate::predict::{Doubt, IncompleteReplica, NodeStart, Outcome, ReplicaRecovery};
+use crate::evidence::{Assumption, Cluster, Node};
+use crate::predict::{IncompleteReplica, NodeStart, Outcome, ReplicaRecovery};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Where the disks contradict the metadata. The default is that they do not. Nodes are given by
@@ -88,5 +88,5 @@ impl Readiness {
 /// no excuse here, since the question is what happens without them.
 fn depends_on_others(replica: &IncompleteReplica) -> bool {
     replica.recovery != ReplicaRecovery::Lost
-        && matches!(replica.doubt, None | Some(Doubt::OthersMayRun))
+        && matches!(replica.doubt, None | Some(Assumption::OthersMayRun))
 }

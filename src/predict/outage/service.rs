@@ -2,7 +2,7 @@
 // Kafka: ReplicationControlManager.generateLeaderAndIsrUpdates and
 // PartitionChangeBuilder.tryElection.
 
-use super::{FailedComponents, Impact, Readiness};
+use super::{FailedComponents, Impact, QuorumOutcome, Readiness};
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::{BrokerState, Image, Partition, Topic};
 use crate::kafka::features::ELR_VERSION;
@@ -43,6 +43,11 @@ impl<'a> ServingCluster<'a> {
             min_isr: MinIsrResolver::from_files(image, files),
             active_brokers: active.map(|broker| broker.id).collect(),
         })
+    }
+
+    /// Whether a majority of the voters works as things are. `None` if that is unknown.
+    pub(crate) fn has_majority(&self) -> Option<bool> {
+        QuorumOutcome::predict(self, &FailedComponents::default()).has_majority
     }
 }
 

@@ -6,7 +6,7 @@ use crate::base::offset_set::OffsetSet;
 use crate::evidence::inventory::{BrokerInventory, Presence};
 use crate::evidence::log_dirs::{DamageKind, TopicIdFile};
 use crate::evidence::partition_assessment::{Replica, ReplicaCopy};
-use crate::evidence::{NodeIndex, RunState};
+use crate::evidence::{Assumption, NodeIndex, RunState};
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -33,7 +33,10 @@ pub struct IncompleteReplica {
     /// Whether it gets back what it lacks.
     pub recovery: ReplicaRecovery,
     /// A harmless explanation that the files cannot rule out.
-    pub doubt: Option<Doubt>,
+    pub doubt: Option<Assumption>,
+    /// Whether it looks like a copy of a running broker that was made before those of the others.
+    /// That cluster would then lack nothing, but a start on these files is no safer for it.
+    pub may_be_earlier_copy: bool,
     /// Its directory, if it has one.
     #[serde(skip)]
     pub path: Option<PathBuf>,
@@ -84,24 +87,6 @@ pub enum ReplicaRecovery {
     Lost,
     /// A disk has them, or may have. They are lost if this replica leads, which it can.
     AtRisk,
-}
-
-/// A harmless explanation that the files cannot rule out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "kebab-case")]
-pub enum Doubt {
-    /// An in-sync replica is on a broker that is not here, and that may still be running.
-    OthersMayRun,
-    /// The files may have been copied, one after the other, while the broker ran.
-    CopiedWhileRunning,
-    /// No partition directory is here at all, so the copy may have left them out.
-    LeftOutOfCopy,
-    /// A `server.properties` that is not here may have the topic compacted.
-    MayBeCompacted,
-    /// A batch with a wrong leader epoch, which no follower has to fetch, may have the right
-    /// messages.
-    OnlyEpochDamaged,
 }
 
 impl IncompleteReplica {
@@ -181,6 +166,9 @@ impl PartitionStart<'_> {
             blocks_consumers: blocked_from.is_some(),
             recovery,
             doubt: None,
+            may_be_earlier_copy: fault == ReplicaFault::ShortLog
+                && !broker.node.is_in_place()
+                && copy.is_some_and(|copy| lacks_only_open_tail(broker, copy)),
             path: copy.or(misplaced).map(ReplicaCopy::path),
             renamed_dir: None,
         };
@@ -323,7 +311,7 @@ impl PartitionStart<'_> {
         replica: &IncompleteReplica,
         broker: &BrokerInventory<'_>,
         copy: Option<&ReplicaCopy<'_>>,
-    ) -> Option<Doubt> {
+    ) -> Option<Assumption> {
         if replica.blocks_consumers {
             return None;
         }
@@ -333,12 +321,24 @@ impl PartitionStart<'_> {
                     && broker.node.log.dir().is_some()
                     && !broker.shows_all_files =>
             {
-                Some(Doubt::LeftOutOfCopy)
+                Some(Assumption::LeftOutOfCopy)
             }
+            // If another replica has the messages, a start can destroy them, however they came to
+            // be missing here.
             (ReplicaFault::ShortLog, Some(copy))
-                if self.may_be_live_copy(replica, broker, copy) =>
+                if replica.endangers.is_empty()
+                    && lacks_only_open_tail(broker, copy)
+                    && copy.checkpointed.recovery_point <= Some(copy.end) =>
             {
-                Some(Doubt::CopiedWhileRunning)
+                Some(Assumption::CopiedWhileRunning)
+            }
+            (ReplicaFault::MissingSegments, Some(copy))
+                if copy.has_unexplained_start
+                    && copy.summary.former_start.is_none()
+                    && replica.endangers.is_empty()
+                    && replica.lacks.end() <= Some(copy.summary.start_offset) =>
+            {
+                Some(Assumption::RecordsDeleted)
             }
             (ReplicaFault::MissingSegments, Some(copy))
                 if broker.node.config.is_none()
@@ -346,16 +346,16 @@ impl PartitionStart<'_> {
                     && copy.summary.damage.is_empty()
                     && copy.summary.lost_prefix().is_none() =>
             {
-                Some(Doubt::MayBeCompacted)
+                Some(Assumption::MayBeCompacted)
             }
             (ReplicaFault::WrongEpoch, Some(copy)) if !self.blocks_follower(copy) => {
-                Some(Doubt::OnlyEpochDamaged)
+                Some(Assumption::OnlyEpochDamaged)
             }
             // The start of this log moves, and its checkpoint may have been copied last.
             (ReplicaFault::WrongLogStart, Some(copy))
                 if broker.run_state == RunState::KilledOrCopied && copy.start > Offset(0) =>
             {
-                Some(Doubt::CopiedWhileRunning)
+                Some(Assumption::CopiedWhileRunning)
             }
             // No leader repairs these.
             (
@@ -368,7 +368,7 @@ impl PartitionStart<'_> {
                 | ReplicaFault::Diverged,
                 _,
             ) => None,
-            _ if self.may_be_led_elsewhere(broker.id) => Some(Doubt::OthersMayRun),
+            _ if self.may_be_led_elsewhere(broker.id) => Some(Assumption::OthersMayRun),
             _ => None,
         }
     }
@@ -378,30 +378,39 @@ impl PartitionStart<'_> {
         self.was_online && others.any(|other| other.is_in_sync && other.is_unknown())
     }
 
-    /// Whether a short log looks like one that was copied while its broker was writing to it.
-    fn may_be_live_copy(
-        &self,
-        replica: &IncompleteReplica,
-        broker: &BrokerInventory<'_>,
-        copy: &ReplicaCopy<'_>,
-    ) -> bool {
-        let summary = copy.summary;
-        let lacks_only_tail = summary.last_epoch.is_some()
-            && summary.former_end.is_none()
-            && summary.damage.iter().all(|damage| damage.kind == DamageKind::Torn);
-        if broker.run_state != RunState::KilledOrCopied || !lacks_only_tail {
-            return false;
+    /// Why a replica without a directory is no fault, if its broker has yet to create it.
+    pub(super) fn explain_new_replica(&self, replica: &Replica<'_>) -> Option<Assumption> {
+        if replica.copy.is_some() || replica.unread_dir.is_some() {
+            return None;
         }
-        if replica.endangers.is_empty() {
-            return true;
+        let broker = self.inventory.brokers.get(&replica.broker)?;
+        let (topic_id, partition) = self.id;
+        if broker.node.is_changing(topic_id, partition) {
+            return Some(Assumption::BeingChanged);
         }
 
-        // A loss of power leaves uneven ends too, and a start then destroys messages. So this needs
-        // proof that the others were copied later: messages from after this node's last record.
-        let copied_at = broker.node.time_span().map(|(_, last)| last.0);
-        let newest = self.complete_copies().filter_map(|other| other.summary.max_timestamp).max();
-        !copy.has_damaged_end() && copied_at.is_some() && newest > copied_at
+        let can_wait = !replica.is_in_sync
+            && !self.possible_leaders.contains(&broker.id)
+            && replica.presence == Presence::Gone
+            && explain_absence(broker, replica) == ReplicaFault::NoDirectory
+            && self.assessment.gone().is_empty();
+        if !can_wait || !broker.node.has_records() {
+            return None;
+        }
+        let known = broker.node.state().image().topics().by_id(topic_id);
+        let is_new = known.and_then(|topic| topic.partition(partition)).is_none();
+        is_new.then_some(Assumption::CreatedWhileDown)
     }
+}
+
+/// Whether a short log looks like one that was copied while its broker was writing to it. A loss of
+/// power leaves the same files.
+fn lacks_only_open_tail(broker: &BrokerInventory<'_>, copy: &ReplicaCopy<'_>) -> bool {
+    let summary = copy.summary;
+    broker.run_state == RunState::KilledOrCopied
+        && summary.newest_segment_base_and_size.is_some()
+        && summary.former_end.is_none()
+        && summary.damage.iter().all(|damage| damage.kind == DamageKind::Torn)
 }
 
 fn explain_absence(broker: &BrokerInventory<'_>, replica: &Replica<'_>) -> ReplicaFault {

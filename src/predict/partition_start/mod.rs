@@ -6,21 +6,22 @@
 mod election;
 mod incomplete_replica;
 
-pub use incomplete_replica::{Doubt, IncompleteReplica, ReplicaFault, ReplicaRecovery};
+pub use incomplete_replica::{IncompleteReplica, ReplicaFault, ReplicaRecovery};
 
 use super::MessageLoss;
 use crate::base::ids::Uuid;
 use crate::base::offset_set::OffsetSet;
 use crate::base::sort::sort_by;
-use crate::evidence::Cluster;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::log_dirs::{DamageKind, METADATA_TOPIC, SegmentDamage, TopicIdFile};
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
+use crate::evidence::{Assumed, Cluster};
 use crate::image::{Partition, State, Topic};
 use election::LeaderElection;
 use rayon::prelude::*;
 use serde::Serialize;
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 /// A partition of which a replica lacks something.
 #[derive(Clone, Debug, Serialize)]
@@ -48,7 +49,7 @@ pub struct PartitionOutcome {
     pub replicas: Vec<IncompleteReplica>,
     /// The brokers whose replica has every committed message that exists, each with its directory.
     #[serde(skip)]
-    pub complete_replicas: Vec<(i32, std::path::PathBuf)>,
+    pub complete_replicas: Vec<(i32, PathBuf)>,
 }
 
 impl PartitionOutcome {
@@ -71,41 +72,55 @@ impl PartitionOutcome {
     }
 }
 
-/// The partitions that have an incomplete replica on the disks that are here.
+/// What a start does to the partitions on the disks that are here.
+#[derive(Default)]
+pub(super) struct PartitionPredictions {
+    /// Those with an incomplete replica, by topic and number.
+    pub(super) incomplete: Vec<PartitionOutcome>,
+    pub(super) assumptions: Vec<Assumed>,
+}
+
 pub(super) fn predict_partitions(
     cluster: &Cluster,
     inventory: &Inventory<'_>,
     rival_states: &[State],
-) -> Vec<PartitionOutcome> {
+) -> PartitionPredictions {
     let image = inventory.image;
     let brokers = inventory.brokers.values().filter(|broker| broker.shows_replicas());
     let shown: BTreeSet<i32> = brokers.map(|broker| broker.id).collect();
     if shown.is_empty() {
-        return Vec::new();
+        return PartitionPredictions::default();
     }
 
     let election = LeaderElection::new(cluster, inventory, rival_states);
     // A topic named like the metadata log never gets its directory.
     let topics: Vec<_> =
         image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC).collect();
-    let by_topic = topics.into_par_iter().flat_map_iter(|topic| {
-        let mut outcomes = Vec::new();
+    let by_topic = topics.into_par_iter().map(|topic| {
+        let mut found = PartitionPredictions::default();
         for partition in topic.partitions() {
             if image.partition_view(partition).replicas.iter().any(|id| shown.contains(&id)) {
-                outcomes.extend(predict_partition(inventory, &election, topic, partition));
+                let start = PartitionStart::new(inventory, &election, topic, partition);
+                found.incomplete.extend(start.predict(topic, &mut found.assumptions));
             }
         }
-        outcomes
+        found
     });
 
-    let mut outcomes: Vec<_> = by_topic.collect();
-    sort_by(&mut outcomes, |a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
-    outcomes
+    let mut all = PartitionPredictions::default();
+    for found in by_topic.collect::<Vec<_>>() {
+        all.incomplete.extend(found.incomplete);
+        all.assumptions.extend(found.assumptions);
+    }
+    sort_by(&mut all.incomplete, |a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
+    all
 }
 
 /// One partition as its brokers start.
 struct PartitionStart<'a> {
     inventory: &'a Inventory<'a>,
+    /// Its topic id and number.
+    id: (Uuid, i32),
     assessment: PartitionAssessment<'a>,
     /// The committed offsets that are on some disk.
     existing: OffsetSet,
@@ -114,42 +129,72 @@ struct PartitionStart<'a> {
     was_online: bool,
 }
 
-fn predict_partition(
-    inventory: &Inventory<'_>,
-    election: &LeaderElection<'_>,
-    topic: &Topic,
-    partition: &Partition,
-) -> Option<PartitionOutcome> {
-    let assessment = inventory.assess(topic.name(), topic.id(), partition.id());
-    let start = PartitionStart {
-        inventory,
-        existing: assessment.existing(),
-        assessment,
-        possible_leaders: election.possible_leaders(topic, partition),
-        was_online: !partition.is_offline(),
-    };
-    let all = start.assessment.replicas.iter();
-    let replicas: Vec<_> = all.filter_map(|replica| start.find_incomplete(replica)).collect();
-    if replicas.is_empty() {
-        return None;
+impl<'a> PartitionStart<'a> {
+    fn new(
+        inventory: &'a Inventory<'a>,
+        election: &LeaderElection<'_>,
+        topic: &Topic,
+        partition: &Partition,
+    ) -> Self {
+        let assessment = inventory.assess(topic.name(), topic.id(), partition.id());
+        Self {
+            inventory,
+            id: (topic.id(), partition.id()),
+            existing: assessment.existing(),
+            assessment,
+            possible_leaders: election.possible_leaders(topic, partition),
+            was_online: !partition.is_offline(),
+        }
     }
 
-    let may_be_elsewhere = start.has_unknown_in_sync_replica();
-    let at_risk = replicas.iter().flat_map(|replica| replica.endangers.ranges()).cloned().collect();
-    Some(PartitionOutcome {
-        topic: topic.name().to_string(),
-        topic_id: topic.id(),
-        partition: partition.id(),
-        gone: if may_be_elsewhere { OffsetSet::default() } else { start.assessment.gone() },
-        at_risk,
-        is_end_known: start.assessment.is_end_known,
-        replicas,
-        complete_replicas: start.complete_copies().map(|copy| (copy.broker, copy.path())).collect(),
-        possible_leaders: start.possible_leaders,
-    })
-}
+    /// `None` if no replica lacks anything. Adds what that answer assumes to `assumptions`.
+    fn predict(self, topic: &Topic, assumptions: &mut Vec<Assumed>) -> Option<PartitionOutcome> {
+        let (topic_id, partition) = self.id;
+        let mut replicas = Vec::new();
+        for replica in &self.assessment.replicas {
+            if let Some(copy) = &replica.copy {
+                assumptions.extend_from_slice(&copy.assumptions);
+            }
+            if let Some(assumption) = self.explain_new_replica(replica) {
+                assumptions
+                    .push(Assumed::new(assumption, self.replica_path(topic, replica.broker)));
+                continue;
+            }
 
-impl PartitionStart<'_> {
+            let Some(incomplete) = self.find_incomplete(replica) else { continue };
+            if let Some(doubt) = incomplete.doubt {
+                let path = incomplete.path.clone();
+                let path = path.unwrap_or_else(|| self.replica_path(topic, replica.broker));
+                assumptions.push(Assumed::new(doubt, path).covering(incomplete.lacks.clone()));
+            }
+            replicas.push(incomplete);
+        }
+        if replicas.is_empty() {
+            return None;
+        }
+
+        let may_be_elsewhere = self.has_unknown_in_sync_replica();
+        let endangered = replicas.iter().flat_map(|replica| replica.endangers.ranges());
+        let complete = self.complete_copies().map(|copy| (copy.broker, copy.path())).collect();
+        Some(PartitionOutcome {
+            topic: topic.name().to_string(),
+            topic_id,
+            partition,
+            gone: if may_be_elsewhere { OffsetSet::default() } else { self.assessment.gone() },
+            at_risk: endangered.cloned().collect(),
+            is_end_known: self.assessment.is_end_known,
+            replicas,
+            complete_replicas: complete,
+            possible_leaders: self.possible_leaders,
+        })
+    }
+
+    /// Where a replica without a directory would be on its broker's first disk.
+    fn replica_path(&self, topic: &Topic, broker: i32) -> PathBuf {
+        let name = format!("{}-{}", topic.name(), self.id.1);
+        self.inventory.brokers[&broker].node.path().join(name)
+    }
+
     fn has_unknown_in_sync_replica(&self) -> bool {
         self.assessment.replicas.iter().any(|replica| replica.is_in_sync && replica.is_unknown())
     }

@@ -7,7 +7,6 @@ use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanDuration, Thousands, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::{Cause, Scope, Situation};
-use crate::evidence::log_dirs::is_or_was_controller;
 use crate::evidence::{IdCollision, Node};
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
@@ -380,7 +379,7 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
     if best.has_records() {
         let audited = diagnosis.audited_state.image();
         let situation = &diagnosis.situation;
-        rows.push((Priority::Low, Row::new("Voters", describe_voters(image))));
+        rows.push((Priority::Low, Row::new("Voters", describe_voters(image, audited))));
         // Where they can be unregistered, a warning names them.
         let is_reported = diagnosis.has_code(Code::REMOVABLE_CONTROLLER);
         let ids: Vec<i32> = image.decommissioned_controllers().map(|(it, _)| it.id).collect();
@@ -410,18 +409,8 @@ pub(crate) fn describe_not_checked(phrases: &[String]) -> Option<String> {
 
 /// `controller`, `broker`, both or neither, according to `image`.
 pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
-    let Some(id) = node.id() else { return Vec::new() };
-    let is_controller = is_or_was_controller(image, id);
-    // A broker in ZooKeeper mode is never a combined node: with a controller's id, it is another
-    // process.
-    let broker = image
-        .cluster()
-        .brokers()
-        .get(&id.0)
-        .and_then(|b| image.records().broker_record(b.registration));
-    let is_broker =
-        broker.is_some_and(|broker| !(is_controller && broker.is_migrating_zk_broker.value()));
-    let all = [(is_controller, "controller"), (is_broker, "broker")];
+    let roles = node.roles(image);
+    let all = [(roles.is_controller, "controller"), (roles.is_broker, "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
 }
 
@@ -450,7 +439,8 @@ fn describe_node(node: &Node, image: &Image) -> String {
     }
 }
 
-fn describe_voters(image: &Image) -> String {
+/// `audited` is the state before a shutdown, which shows the combined nodes that were down.
+fn describe_voters(image: &Image, audited: &Image) -> String {
     let voters = image.quorum().voter_ids();
     let leader = image.last_leader();
     let mut names = voters
@@ -465,6 +455,13 @@ fn describe_voters(image: &Image) -> String {
     };
     if let Some(leader) = leader.filter(|id| !voters.contains(id)) {
         text += &format!("; the last leader was {leader}");
+    }
+
+    // A combined node is one process, so its voter is down with its broker.
+    let brokers = audited.cluster().brokers();
+    let up = voters.iter().filter(|id| brokers.get(&id.0).is_none_or(|broker| !broker.fenced));
+    if voters.len() > 1 && up.count() == voters.len() / 2 + 1 {
+        text += "; losing one more would stop the quorum";
     }
     text
 }

@@ -153,6 +153,40 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     ("disks/new-data-disk-beside-the-metadata/same-disk", &[]),
     ("disks/new-data-disk-beside-the-metadata/only-the-metadata", &[]),
     ("disks/no-free-byte/data", &[]),
+    ("brokers/died-while-unfenced/dies-at-every-start", &[(Warning, "failed-starts")]),
+    ("brokers/died-while-unfenced/dies-at-every-start/n2", &[(Warning, "failed-starts")]),
+    ("brokers/died-while-unfenced/one-start", &[]),
+    ("brokers/died-while-unfenced/came-up-again", &[]),
+    ("disks/running-copy-with-an-empty-segment/one-node", &[(Warning, "missing-replica")]),
+    ("disks/running-copy-with-an-empty-segment/three-nodes", &[(Warning, "missing-replica")]),
+    ("disks/running-copy-with-an-empty-segment/stopped-in-order", &[(Error, "missing-replica")]),
+    ("disks/only-node-without-log-files/no-topics", &[(Error, "no-segments")]),
+    ("disks/only-node-without-log-files/topics", &[(Error, "no-segments")]),
+    ("disks/only-node-without-log-files/topics-and-a-snapshot", &[(Error, "no-segments")]),
+    ("disks/only-node-without-log-files/only-the-metadata-log", &[(Error, "missing-end")]),
+    (
+        "copies/missing-end-beside-a-trifle/one-message",
+        &[(Error, "missing-end"), (Error, "missing-replica")],
+    ),
+    (
+        "copies/missing-end-beside-a-trifle/one-voter-far-behind",
+        &[(Error, "missing-end"), (Warning, "missing-end")],
+    ),
+    ("disks/epochs-without-messages/sound", &[]),
+    ("disks/epochs-without-messages/restored", &[(Error, "outdated-disk")]),
+    ("disks/strays-of-one-node/one-node", &[(Warning, "stray-directory")]),
+    ("disks/strays-of-one-node/all-nodes", &[(Error, "stray-directory")]),
+    (
+        "quorum/combined-nodes-scaled-to-one/scaled-down",
+        &[(Error, "lost-majority"), (Error, "broker-down")],
+    ),
+    (
+        "quorum/combined-nodes-scaled-to-one/with-a-late-request",
+        &[(Error, "lost-majority"), (Error, "broker-down")],
+    ),
+    ("quorum/combined-nodes-scaled-to-one/only-brokers", &[(Error, "broker-down")]),
+    ("elections/one-of-two-voters-killed/one-was-killed", &[(Warning, "failed-elections")]),
+    ("configs/small-segments-on-kafka-3/small-segments", &[]),
 ];
 
 #[test]
@@ -311,6 +345,9 @@ fn situation_matches_end_of_log() {
     // Broker 1 registers again and again, and the other two are up.
     let running = assess("brokers/flapping-registration").diagnosis.situation;
     assert!(matches!(running, Situation::Running { brokers_up: 2, .. }), "{running:?}");
+    // No broker was fenced, but their processes have been replaced.
+    let starting = assess("brokers/died-while-unfenced/one-start").diagnosis.situation;
+    assert!(matches!(starting, Situation::Starting { .. }), "{starting:?}");
     let gone = assess("disks/metadata-log-missing/without-its-log").diagnosis.situation;
     assert_eq!(gone, Situation::LogMissing);
     assert_eq!(

@@ -85,6 +85,7 @@ fn empty_active_segment_takes_the_epoch_of_the_one_before() {
         newest_segment_base_and_size: Some((Offset(42), 0)),
         size_bytes: Some((42 - 5) * BATCH_BYTES as u64),
         max_timestamp: Some(1),
+        oldest_segment_timestamp: Some(1),
         ..PartitionSummary::default()
     };
     assert_eq!(read(dir.path()), expected);

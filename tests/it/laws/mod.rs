@@ -1,4 +1,4 @@
-//! Seven laws of the verdicts and of the repair, on generated disasters.
+//! Laws of the verdicts and of the repair, on generated disasters.
 //!
 //! A seed damages a healthy cluster that Kafka wrote. The commands are judged by facts that need
 //! neither Kafka nor our own code, above all by the acknowledged messages on the disks. A failure
@@ -23,6 +23,7 @@ mod layouts;
 mod links;
 mod operations;
 mod operator;
+mod removals;
 mod repairs;
 mod settings;
 mod verdicts;

@@ -24,6 +24,12 @@ impl Site {
         Self { root, needs_deep: disaster.needs_deep }
     }
 
+    /// A site on which every batch is read.
+    pub(super) fn deep(root: PathBuf, cluster: &Cluster) -> Self {
+        cluster.write(&root);
+        Self { root, needs_deep: true }
+    }
+
     /// Returns the output of a command, or the message with which it refuses.
     pub(super) fn run(&self, args: &[&str]) -> Result<Vec<u8>, String> {
         let mut command = command();

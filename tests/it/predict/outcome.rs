@@ -13,12 +13,13 @@ use crate::support::{case, copy_dir, samples};
 use kraftlens::Timestamp;
 use kraftlens::internal::base::offset_set::OffsetSet;
 use kraftlens::internal::base::problem::Severity;
+use kraftlens::internal::evidence::Assumption;
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
 use kraftlens::internal::log::ReadDepth;
 use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::internal::predict::{
-    ConditionStatus, Doubt, PartitionOutcome, ReplicaFault, StartCondition,
+    ConditionStatus, PartitionOutcome, ReplicaFault, StartCondition,
 };
 use kraftlens::internal::record::RecordBuilder;
 use kraftlens::internal::record::record;
@@ -69,7 +70,7 @@ fn new_disk_under_the_last_in_sync_replica_forbids_its_start() {
 #[test]
 fn short_copies_lack_the_same_offsets_whether_or_not_they_were_running() {
     for (name, doubt) in
-        [("copied-while-running", Some(Doubt::CopiedWhileRunning)), ("stopped-in-order", None)]
+        [("copied-while-running", Some(Assumption::CopiedWhileRunning)), ("stopped-in-order", None)]
     {
         let answer = assess_path(&case("disks/copy-of-a-running-broker").join(name));
         let partition = only_partition(&answer);

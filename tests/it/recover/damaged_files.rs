@@ -248,6 +248,7 @@ fn compaction_explains_no_jump_beyond_all_other_replicas() {
 fn compaction_explains_no_gap_after_a_segment_that_was_never_closed() {
     let drill = Drill::healthy();
     drill.append("", &[config(2, "orders", "cleanup.policy", Some("compact"))]);
+    super::losses::mark_cleaned(&drill, "orders", 1);
     super::losses::remove_batch(&drill, "broker-4/data/orders-1", 2);
     let time_index = segment(&drill, 4).with_extension("timeindex");
 

@@ -288,6 +288,12 @@ pub(super) fn remove_batch(drill: &Drill, dir: &str, number: usize) -> std::ops:
     offset(start)..offset(next(start))
 }
 
+/// Records that the log cleaner of broker 4 has compacted all of a partition.
+pub(super) fn mark_cleaned(drill: &Drill, topic: &str, partition: i32) {
+    let entries = format!("0\n1\n{topic} {partition} 1000\n");
+    fs::write(drill.path("broker-4/data/cleaner-offset-checkpoint"), entries).unwrap();
+}
+
 #[test]
 fn replica_without_a_middle_segment_is_copied_again() {
     let drill = Drill::healthy();
@@ -295,6 +301,7 @@ fn replica_without_a_middle_segment_is_copied_again() {
         remove_batch(&drill, &format!("broker-{broker}/data/{partition}"), 2)
     };
     // Compaction leaves such gaps.
+    mark_cleaned(&drill, "customers", 0);
     remove(4, "customers-0");
     assert_eq!(assignment(&repaired(&drill.recover(&none())), "customers", 0).1.len(), 3);
 
@@ -348,6 +355,7 @@ fn gaps_below_the_offset_of_the_log_cleaner_are_not_lost() {
 #[test]
 fn diagnosis_blames_neither_compaction_nor_tiered_storage() {
     let drill = Drill::healthy();
+    mark_cleaned(&drill, "customers", 0);
     remove_batch(&drill, "broker-4/data/customers-0", 2);
     remove_batch(&drill, "broker-4/data/orders-1", 0);
     assert_eq!(

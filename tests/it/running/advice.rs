@@ -4,7 +4,12 @@ use super::{ALL_NODES, FakeKafka, HOUR_MS, open_cluster};
 use crate::assessed::{assess_path, codes, describe, edits, ids};
 use crate::cli::{arg, command};
 use crate::recover::Drill;
+use crate::support::sweep;
+use itertools::Itertools as _;
 use kraftlens::internal::plan::{Action, Assessment};
+use kraftlens::internal::predict::outage::{
+    Component, FailedComponents, Outage, Readiness, ServingCluster,
+};
 use std::collections::BTreeSet;
 use std::fs;
 
@@ -54,7 +59,63 @@ fn running_voters_are_repaired_one_after_the_other() {
 fn last_running_replica_is_not_stopped() {
     let drill = open_cluster();
     fs::create_dir(drill.path("broker-4/data/notes")).unwrap();
-    let answer = FakeKafka::new(&[1, 2, 3, 4], HOUR_MS).assess(drill.root());
+    let answer = FakeKafka::new(&[1, 2, 3, 4], 0).assess(drill.root());
+    assert_eq!(codes(&answer), ["unexpected-directory"]);
+    assert_eq!(most_down(&answer, [4, 5, 6]), 0, "{}", describe(&answer));
+}
+
+/// Whether `whatif` allows what the steps have stopped at each point.
+fn check_steps_do_no_harm(answer: &Assessment) -> Result<(), String> {
+    let image = answer.diagnosis.audited_state.image();
+    let nodes = &answer.cluster.nodes;
+    let files: Vec<_> = nodes.iter().filter_map(|node| node.config.clone()).collect();
+    let readiness = Readiness::new(&answer.cluster, &answer.diagnosis.outcome);
+    let serving = ServingCluster::new(image, &files, readiness);
+
+    let mut stopped = BTreeSet::new();
+    for step in &answer.plan.steps {
+        match &step.action {
+            Action::Stop { nodes } => stopped.extend(ids(&answer.cluster, nodes)),
+            Action::Start { nodes } => {
+                stopped.retain(|id| !ids(&answer.cluster, nodes).contains(id));
+            }
+            Action::Recover { .. } => stopped.extend(ALL_NODES),
+            _ => continue,
+        }
+        let parts: Vec<_> = stopped.iter().copied().map(Component::Node).collect();
+        let outage = Outage::simulate(&serving, FailedComponents::resolve(image, nodes, &parts)?);
+        if !outage.affected_partitions.is_empty() || outage.quorum.has_majority == Some(false) {
+            return Err(format!("stopping {stopped:?} does harm:{}", describe(answer)));
+        }
+    }
+    Ok(())
+}
+
+/// Advice does no harm: with each node down in turn, and a fault on another.
+#[test]
+fn no_step_stops_a_node_that_the_cluster_needs() {
+    let faults = ["notes", "__cluster_metadata-0/notes.log"];
+    let pairs = ALL_NODES.into_iter().permutations(2).cartesian_product(faults);
+    for (pair, fault) in sweep::one_in(6, pairs) {
+        let [down, faulty] = pair[..] else { unreachable!() };
+        let drill = open_cluster();
+        let role = if faulty <= 3 { "controller" } else { "broker" };
+        let path = drill.path(&format!("{role}-{faulty}/data/{fault}"));
+        if fault.ends_with(".log") { fs::write(path, "") } else { fs::create_dir(path) }.unwrap();
+
+        let running: Vec<i32> = ALL_NODES.into_iter().filter(|id| *id != down).collect();
+        let answer = FakeKafka::new(&running, 0).assess(drill.root());
+        if let Err(message) = check_steps_do_no_harm(&answer) {
+            panic!("node {down} is down, node {faulty} has {fault}: {message}");
+        }
+    }
+}
+
+#[test]
+fn broker_is_not_stopped_if_writes_would_fail() {
+    let drill = open_cluster();
+    fs::create_dir(drill.path("broker-4/data/lost+found")).unwrap();
+    let answer = FakeKafka::new(&[1, 2, 3, 4, 5], 0).assess(drill.root());
     assert_eq!(codes(&answer), ["unexpected-directory"]);
     assert_eq!(most_down(&answer, [4, 5, 6]), 0, "{}", describe(&answer));
 }

@@ -60,6 +60,48 @@ fn retention_at_work_loses_no_segments() {
     check_moment("retention-at-work", "error", "missing-segments");
 }
 
+fn check_archives(command: &str, name: &str) -> Value {
+    only_cluster(&[command, arg(&project().join("tests/running").join(name))])
+}
+
+fn stop_steps(answer: &Value) -> Vec<&Value> {
+    items(&answer["plan"]["steps"]).iter().filter(|step| step["action"]["kind"] == "stop").collect()
+}
+
+/// Disks that were restored from snapshots look the same, and a start on them loses messages.
+#[test]
+fn copies_made_in_turn_must_not_be_started_but_stop_no_running_node() {
+    let answer = check_archives("audit", "copied-in-turn");
+    assert_eq!(answer["severity"], "error");
+    assert_eq!(answer["plan"]["safety"], "do-not-start");
+
+    let stops = stop_steps(&answer);
+    assert_eq!(stops[0]["onlyIf"]["kind"], "not-copies");
+    assert!(stops.iter().all(|step| !step["onlyIf"].is_null()), "{stops:?}");
+}
+
+#[test]
+fn bundle_from_before_a_restart_is_not_the_disk_of_its_node() {
+    let answer = check_archives("audit", "bundled-minutes-apart");
+    assert!(problems(&answer).is_empty(), "{:?}", problems(&answer));
+    assert!(stop_steps(&answer).is_empty());
+    assert_eq!(answer["absentVoters"], serde_json::json!([2, 3]));
+}
+
+#[test]
+fn old_backup_is_judged_by_its_own_metadata() {
+    let answer = check_archives("verify", "backups-of-a-deleted-topic");
+    assert!(problems(&answer).is_empty(), "{:?}", problems(&answer));
+}
+
+#[test]
+fn failed_disk_is_one_error_with_its_time() {
+    let answer = check_archives("audit", "failed-disk");
+    let [problem] = problems(&answer)[..] else { panic!("{:?}", problems(&answer)) };
+    assert_eq!(problem["code"], "removed-directory");
+    assert!(problem["summary"].as_str().unwrap().contains("03:22:27"), "{problem}");
+}
+
 #[test]
 fn quorum_state_names_the_leader_only_for_its_own_epoch() {
     let temp = tempfile::tempdir().unwrap();

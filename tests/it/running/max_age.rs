@@ -1,10 +1,12 @@
 //! `--max-age`: a node or a backup job that has stopped is an error.
 
 use super::{ALL_NODES, FakeKafka, HOUR_MS, LOG_END, open_cluster};
+use crate::assessed::alarms;
 use crate::cli::{arg, kraftlens, only_cluster, problems};
 use crate::recover::Drill;
 use crate::support::builder::batch_bytes;
 use crate::support::copy_dir;
+use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::record::record;
 use kraftlens::{Log, LogOptions, Timestamp};
@@ -65,6 +67,7 @@ fn running_nodes_without_new_records_get_no_all_clear() {
     let drill = open_cluster();
     for (idle_ms, is_fine) in [(5_000, true), (HOUR_MS, false)] {
         let answer = FakeKafka::new(&ALL_NODES, idle_ms).assess(drill.root());
-        assert_eq!(answer.diagnosis.no_problem_caveat().is_none(), is_fine);
+        let expected: &[_] = if is_fine { &[] } else { &[(Severity::Error, "old-last-record")] };
+        assert_eq!(alarms(&answer), expected);
     }
 }

@@ -75,7 +75,7 @@ fn check_is_read_again(begin: fn(&Drill) -> PendingWrite, code: &str) {
     for assess in [FakeKafka::assess, FakeKafka::assess_bundle] {
         let drill = open_cluster();
         let (path, bytes) = begin(&drill);
-        let kafka = FakeKafka::new(&ALL_NODES, HOUR_MS);
+        let kafka = FakeKafka::new(&ALL_NODES, 60_000);
         let lasting = assess(&kafka, drill.root());
         assert_eq!(codes(&lasting), [code], "{}", describe(&lasting));
 

@@ -7,7 +7,7 @@ use crate::diagnosis::{BackupStatus, Cause, Disproved, Situation};
 use crate::evidence::RunState;
 use crate::evidence::inventory::Presence;
 use crate::evidence::series::Receipt;
-use crate::evidence::{CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
+use crate::evidence::{Assumed, CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::{Loss, StartupEvent};
 use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition};
@@ -79,6 +79,8 @@ struct StartEntry<'a> {
     partitions: &'a [PartitionOutcome],
     /// What is lost if the worst candidates win the elections.
     loss: &'a Loss,
+    /// The harmless explanations that were chosen where files do not match.
+    assumptions: &'a [Assumed],
 }
 
 #[derive(Serialize)]
@@ -180,6 +182,7 @@ impl<'a> ClusterEntry<'a> {
                 quorum: &diagnosis.outcome.quorum,
                 partitions: &diagnosis.outcome.partitions,
                 loss: &diagnosis.outcome.loss,
+                assumptions: &diagnosis.outcome.assumptions,
             },
             plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
             not_checked: &diagnosis.not_checked,

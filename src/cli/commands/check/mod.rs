@@ -30,7 +30,7 @@ use crate::history::Gap;
 use crate::image::State;
 use crate::log::{BaseSnapshot, ServerProperties};
 use crate::model::Replica;
-use crate::plan::{Assessment, Plan, Safety, assess, assess_until_confirmed};
+use crate::plan::{Assessment, assess, assess_until_confirmed};
 use crate::recover::RecoveryPlan;
 use crate::render::formats::rows::RowFormat;
 use args::{CheckArgs, CheckFormat};
@@ -184,11 +184,7 @@ fn assess_paths_once(
     for assessment in clusters.iter_mut().filter(|assessment| {
         !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none()
     }) {
-        assessment.plan = Plan {
-            safety: Safety::Unknown,
-            steps: Vec::new(),
-            ..std::mem::take(&mut assessment.plan)
-        };
+        assessment.plan.replace_steps(Vec::new());
     }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
 }

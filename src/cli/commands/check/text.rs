@@ -4,7 +4,7 @@ use super::{CheckCommand, CheckReport};
 use crate::base::problem::ConsequenceKind;
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
-use crate::diagnosis::{Cause, Situation};
+use crate::diagnosis::{Cause, Situation, describe_assumptions};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::render::pages::info::SummaryFrame;
 use crate::render::{self, Page, Row, Tone, partition_filter_for};
@@ -94,8 +94,14 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
                 page.blank_line();
                 page.add_verbose_cause(assessment, index);
             }
+            page.paragraph(assumption_rows(assessment));
         }
     }
+}
+
+fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Row> {
+    let clauses = describe_assumptions(cluster, &diagnosis.outcome);
+    clauses.iter().map(|clause| Row::note(&format!("this answer assumes that {clause}"))).collect()
 }
 
 /// The first line of a command that found none of the problems that it looks for.
@@ -199,6 +205,9 @@ fn add_check_page(
 
     let disproved = assessment.diagnosis.disproved.iter();
     page.paragraph(disproved.map(|it| Row::note(&it.describe(&assessment.cluster))).collect());
+    if verbose {
+        page.paragraph(assumption_rows(assessment));
+    }
 
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
     if verbose || !assessment.only_cause_of_loss().is_some_and(is_shown) {
@@ -244,6 +253,7 @@ fn add_heading(
         heading = format!("{heading} {warning}");
     }
     page.line(heading, Tone::from_severity(severity));
+    page.optional_line(assessment.plan.running_cluster_note().map(str::to_owned), None);
     page.optional_line(situation, None);
 }
 

@@ -307,9 +307,22 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
         add_empty_brokers_fact(context, violations);
     }
 
+    // Stopping a combined node also stops a voter, whether or not it has replicas.
+    let voters = context.image().quorum().voter_ids();
+    let mut combined = retired.to_vec();
+    combined.retain(|id| voters.contains(&NodeId(*id)));
+    let last_step = if combined.is_empty() {
+        format!("When that has finished, stop and unregister {names}")
+    } else {
+        format!(
+            "Even then, keep {} running as long as the quorum includes {}",
+            join_with_noun("controller", &combined),
+            if combined.len() == 1 { "it" } else { "them" }
+        )
+    };
     let action = format!(
         "first start {names}, and reassign the replicas to {targets} with \
-         kafka-reassign-partitions.sh. When that has finished, stop and unregister {names}"
+         kafka-reassign-partitions.sh. {last_step}"
     );
     violations.add_fix_when("to scale down", action);
 }

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::kafka::configs::first_release_rejecting;
 
 pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Check::State(check), {
     title: "Topic configs that prevent brokers from starting",
@@ -9,7 +10,8 @@ pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Che
         "On startup, a broker reads the configs of all topics, even those it does not host, and \
          exits with \"Error starting LogManager\" if a value is invalid. Running brokers keep \
          working until their next restart. A value that was valid when it was set can break an \
-         upgrade if the new release has a higher minimum. Checked against Kafka 4.4.",
+         upgrade if the new release has a higher minimum. Values are checked against the \
+         release that the brokers run, or else Kafka 4.4.",
     advice:
         "Set a valid value or delete the config before you restart or upgrade any broker. With \
          metadata.version 3.7-IV0 or later, the controllers accept this change even when no broker \
@@ -25,6 +27,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let mut topics: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for refused in image.invalid_topic_configs() {
+        // What only a later release rejects is a matter for `preflight`.
+        if let Some(first) = first_release_rejecting(refused.key, &refused.value)
+            && context.broker_release().is_some_and(|release| release < first)
+        {
+            continue;
+        }
+
         let is_new = violations.add_lazy(|| {
             let shown = context.redact_if_secret(
                 ConfigResourceType::TOPIC,

@@ -31,7 +31,37 @@ const CHECK: Check = Check::Partitions {
         (partition.state.last_record(), detail)
     },
     consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
-    add_fixes: Some(|_, violations| {
-        violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX)
-    }),
+    add_fixes: Some(add_fixes),
 };
+
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    // Kafka: ReplicationControlManager.handleDirectoriesOffline is the only writer of a change to
+    // the directories of a registration.
+    let failed: Vec<_> = context
+        .registered_brokers()
+        .filter(|broker| broker.log_dirs_record != broker.registration)
+        .collect();
+    let Some(first) = failed.first() else {
+        return violations.add_fix_for_consequence(
+            ConsequenceKind::Offline,
+            IF_OFFLINE,
+            RESTORE_DISK_FIX,
+        );
+    };
+
+    let ids: Vec<i32> = failed.iter().map(|broker| broker.id).collect();
+    let brokers = join_with_noun("broker", &ids);
+    let summary = if failed.len() == 1 {
+        let time = context.format_at(first.log_dirs_record);
+        format!("a log directory of {brokers} failed {time}, and its replicas are offline")
+    } else {
+        format!("log directories of {brokers} have failed, and their replicas are offline")
+    };
+    violations.set_summary(summary.clone());
+    violations.set_summary_if_one(summary);
+    violations.add_fix(format!(
+        "check whether the disk is broken or full, and fix that. Then restart {brokers}, because \
+         Kafka does not use a failed directory again until then"
+    ));
+    violations.add_fix_when(IF_OFFLINE, RESTORE_DISK_FIX);
+}

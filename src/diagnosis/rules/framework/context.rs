@@ -13,6 +13,7 @@ use crate::image::{Broker, Image, Partition, State, Topic};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::features::ELR_VERSION;
+use crate::kafka::releases::Release;
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
@@ -38,6 +39,8 @@ pub struct Context<'a> {
     pub node_configs: &'a [ServerProperties],
     /// The `quorum-state` with the highest epoch among all nodes, if they were compared.
     pub newest_quorum_state: Option<&'a QuorumState>,
+    /// The other nodes whose own files show that they were shut down.
+    pub stopped_nodes: &'a [NodeId],
     /// The time that was given, or else when the last record was appended or the last broker
     /// stopped.
     pub now: Timestamp,
@@ -104,6 +107,7 @@ impl<'a> Context<'a> {
             server_properties,
             node_configs,
             newest_quorum_state: None,
+            stopped_nodes: &[],
             now,
             configs,
             min_isr: MinIsrResolver::from_configs(configs),
@@ -266,6 +270,13 @@ impl<'a> Context<'a> {
     /// The nodes that are checked in a feature update, with their supported ranges.
     pub(crate) fn cluster_features(&self) -> &ClusterFeatures {
         self.features.get_or_init(|| ClusterFeatures::from_image(self.image(), self.overrides))
+    }
+
+    /// The release that the operator gave, or else the newest that a broker runs. `None` if the
+    /// registrations do not show it.
+    pub(crate) fn broker_release(&self) -> Option<Release> {
+        let given = self.overrides.active_controller_release;
+        given.or_else(|| self.cluster_features().newest_registered_release())
     }
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::history::shutdown::NodeExit;
 use crate::model::SideFile;
 
 pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check::State(check), {
@@ -21,8 +22,9 @@ pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check
 
 /// Some failed elections are normal while a voter waits for the others to start.
 const MIN_FAILED_EPOCHS: i32 = 50;
-/// A new quorum has no log to replay, so its voters start within seconds of each other.
-const MIN_FAILED_EPOCHS_AT_FIRST_START: i32 = 15;
+/// A new quorum has no log to replay, so its voters start within seconds of each other. And a node
+/// that was not shut down may still be waiting.
+const MIN_FAILED_EPOCHS_WITHOUT_SHUTDOWN: i32 = 15;
 /// The last node to be stopped keeps trying for up to five minutes.
 const MIN_FAILED_EPOCHS_AFTER_SHUTDOWN: i32 = 300;
 
@@ -35,23 +37,27 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .fold(context.image().provenance().epoch.0.max(0), i32::max);
     let failed = file.leader_epoch.0.saturating_sub(last);
     let threshold = match last {
-        0 => MIN_FAILED_EPOCHS_AT_FIRST_START,
+        0 => MIN_FAILED_EPOCHS_WITHOUT_SHUTDOWN,
         _ if Shutdown::detect(context.log()).is_some_and(|stop| stop.is_controlled()) => {
             MIN_FAILED_EPOCHS_AFTER_SHUTDOWN
+        }
+        _ if NodeExit::detect(context.log()) == NodeExit::RunningOrKilled => {
+            MIN_FAILED_EPOCHS_WITHOUT_SHUTDOWN
         }
         _ => MIN_FAILED_EPOCHS,
     };
     if failed < threshold {
         return;
     }
+    let this_node = context.node_and_directory_id.map(|(node, _)| node);
+    let name = this_node.map_or_else(|| "this node".to_owned(), |id| format!("node {id}"));
     violations.set_summary_if_one(match last {
-        0 => format!("this node has not seen a leader in {failed} epochs since it first started"),
-        _ => format!("this node has received nothing since epoch {last}, {failed} epochs ago"),
+        0 => format!("{name} has not seen a leader in {failed} epochs since it first started"),
+        _ => format!("{name} has received nothing since epoch {last}, {failed} epochs ago"),
     });
     let detail =
         format!("epoch {} has no leader, and the log ends in epoch {last}", file.leader_epoch);
     violations.add(Id::SideFile(SideFile::QuorumState), None, detail);
-    let this_node = context.node_and_directory_id.map(|(node, _)| node);
     let voters = context.image().quorum().voter_ids();
     let others: Vec<NodeId> = voters.into_iter().filter(|id| Some(*id) != this_node).collect();
     let action = if others.is_empty() {

@@ -1,14 +1,15 @@
 use crate::diagnosis::rules::framework::*;
-use crate::history::shutdown::has_broker_files;
+use crate::history::shutdown::{has_broker_files, restarted_combined_nodes};
 
 pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::State(check), {
-    title: "A single-voter node that repeatedly fails to start",
+    title: "Nodes that repeatedly fail to start",
     summary: SummaryTemplate::WithCount("node(s) repeatedly failed to start"),
     meaning:
         "A lone voter is elected once each time it starts, so each epoch is one startup attempt. \
          In three or more consecutive attempts, either the controller never became active or the \
          broker on the same node never registered. A broker gives up after \
-         initial.broker.registration.timeout.ms (1 minute) and shuts down the process.",
+         initial.broker.registration.timeout.ms (1 minute) and shuts down the process. With \
+         several combined nodes, an attempt shows as a new registration of each controller.",
     advice: "Look for the first error in the node's server log. Restarting again will not help.",
     kafka_references: "BrokerLifecycleManager, KafkaRaftClient.initialize",
 });
@@ -55,7 +56,9 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let failed_start_elections = failed_start_elections(context);
-    let Some(first) = failed_start_elections.first() else { return };
+    let Some(first) = failed_start_elections.first() else {
+        return check_combined_nodes(context, violations);
+    };
     let last = failed_start_elections.last().unwrap_or(first);
 
     let node = last.leader;
@@ -79,4 +82,34 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             "check that the address in controller.quorum.voters points to the controller listener",
         );
     }
+}
+
+/// Reports combined nodes that keep dying before the controller has even fenced their brokers.
+fn check_combined_nodes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    /// The last start may still be in progress.
+    const MIN_STARTS: usize = 2;
+    let Some((_, ids)) = restarted_combined_nodes(context.image()) else { return };
+
+    let mut failing = Vec::new();
+    for id in ids {
+        let Some(broker) = context.image().cluster().brokers().get(&id) else { continue };
+        let Some(unfenced) = context.log().origin(broker.fenced_change_record) else { continue };
+        let mut nodes = context.activity().registrations.iter();
+        let Some(node) = nodes.find(|it| it.role == NodeRole::Controller && it.id == id) else {
+            continue;
+        };
+
+        // A process registers again if its first request times out.
+        let later = node.registrations.iter().filter(|it| it.offset > unfenced.offset);
+        let starts = later.map(|it| it.process_index).unique().count();
+        if starts >= MIN_STARTS {
+            let detail = format!("started {starts} times since its broker was last up");
+            violations.add(Id::Broker(id), broker.registration, detail);
+            failing.push(id);
+        }
+    }
+    violations.set_summary(format!(
+        "{} repeatedly exited within seconds of starting, before any broker came up",
+        join_with_noun("node", &failing)
+    ));
 }

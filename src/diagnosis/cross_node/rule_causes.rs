@@ -1,0 +1,129 @@
+//! The problems that rules find: in the state of the copy to keep, and in what only the other nodes
+//! have, such as their `server.properties` and `quorum-state`.
+
+use super::voter_addresses::check_voter_addresses;
+use crate::base::problem::{Code, Problem, Severity};
+use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
+use crate::diagnosis::{Cause, DiagnoseOptions, Scope};
+use crate::evidence::{Cluster, Node, RunState};
+
+/// `audit` is that of the copy to keep.
+pub(in crate::diagnosis) fn check_rules(
+    cluster: &Cluster,
+    audit: &Audit,
+    options: &DiagnoseOptions,
+) -> Vec<Cause> {
+    let mut causes = check_other_configs(cluster, options);
+    for problem in audit.rule_problems.iter().cloned() {
+        if rule_runner::is_node_rule(problem.code) || is_wrong_voter_list(&problem, options) {
+            causes.push(Cause::new(problem, Scope::Node, [cluster.best_node_index]));
+        } else {
+            causes.push(Cause::new(problem, Scope::State, []));
+        }
+    }
+
+    if !causes.iter().any(|cause| rule_runner::means_no_quorum_leader(cause.problem.code)) {
+        causes.extend(find_isolated_voter(cluster, options));
+    }
+    add_problems_of_other_copies(cluster, options, &mut causes);
+    let misaddressed = check_voter_addresses(cluster, &causes);
+    causes.extend(misaddressed);
+    causes
+}
+
+/// The options for the copy to keep, with what the other nodes add.
+pub(in crate::diagnosis) fn options_for_cluster(
+    cluster: &Cluster,
+    options: &DiagnoseOptions,
+) -> AuditOptions {
+    let mut audit_options = options_for_node(cluster.best_node(), options);
+    audit_options.node_configs = cluster.server_properties(&[]);
+    if audit_options.overrides.is_past_state {
+        return audit_options;
+    }
+
+    let files = cluster.nodes.iter().flat_map(|node| &node.log.side_files().quorum_state);
+    let newest = files.max_by_key(|file| (file.leader_epoch, file.leader_id));
+    audit_options.newest_quorum_state = newest.cloned();
+
+    for index in cluster.one_copy_per_node() {
+        let node = &cluster.nodes[index];
+        if index != cluster.best_node_index && node.run_state() == RunState::Stopped {
+            audit_options.stopped_nodes.extend(node.id());
+        }
+    }
+    audit_options
+}
+
+fn options_for_node(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
+    let mut audit_options = options.audit_options.clone();
+    audit_options.overrides.is_past_state |= node.log.cutoff_offset().is_some();
+    audit_options.set_server_properties(node.config.clone());
+    audit_options
+}
+
+/// Checks the `server.properties` of each node but the one with the copy to keep.
+fn check_other_configs(cluster: &Cluster, options: &DiagnoseOptions) -> Vec<Cause> {
+    let current = cluster.one_copy_per_node();
+    let mut causes = Vec::new();
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        let would_start = current.contains(&index) || node.has_foreign_config();
+        if index == cluster.best_node_index || node.config.is_none() || !would_start {
+            continue;
+        }
+
+        let audit_options = options_for_node(node, options);
+        if let Some(problem) = rule_runner::check_server_properties(node.state(), &audit_options) {
+            causes.push(Cause::new(problem, Scope::Node, [index]));
+        }
+    }
+    causes
+}
+
+/// The failed elections of a node other than the best. Only records of those epochs clear them.
+fn find_isolated_voter(cluster: &Cluster, options: &DiagnoseOptions) -> Option<Cause> {
+    let (last_epoch, _) = cluster.best_node().log_end();
+    cluster.one_copy_per_node().into_iter().find_map(|index| {
+        let node = &cluster.nodes[index];
+        let epoch = node.log.side_files().quorum_state.as_ref()?.leader_epoch;
+        if index == cluster.best_node_index || epoch <= last_epoch {
+            return None;
+        }
+        let problem =
+            rule_runner::check_failed_elections(node.state(), &options_for_node(node, options))?;
+        Some(Cause::new(problem, Scope::State, []))
+    })
+}
+
+/// Some rules about the state also read a node's own files, of which the copy to keep knows
+/// nothing.
+fn add_problems_of_other_copies(
+    cluster: &Cluster,
+    options: &DiagnoseOptions,
+    causes: &mut Vec<Cause>,
+) {
+    for index in cluster.one_copy_per_node() {
+        let node = &cluster.nodes[index];
+        if index == cluster.best_node_index || !cluster.agrees_with_best(index) {
+            continue;
+        }
+
+        let current = cluster.best_node().state();
+        let audit_options = options_for_node(node, options);
+        for mut problem in rule_runner::check_other_copy(node.state(), current, &audit_options) {
+            let mut known = causes.iter().map(|cause| &cause.problem);
+            if is_wrong_voter_list(&problem, options) {
+                causes.push(Cause::new(problem, Scope::Node, [index]));
+            } else if known.all(|it| it.code != problem.code || it.severity < problem.severity) {
+                problem.summary = format!("on {}, {}", cluster.node_name(index), problem.summary);
+                causes.push(Cause::new(problem, Scope::State, []));
+            }
+        }
+    }
+}
+
+/// Such a list is a fault of its node: it has to be corrected before a start, and fails `verify`.
+fn is_wrong_voter_list(problem: &Problem, options: &DiagnoseOptions) -> bool {
+    let is_from_file = options.audit_options.overrides.static_voters.is_none();
+    is_from_file && problem.code == Code::STATIC_VOTERS && problem.severity == Severity::Error
+}

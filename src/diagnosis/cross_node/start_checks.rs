@@ -1,0 +1,41 @@
+//! Turns what the rules found about configurations and releases into conditions of a start.
+
+use super::too_new_records::TooNewRecord;
+use crate::base::problem::{Code, Severity};
+use crate::diagnosis::rules::features::{old_metadata_version, unsupported_feature};
+use crate::diagnosis::{Cause, DiagnoseOptions};
+use crate::evidence::Cluster;
+use crate::predict::{StartChecks, StartCondition};
+
+const RELEASE_CODES: [Code; 2] =
+    [old_metadata_version::RULE.code(), unsupported_feature::RULE.code()];
+
+pub(in crate::diagnosis) fn collect(
+    cluster: &Cluster,
+    rule_causes: &[Cause],
+    too_new: Option<&TooNewRecord>,
+    options: &DiagnoseOptions,
+) -> StartChecks {
+    let is_release_checked = options.audit_options.overrides.active_controller_release.is_some();
+
+    let mut refusals = Vec::new();
+    for cause in rule_causes.iter().filter(|cause| cause.problem.severity == Severity::Error) {
+        let problem = &cause.problem;
+        if problem.code == Code::SERVER_PROPERTIES {
+            for &node in &cause.nodes {
+                refusals.push((node, StartCondition::Configuration, problem.defect.clone()));
+            }
+        } else if is_release_checked && RELEASE_CODES.contains(&problem.code) {
+            for node in cluster.node_indexes() {
+                refusals.push((node, StartCondition::Release, problem.defect.clone()));
+            }
+        }
+    }
+
+    StartChecks {
+        are_configs_checked: rule_causes.iter().all(|cause| cause.fatal_config().is_none()),
+        is_release_checked,
+        refusals,
+        release_caveats: too_new.map(|record| record.caveats(cluster)).unwrap_or_default(),
+    }
+}

@@ -1,0 +1,54 @@
+//! The configs that decide which messages Kafka itself removes from a replica.
+
+use super::PartitionKey;
+use crate::evidence::inventory::{BrokerInventory, Inventory};
+use crate::image::Image;
+use crate::model::effective_configs::{EffectiveConfigs, Setting};
+
+/// The configs of a topic on one broker, with the defaults of its `server.properties`.
+pub(super) struct TopicConfigs<'a> {
+    pub(super) image: &'a Image,
+    pub(super) broker: &'a BrokerInventory<'a>,
+    key: PartitionKey<'a>,
+}
+
+impl<'a> TopicConfigs<'a> {
+    pub(super) fn new(inventory: &'a Inventory<'a>, broker: i32, key: PartitionKey<'a>) -> Self {
+        Self { image: inventory.image, broker: &inventory.brokers[&broker], key }
+    }
+
+    pub(super) fn contains(&self, key: &str, text: &str) -> bool {
+        let value = self.effective_setting(key).and_then(|setting| setting.value);
+        value.is_some_and(|value| value.to_lowercase().contains(text))
+    }
+
+    /// The oldest messages of such a topic are always about to be deleted.
+    pub(super) fn expires_within_an_hour(&self) -> bool {
+        let millis = self.number("retention.ms");
+        self.contains("cleanup.policy", "delete")
+            && millis.is_some_and(|ms| (0..=3_600_000).contains(&ms))
+    }
+
+    /// Kafka compacts its internal topics, which is known even if their configs are lost.
+    pub(super) fn may_be_compacted(&self) -> bool {
+        ["__consumer_offsets", "__transaction_state"].contains(&self.key.topic)
+            || self.key.is_compacted
+            || self.contains("cleanup.policy", "compact")
+    }
+
+    /// `None` if the value is masked, or comes from a config provider.
+    pub(super) fn number(&self, key: &str) -> Option<i64> {
+        self.effective_setting(key)?.value?.trim().parse().ok()
+    }
+
+    /// Whether the value is certain. A `server.properties` that is not here may replace a default.
+    pub(super) fn is_known(&self, key: &str) -> bool {
+        self.broker.node.config.is_some()
+            || self.effective_setting(key).is_some_and(|setting| setting.record.is_some())
+    }
+
+    fn effective_setting(&self, key: &str) -> Option<Setting> {
+        let configs = EffectiveConfigs::new(self.image, self.broker.node.config.as_ref());
+        configs.topic_settings(self.key.topic, self.broker.id, key).into_iter().next()
+    }
+}

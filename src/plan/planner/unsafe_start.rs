@@ -1,0 +1,67 @@
+//! The first steps if a start is not safe: keep nodes down, back up, and look for more evidence.
+
+use super::Planner;
+use crate::base::problem::Code;
+use crate::evidence::NodeIndex;
+use crate::plan::{Action, Safety};
+use crate::predict::{Outcome, Verdict, verdict};
+use std::path::PathBuf;
+
+impl Planner<'_> {
+    pub(super) fn is_start_forbidden(&self) -> bool {
+        self.verdict.safety() == Safety::DoNotStart
+    }
+
+    /// Takes the verdict and the loss of an outcome as those of the plan.
+    pub(super) fn judge(&mut self, outcome: &Outcome) {
+        self.plan.loss = outcome.loss.clone();
+        self.verdict = verdict(outcome);
+
+        match self.verdict.clone() {
+            Verdict::Safe | Verdict::Unknown(_) => {}
+            Verdict::LosesMessages(brokers) => self.keep_down(brokers.into_iter().collect()),
+            Verdict::LosesMetadata | Verdict::UnfinishedRecovery => {
+                self.keep_down(self.present_nodes.clone());
+                // In a split brain, no copy can have both sides.
+                if !self.diagnosis.has_code(Code::SplitBrain) {
+                    self.ask_for_better_copy();
+                }
+            }
+        }
+    }
+
+    pub(super) fn keep_down(&mut self, nodes: Vec<NodeIndex>) {
+        self.nodes_covered_by_steps = nodes.clone();
+        self.push(Action::Stop { nodes }, None);
+        self.push(Action::Backup { paths: self.paths_at_risk() }, None);
+
+        let voters = self.cluster.absent_voters();
+        if !voters.is_empty() {
+            self.push(Action::AuditWithVoters { voters }, None);
+        }
+    }
+
+    /// The metadata of each node, or all its log directories if messages are in danger.
+    fn paths_at_risk(&self) -> Vec<PathBuf> {
+        let loss = &self.plan.loss;
+        let may_truncate = loss.messages.iter().any(|loss| !loss.at_risk.is_empty());
+        let mut paths = Vec::new();
+        for (index, node) in self.cluster.nodes.iter().enumerate() {
+            let loses_replica = loss.replicas.iter().any(|replica| replica.node == index);
+            if loses_replica || (may_truncate && node.partition_dirs().next().is_some()) {
+                let disks = node.log_dirs.iter().filter(|disk| disk.exists);
+                paths.extend(disks.map(|disk| disk.path.to_path_buf()));
+            } else if let Some(dir) = node.log.dir() {
+                paths.push(dir.to_owned());
+            }
+        }
+        paths
+    }
+
+    /// Absent voters are the first place to look, and [`Self::keep_down`] has asked for them.
+    pub(super) fn ask_for_better_copy(&mut self) {
+        if self.cluster.absent_voters().is_empty() && self.cluster.best_node().log.dir().is_some() {
+            self.push(Action::FindCopy, None);
+        }
+    }
+}
