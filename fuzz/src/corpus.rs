@@ -236,6 +236,12 @@ impl Seeds {
                 "# c\n! c\r\n a = b\nc:d\ne f\\\n   g\n\\u00e9\\=x=\\t\\n\nempty\n",
                 "controller.quorum.voters=1@a:9093,2@[::1]:9093, 3@c:1",
                 "1,2,3",
+                "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=C\n\
+                 controller.quorum.voters=1@a:9093\nlisteners=B://0.0.0.0:9092,C://[::1]:9093\n\
+                 advertised.listeners=B://a:9092\ninter.broker.listener.name=B\n\
+                 listener.security.protocol.map=B:SASL_SSL,C:SSL\nsasl.enabled.mechanisms=PLAIN\n\
+                 listener.name.b.plain.sasl.jaas.config=a.B required;\nlog.cleaner.threads=2\n\
+                 max.connections.per.ip.overrides=a:1\nlog.dirs=${a:b},/c\n",
             ]))
             .collect()
     }

@@ -580,8 +580,25 @@ pub fn schema(data: &[u8]) {
     }
 }
 
-/// The syntax of properties files, and a list of voters.
+/// The syntax of properties files, the checks of a server.properties, and a list of voters. Each
+/// mistake has a line that exists, and a file that is sound is also sound as an excerpt.
 pub fn properties(data: &[u8]) {
+    use kraftlens::internal::kafka::configs::checks::Settings;
+    use kraftlens::internal::kafka::releases::Release;
+
+    if let Ok(file) = log::ServerProperties::parse(Path::new("server.properties"), data) {
+        let line_count = data.split(|byte| b"\r\n".contains(byte)).count();
+        let complete = file.clone().into_complete();
+        for release in [Release::new(3, 5), Release::new(3, 9), Release::new(4, 4)] {
+            let mistakes = Settings::from_file(&complete).find_mistakes(release);
+            let mut lines = mistakes.iter().filter_map(|mistake| mistake.line);
+            assert!(lines.all(|line| (1..=line_count).contains(&line)), "{mistakes:?}");
+
+            let in_excerpt = Settings::from_file(&file).find_mistakes(release);
+            assert!(in_excerpt.is_empty() || !mistakes.is_empty(), "{in_excerpt:?}");
+        }
+    }
+
     let Ok(text) = std::str::from_utf8(data) else {
         return;
     };

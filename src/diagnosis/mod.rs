@@ -36,6 +36,7 @@ use crate::image::{Progress, State};
 use crate::predict::{Outcome, QuorumElection, Scenario};
 use causes::{cause, disproved, links, severity_ranking};
 pub(crate) use consequences::{describe_consequence, describe_consequences, describe_objects};
+pub(crate) use cross_node::config_files;
 use cross_node::too_new_records::TooNewRecord;
 use cross_node::{rule_causes, start_checks};
 pub(crate) use headline::count_strayed_messages;

@@ -1,12 +1,14 @@
 //! What the files could not show, so that "No problems found" claims no more than was checked.
 
 use super::DiagnoseOptions;
+use super::config_files::JAAS_FILE_NOT_CHECKED;
 use super::rule_runner::Audit;
 use crate::base::text::{Thousands, join_all, join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{Assumed, Cluster, Node, NodeIndex, Support, strip_common_prefix};
 use crate::history::Gap;
 use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::checks::Settings;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::ReadDepth;
 use crate::predict::Outcome;
@@ -73,6 +75,11 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
     let unknown = unknown_config_keys(cluster);
     if !unknown.is_empty() {
         phrases.push(format!("{} in server.properties", join_and(unknown)));
+    }
+
+    let mut configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
+    if configs.any(|file| Settings::from_file(file).needs_jaas_file()) {
+        phrases.push(JAAS_FILE_NOT_CHECKED.to_owned());
     }
 
     if Gap::after_cutoff(&cluster.best_node().log).is_some() {

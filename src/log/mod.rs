@@ -53,7 +53,9 @@ pub(crate) use kafka_recovery::truncation::Truncation;
 pub use moment::Moment;
 pub(crate) use plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 pub use salvage::trust_mode::TrustMode;
-pub(crate) use side_files::server_properties::{BUNDLED_SERVER_PROPERTIES, STATIC_VOTERS_KEY};
+pub(crate) use side_files::server_properties::{
+    BUNDLED_SERVER_PROPERTIES, MASKED_PROPERTIES_HEADER, STATIC_VOTERS_KEY,
+};
 pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use side_files::{
     EMPTY_FILE_MESSAGE, LeaderEpochs, METADATA_DIR_SIDE_FILES, QuorumState, SideFileError,

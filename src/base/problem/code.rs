@@ -270,6 +270,8 @@ codes! {
     OutdatedDisk = "outdated-disk", Warning;
     /// A time index that ends long before the messages of its segment.
     StaleTimeIndex = "stale-time-index", Error;
+    /// Expired segments that retention cannot delete, because an older one has a future timestamp.
+    StuckRetention = "stuck-retention", Warning;
     /// A replica with committed messages that a later leader has replaced.
     DivergedReplica = "diverged-replica", Error;
     /// A log directory on a file system without free space.

@@ -528,6 +528,14 @@ impl Code {
                 "Stop the broker and move the .index and .timeindex files elsewhere. Kafka \
                  rebuilds them.",
             ),
+            Self::StuckRetention => help(
+                "A producer sent a message with a timestamp in the future, usually because of a \
+                 wrong clock or unit.",
+                "Kafka deletes segments oldest first, by their largest timestamp, and stops at the \
+                 first one that has not expired. It logs no error, and the partition keeps growing.",
+                "Delete the records of that segment with kafka-delete-records.sh, or set \
+                 retention.bytes. To reject such messages, set message.timestamp.after.max.ms.",
+            ),
             Self::DivergedReplica => help(
                 "A replica that was missing messages became the leader while this broker was down.",
                 "This replica truncates its log to match the leader's as soon as its broker \

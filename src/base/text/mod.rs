@@ -29,6 +29,7 @@ pub(crate) use escape::{Escaped, escape, is_plain_ascii};
 pub use glob::GlobPattern;
 pub(crate) use java::double::JavaDouble;
 pub(crate) use java::order::{java_cmp, lexicographic_sort_key};
+pub(crate) use java::properties::parse_numbered_properties;
 pub use java::properties::parse_properties;
 pub(crate) use named::named;
 pub(crate) use quoted::Quoted;

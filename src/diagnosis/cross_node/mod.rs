@@ -1,6 +1,7 @@
 //! The problems between the nodes of a cluster. Every check runs, whatever the others find.
 
 pub(super) mod config_conflicts;
+pub(crate) mod config_files;
 pub(super) mod rule_causes;
 pub(super) mod start_checks;
 pub(super) mod too_new_records;

@@ -3,7 +3,8 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::diagnosis::{Cause, Scope};
-use crate::evidence::{Cluster, NodeIndex};
+use crate::evidence::Cluster;
+use crate::image::Image;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 
 const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
@@ -27,71 +28,77 @@ pub(in crate::diagnosis) fn check_voter_addresses(
                 && c.nodes.contains(&node)
         })
     };
-    let check = |node: NodeIndex| {
-        let file = cluster.nodes[node].config.as_ref()?;
-        if is_reported(node) {
-            return None;
-        }
+    let image = cluster.best_node().state().image();
+    let files: Vec<_> = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).collect();
 
-        let is_dynamic = cluster.best_node().state().image().quorum().voters().is_some();
-        let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() {
-            BOOTSTRAP_SERVERS
-        } else {
-            STATIC_VOTERS_KEY
-        };
-        let endpoints = controller_endpoints(cluster, file);
-        let entries: Vec<_> = file.addresses(key).collect();
-        let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
-            let is_meant = |(id, known_host, _): &&ControllerAddress| {
-                known_host == host && voter.is_none_or(|voter| voter == id.to_string())
-            };
-            let (id, _, actual) = endpoints.iter().find(is_meant)?;
-            let is_served = |(id, ..): &ControllerAddress| {
-                endpoints.iter().any(|(other, _, known_port)| other == id && *known_port == port)
-            };
-            (!endpoints.iter().filter(is_meant).any(is_served)).then(|| {
-                format!("{key} has {host}:{port}, but controller {id} listens on port {actual}")
-            })
-        });
-        let summary = wrong.next()?;
-        let (severity, kafka) = if wrong.count() + 1 == entries.len() {
-            (
-                Severity::Error,
-                "This node would never reach the quorum, and would eventually shut down.",
-            )
-        } else if is_dynamic {
-            // Any one address leads to the others.
-            return None;
-        } else {
-            (
-                Severity::Warning,
-                "This node would lose contact with the quorum whenever that controller is the \
-                 leader.",
-            )
-        };
-        let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
-        let fix =
-            Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
-        Some(Cause::new(
-            problem.severity(severity).kafka_behavior(kafka).fix(fix),
-            Scope::Node,
-            [node],
-        ))
+    let mut causes = Vec::new();
+    for node in cluster.one_copy_per_node() {
+        if !is_reported(node)
+            && let Some(file) = &cluster.nodes[node].config
+            && let Some(problem) = check_ports(image, &files, file)
+        {
+            causes.push(Cause::new(problem, Scope::Node, [node]));
+        }
+    }
+    causes
+}
+
+/// Compares `file` with `files`, which are those of all nodes.
+pub(in crate::diagnosis) fn check_ports(
+    image: &Image,
+    files: &[&ServerProperties],
+    file: &ServerProperties,
+) -> Option<Problem> {
+    let is_dynamic = image.quorum().voters().is_some() || file.get(STATIC_VOTERS_KEY).is_none();
+    let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() {
+        BOOTSTRAP_SERVERS
+    } else {
+        STATIC_VOTERS_KEY
     };
-    cluster.one_copy_per_node().into_iter().filter_map(check).collect()
+    let endpoints = controller_endpoints(image, files, file);
+    let entries: Vec<_> = file.addresses(key).collect();
+    let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
+        let is_meant = |(id, known_host, _): &&ControllerAddress| {
+            known_host == host && voter.is_none_or(|voter| voter == id.to_string())
+        };
+        let (id, _, actual) = endpoints.iter().find(is_meant)?;
+        let is_served = |(id, ..): &ControllerAddress| {
+            endpoints.iter().any(|(other, _, known_port)| other == id && *known_port == port)
+        };
+        (!endpoints.iter().filter(is_meant).any(is_served)).then(|| {
+            format!("{key} has {host}:{port}, but controller {id} listens on port {actual}")
+        })
+    });
+    let summary = wrong.next()?;
+    let (severity, kafka) = if wrong.count() + 1 == entries.len() {
+        (Severity::Error, "This node would never reach the quorum, and would eventually shut down.")
+    } else if is_dynamic {
+        // Any one address leads to the others.
+        return None;
+    } else {
+        (
+            Severity::Warning,
+            "This node would lose contact with the quorum whenever that controller is the \
+                 leader.",
+        )
+    };
+    let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
+    let fix = Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
+    Some(problem.severity(severity).kafka_behavior(kafka).fix(fix))
 }
 
 /// Where the controllers listen: by their own files, or else by their registrations. Those may be
 /// out of date if `checked_file` is the file of a controller, because the ports of all may be about
 /// to change.
 fn controller_endpoints(
-    cluster: &Cluster,
+    image: &Image,
+    files: &[&ServerProperties],
     checked_file: &ServerProperties,
 ) -> Vec<ControllerAddress> {
     let is_controller = |file: &&ServerProperties| {
         file.get("process.roles").is_some_and(|roles| roles.contains("controller"))
     };
-    let files = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).filter(is_controller);
+    let files = files.iter().copied().filter(is_controller);
     let mut endpoints: Vec<ControllerAddress> = Vec::new();
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
         let names = file.get_list("controller.listener.names").unwrap_or_default();
@@ -116,7 +123,6 @@ fn controller_endpoints(
         return endpoints;
     }
 
-    let image = cluster.best_node().state().image();
     for controller in image.cluster().controllers().values() {
         if endpoints.iter().all(|(id, ..)| *id != controller.id) {
             let registered = image.records().listener_addresses(controller.registration);

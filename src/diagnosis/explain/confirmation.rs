@@ -6,8 +6,9 @@
 use super::catalog::{KnownMessage, MessageKind};
 use super::server_log::{LoggedFailure, Subjects, partition_dir};
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Problem};
-use crate::diagnosis::rules::static_configs::config_mismatch;
+use crate::base::problem::{AffectedObject, Code, Problem};
+use crate::diagnosis::rules::static_configs::{config_mismatch, setting_of};
+use crate::diagnosis::rules::topics::no_offsets_topic;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
@@ -144,19 +145,58 @@ fn affected_names<'a>(problem: &'a Problem, kind: &str) -> Vec<&'a str> {
 
 /// One code covers many settings, so the setting has to agree too.
 fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &Subjects) -> bool {
-    let mut settings = Vec::from_iter(subjects.config.as_deref());
     if [Code::SERVER_PROPERTIES, config_mismatch::RULE.code()].contains(&problem.code) {
-        settings.extend(message.settings.iter().copied());
-    }
-    let Some(affected) = &problem.affected else { return false };
-    if settings.is_empty() || affected.count > affected.first_objects.len() as u64 {
-        return false;
+        // Such a message is about the node as a whole.
+        if message.settings.is_empty() && message.checks.is_empty() && subjects.config.is_none() {
+            return false;
+        }
+        if problem.affected.is_some() {
+            return find_named_setting(problem, message, subjects).is_none();
+        }
+        let key = problem.summary.split(' ').next().unwrap_or_default();
+        return !is_about_setting(message, subjects, key);
     }
 
+    let Some(affected) = &problem.affected else { return false };
+    // Kafka: the message about too few brokers is the same for every topic.
+    if problem.code == no_offsets_topic::RULE.code() {
+        let names = || affected.first_objects.iter().map(|object| &object.name);
+        return match &subjects.topic {
+            Some(topic) => !names().any(|name| name == topic),
+            None => message.kind == MessageKind::Refusal,
+        };
+    }
+
+    let Some(setting) = &subjects.config else { return false };
+    if affected.count > affected.first_objects.len() as u64 {
+        return false;
+    }
     let mut text = problem.summary.clone();
     for object in &affected.first_objects {
         text.push_str(&object.name);
         text.push_str(&object.description);
     }
-    !settings.iter().any(|setting| text.contains(setting))
+    !text.contains(setting)
+}
+
+/// The first of a problem's mistakes that is about a setting of the message.
+pub(crate) fn find_named_setting<'a>(
+    problem: &'a Problem,
+    message: &KnownMessage,
+    subjects: &Subjects,
+) -> Option<&'a AffectedObject> {
+    let mut objects = problem.affected.as_ref()?.first_objects.iter();
+    objects.find(|it| setting_of(it).is_some_and(|key| is_about_setting(message, subjects, key)))
+}
+
+pub(super) fn is_about_setting(message: &KnownMessage, subjects: &Subjects, key: &str) -> bool {
+    // Kafka leaves out the prefix of a listener.
+    let is_named = subjects.config.as_ref().is_some_and(|named| {
+        key == named || (key.starts_with("listener.name.") && key.ends_with(named))
+    });
+    is_named
+        || message.settings.iter().any(|setting| match setting.strip_prefix('*') {
+            Some(ending) => key.ends_with(ending),
+            None => key == *setting,
+        })
 }

@@ -1,12 +1,14 @@
 //! One description for every code, whether a rule or a reader reports it, and the way from
 //! Kafka's own messages to these codes.
 
+mod answers;
 mod catalog;
 mod confirmation;
 mod server_log;
 
+pub(crate) use answers::{CauseAnswer, LogWitness};
 pub use catalog::{KnownMessage, MessageKind, PossibleCause, known_messages};
-pub(crate) use confirmation::{find_confirming_cause, may_be_node};
+pub(crate) use confirmation::{find_confirming_cause, find_named_setting, may_be_node};
 pub use server_log::{LoggedFailure, ServerLog, Subjects, Timing};
 
 use crate::base::problem::{Code, Severity};

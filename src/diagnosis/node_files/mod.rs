@@ -9,6 +9,7 @@ pub(super) mod liveness;
 pub(super) mod metadata_files;
 mod obstacles;
 mod partitions;
+mod retention;
 
 use super::{Cause, Scope};
 use crate::base::error::Location;
@@ -84,6 +85,7 @@ fn check_node_log_dirs(
     }
     if let Some(metadata) = metadata {
         identity::check_registration(&metadata.state, node, start, &mut problems);
+        problems.push_all(retention::check_stuck_retention(node, metadata.state.image()));
     }
 
     match metadata
@@ -154,7 +156,12 @@ fn check_message_times(cluster: &Cluster, node: &Node) -> Option<Problem> {
     }
     let end = best.state().image().provenance().time;
     let (disk, dir, newest) = node.partition_dirs().find_map(|(disk, dir)| {
-        Some((disk, dir, find_later_message(dir.loaded_summary().into_iter(), end)?))
+        let summary = dir.loaded_summary()?;
+        let newest = find_later_message([summary].into_iter(), end)?;
+        // Older messages come after it, so it was not written at that time.
+        let late = summary.late_first_segment.as_ref();
+        let is_misdated = late.is_some_and(|late| late.max_timestamp >= newest.0);
+        (!is_misdated).then_some((disk, dir, newest))
     })?;
 
     // With metadata.max.idle.interval.ms=0, the log of a quiet cluster ends long before it stops.

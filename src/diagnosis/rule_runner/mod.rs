@@ -95,6 +95,12 @@ pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> 
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
+/// Runs the rule that compares the `server.properties` of several nodes.
+pub(super) fn check_config_mismatch(state: &State, options: &AuditOptions) -> Option<Problem> {
+    let context = options.new_context(state, state.image().provenance().time);
+    run_state_rule(&static_configs::config_mismatch::RULE, &context, options)?.into_problem()
+}
+
 /// Runs the rule about a node's own quorum-state, of which no other copy knows.
 pub(crate) fn check_failed_elections(state: &State, options: &AuditOptions) -> Option<Problem> {
     let context = options.new_context(state, state.image().provenance().time);

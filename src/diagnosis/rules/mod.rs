@@ -159,7 +159,9 @@ pub const RULES: &[&Rule] = &[
     &quorum::no_controller_activity::RULE,
     &topics::topic_name_collision::RULE,
     &topics::reserved_topic::RULE,
+    &topics::no_offsets_topic::RULE,
     &topics::unreplicated_offsets::RULE,
+    &voters::two_voters::RULE,
     &partitions::single_rack::RULE,
     &configs::leftover_throttle::RULE,
     &partitions::at_min_isr::RULE,
@@ -195,6 +197,18 @@ pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
     &security::dangling_acl::RULE,
     &security::missing_inter_broker_user::RULE,
     &brokers::drained_broker::RULE,
+    &topics::no_offsets_topic::RULE,
+];
+
+/// Rules that say nothing about a node whose static configs are unknown.
+pub(crate) const RULES_NEEDING_STATIC_CONFIGS: &[&Rule] = &[
+    &static_configs::config_mismatch::RULE,
+    &static_configs::invalid_static_config::RULE,
+    &static_configs::tiered_storage_mismatch::RULE,
+    &configs::refused_thread_count::RULE,
+    &security::missing_inter_broker_user::RULE,
+    &topics::no_offsets_topic::RULE,
+    &voters::static_voters::RULE,
 ];
 
 /// Returns the rule for a code, or `None` for a read problem.

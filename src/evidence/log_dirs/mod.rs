@@ -22,7 +22,7 @@ pub(crate) use dir_name::{DirName, DirSuffix, METADATA_TOPIC};
 pub(crate) use log_dir::{CLEAN_SHUTDOWN_FILE, LogDir, MetaPropertiesError};
 pub(crate) use ownership::{WrongOwner, needed_access};
 pub(crate) use partition_dir::{PartitionDir, TopicIdFile};
-pub use partition_summary::PartitionSummary;
+pub use partition_summary::{LateSegment, PartitionSummary};
 pub use segment_scan::{DamageKind, EpochRange, SegmentDamage};
 pub use wrong_epochs::WrongEpoch;
 

@@ -93,9 +93,49 @@ pub struct PartitionSummary {
     /// else that is no file. Kafka loads the log without it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ignored_segment: Option<Offset>,
+    /// Set if the oldest segment has a much later timestamp than those after it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub late_first_segment: Option<Box<LateSegment>>,
     /// How much of it was read.
     #[serde(default)]
     pub depth: ReadDepth,
+}
+
+/// An oldest segment that retention would delete long after the next one, if that came first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct LateSegment {
+    /// Its largest timestamp, in milliseconds since 1970.
+    pub max_timestamp: i64,
+    /// The base offset of the next segment.
+    pub end_offset: Offset,
+    /// The largest timestamps of the closed segments after it, up to [`Self::MAX_FOLLOWING`].
+    pub following_timestamps: Vec<i64>,
+}
+
+impl LateSegment {
+    /// How many of the following segments are looked at.
+    pub const MAX_FOLLOWING: usize = 1000;
+
+    /// Reads two entries of time indexes, and more only if it finds something. A producer with a
+    /// wrong clock may have written to several segments, so the last closed one is compared.
+    fn find(storage: &Storage, segments: &[(Offset, PathBuf)]) -> Option<Self> {
+        const MIN_LEAD_MILLIS: i64 = 60 * 60 * 1000;
+        let time = |(base, path): &(Offset, PathBuf)| {
+            let segment = Segment { path, base: *base, next_base: None };
+            last_indexed_time(storage, &segment).filter(|time| *time > 0)
+        };
+        let [first, following @ .., _active] = segments else { return None };
+
+        let last_time = time(following.last()?)?;
+        let max_timestamp = time(first)?;
+        if max_timestamp <= last_time.saturating_add(MIN_LEAD_MILLIS) {
+            return None;
+        }
+        let following_timestamps =
+            following.iter().take(Self::MAX_FOLLOWING).filter_map(time).collect();
+        Some(Self { max_timestamp, end_offset: following.first()?.0, following_timestamps })
+    }
 }
 
 impl PartitionSummary {
@@ -171,6 +211,7 @@ impl PartitionSummary {
         }
         summary.gaps.retain(|gap| !files.swap_segments.contains(&gap.start));
         summary.gaps.reverse();
+        summary.late_first_segment = LateSegment::find(storage, &files.segments).map(Box::new);
 
         let end = summary.end_after_corrupt_batch.unwrap_or(summary.end_offset);
         summary.former_start = files.indexes.first().copied().filter(|base| *base < start_offset);

@@ -3,6 +3,7 @@
 use crate::base::text::parse_properties;
 use crate::evidence::log_dirs::parse_offset_checkpoint;
 use crate::kafka::secrets::{REDACTED, mask_property};
+use crate::log::MASKED_PROPERTIES_HEADER;
 use crate::log::{file_name, is_valid_side_file};
 use itertools::Itertools as _;
 use serde_json::{Value, json};
@@ -75,8 +76,7 @@ pub(super) fn mask_server_properties<'a>(
 ) -> Vec<u8> {
     let lines =
         properties.filter_map(|(key, value)| Some(property_line(key, &mask_property(key, value)?)));
-    format!("# Masked by kraftlens: secrets and comments are left out.\n{}", lines.format(""))
-        .into_bytes()
+    format!("{MASKED_PROPERTIES_HEADER}\n{}", lines.format("")).into_bytes()
 }
 
 // Java: Properties.store.

@@ -4,17 +4,15 @@
 //! Kafka: the `ConfigDef` of `AbstractKafkaConfig` (broker), `LogConfig` (topic), `GroupConfig` and
 //! `ClientMetricsConfigs`.
 
+pub mod checks;
 mod dynamic;
-mod listeners;
 mod roles;
 mod valid_values;
 
 pub(crate) use dynamic::why_broker_ignores;
-pub(crate) use listeners::listener_error;
 pub(crate) use roles::{ConfigReader, SHARED_CONFIGS, is_compared_across_roles};
 pub(crate) use valid_values::{
-    first_release_rejecting, is_known_word, parse_java_double, static_value_error,
-    topic_value_error, value_error_since_release,
+    first_release_rejecting, is_known_word, parse_java_double, topic_value_error,
 };
 
 use super::codes::ConfigResourceType;
@@ -111,7 +109,7 @@ pub struct ConfigKey {
 const LATEST_RELEASE: &str = "4.4.0";
 
 /// The releases from which the definitions were taken.
-const SAMPLED_RELEASES: [Release; 8] = [
+pub(crate) const SAMPLED_RELEASES: [Release; 8] = [
     Release::new(3, 3),
     Release::new(3, 6),
     Release::new(3, 9),
@@ -121,6 +119,9 @@ const SAMPLED_RELEASES: [Release; 8] = [
     Release::new(4, 3),
     Release::new(4, 4),
 ];
+
+/// Later releases are treated like this one.
+pub(crate) const NEWEST_SAMPLED_RELEASE: Release = SAMPLED_RELEASES[SAMPLED_RELEASES.len() - 1];
 
 impl ConfigKey {
     /// Whether a release has this config. Releases between sampled ones are inferred from their

@@ -48,6 +48,8 @@ impl Validator {
         if key == GZIP_LEVEL_KEY {
             return Self::for_topic(key);
         }
+        // The ranges were first sampled in 3.6.
+        let release = release.map(|release| release.max(Release::new(3, 6)));
         let mut known = BROKER_VALIDATORS.get(key).into_iter().flatten();
         let found = known.rfind(|(since, _)| release.is_none_or(|release| **since <= release));
         found.map_or(Self::Anything, |(_, validator)| validator.clone())
@@ -95,17 +97,10 @@ pub(crate) fn topic_value_error(key: &str, value: &str) -> Option<String> {
     find_value_error(definition, value, &Validator::for_topic(key))
 }
 
-/// Like [`static_value_error`], if `oldest` and the newest release both refuse the value.
-pub(crate) fn value_error_since_release(key: &str, value: &str, oldest: Release) -> Option<String> {
-    let definition = exact_definition(Scope::Broker, key)?;
-    let newest = super::SAMPLED_RELEASES.into_iter().fold(oldest, Release::max);
-    static_value_error(definition, value, oldest).and(static_value_error(definition, value, newest))
-}
-
 /// Returns why a node of `release` does not start with this value in its `server.properties`, or
 /// `None` if it does. Only the type, range and allowed words are checked, and not how configs
 /// depend on each other.
-pub(crate) fn static_value_error(
+pub(super) fn static_value_error(
     definition: &ConfigKey,
     value: &str,
     release: Release,
@@ -117,17 +112,6 @@ pub(crate) fn static_value_error(
     }
     find_value_error(definition, value, &Validator::for_broker(definition.name, Some(release)))
         .or_else(|| empty_entry_error(definition, value, release))
-        .or_else(|| removed_class_error(definition, value, release))
-}
-
-// Checked with the jars of Kafka 3.9.2 and 4.0.2.
-fn removed_class_error(definition: &ConfigKey, value: &str, release: Release) -> Option<String> {
-    let is_removed = definition.name == "authorizer.class.name"
-        && value.trim() == "kafka.security.authorizer.AclAuthorizer"
-        && release >= Release::new(4, 0);
-    let reason = "Kafka 4.0 removed AclAuthorizer, and KRaft uses \
-        org.apache.kafka.metadata.authorizer.StandardAuthorizer";
-    is_removed.then(|| reason.to_owned())
 }
 
 // Kafka: ConfigDef.ValidList, which checks every list from 4.2 on (KIP-1161), and

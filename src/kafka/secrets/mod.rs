@@ -36,8 +36,9 @@ pub(crate) fn redact_log_message(text: &str) -> String {
     {
         return format!("{before}{REDACTED}");
     }
-    if !values::has_secret(text) {
-        return text.to_owned();
+    let text = server_properties::redact_quoted_values(text);
+    if !values::has_secret(&text) {
+        return text;
     }
 
     let mut beginnings = text.match_indices(' ').map(|(index, _)| &text[..=index]);

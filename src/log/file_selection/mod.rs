@@ -55,6 +55,12 @@ impl Log {
         })
     }
 
+    /// A log without any file, like that of a node that has not been formatted.
+    pub(crate) fn empty() -> Result<Self> {
+        let options = LogOptions::default();
+        LogLoader::new(&Storage::Disk, Path::new(""), None, &options).finish(None, Vec::new())
+    }
+
     /// Opens a log directory that has no metadata directory. The log is empty, or has what
     /// formatting wrote.
     pub(crate) fn open_without_metadata_dir(log_dir: &Path, options: &LogOptions) -> Result<Self> {

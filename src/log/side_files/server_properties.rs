@@ -2,8 +2,9 @@
 
 use super::MAX_FILE_SIZE;
 use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::base::text::parse_properties;
+use crate::base::text::parse_numbered_properties;
 use crate::source::{Links, Storage};
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 use std::sync::Arc;
@@ -15,12 +16,19 @@ pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 /// directory.
 pub(crate) const BUNDLED_SERVER_PROPERTIES: &str = "given-server.properties";
 
+/// The first line of a masked bundle's copy, whose lines are not those of the original.
+pub(crate) const MASKED_PROPERTIES_HEADER: &str =
+    "# Masked by kraftlens: secrets and comments are left out.";
+
 /// A `server.properties`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerProperties {
     /// Where the file is.
     pub path: Arc<Path>,
-    properties: BTreeMap<String, String>,
+    /// The line and the value of each key.
+    properties: BTreeMap<String, (usize, String)>,
+    has_original_lines: bool,
+    is_known_complete: bool,
 }
 
 impl ServerProperties {
@@ -46,16 +54,32 @@ impl ServerProperties {
     }
 
     /// Parses the content of the file at `path`.
-    pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Result<Self> {
+    ///
+    /// # Errors
+    /// When an escape is invalid.
+    pub fn parse(path: &Path, bytes: &[u8]) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
         // Java: Properties.load reads one character per byte, but comments are often UTF-8.
         let parsed = match std::str::from_utf8(bytes) {
-            Ok(text) => parse_properties(text),
-            Err(_) => parse_properties(&bytes.iter().copied().map(char::from).collect::<String>()),
+            Ok(text) => parse_numbered_properties(text),
+            Err(_) => parse_numbered_properties(
+                &bytes.iter().copied().map(char::from).collect::<String>(),
+            ),
         };
         let invalid_data =
             |message| io(std::io::Error::new(std::io::ErrorKind::InvalidData, message));
-        Ok(Self { path: path.into(), properties: parsed.map_err(invalid_data)? })
+        Ok(Self {
+            path: path.into(),
+            properties: parsed.map_err(invalid_data)?,
+            has_original_lines: !bytes.starts_with(MASKED_PROPERTIES_HEADER.as_bytes()),
+            is_known_complete: false,
+        })
+    }
+
+    /// Declares that this is no excerpt, however few settings it has.
+    #[must_use]
+    pub fn into_complete(self) -> Self {
+        Self { is_known_complete: true, ..self }
     }
 
     /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a
@@ -90,7 +114,20 @@ impl ServerProperties {
 
     /// Whether it seems to be a whole file and no excerpt, so that a missing key has its default.
     pub(crate) fn is_complete(&self) -> bool {
-        self.get("listeners").is_some() && self.get("controller.listener.names").is_some()
+        const NEEDED: [&[&str]; 6] = [
+            &["process.roles"],
+            &["node.id", "broker.id"],
+            &[STATIC_VOTERS_KEY, "controller.quorum.bootstrap.servers"],
+            &["controller.listener.names"],
+            &["listeners"],
+            &["log.dirs", "log.dir"],
+        ];
+        let has_any = |keys: &[&str]| keys.iter().any(|key| self.get(key).is_some());
+        let count = NEEDED.into_iter().filter(|keys| has_any(keys)).count();
+
+        // An excerpt tends to identify the node and its quorum, and to leave out the listeners.
+        let min_count = if self.get("listeners").is_some() { 3 } else { NEEDED.len() - 1 };
+        self.is_known_complete || count >= min_count
     }
 
     /// Whether `process.roles` has `broker`.
@@ -112,11 +149,17 @@ impl ServerProperties {
 
     /// Its keys and values, in order.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.properties.iter().map(|(key, value)| (key.as_str(), value.as_str()))
+        self.properties.iter().map(|(key, (_, value))| (key.as_str(), value.as_str()))
     }
 
     pub(crate) fn get(&self, key: &str) -> Option<&str> {
-        self.properties.get(key).map(String::as_str)
+        self.properties.get(key).map(|(_, value)| value.as_str())
+    }
+
+    /// The line that sets a key, counted from 1. `None` if it is not set, or the file is masked.
+    pub(crate) fn line(&self, key: &str) -> Option<usize> {
+        let (line, _) = self.properties.get(key)?;
+        self.has_original_lines.then_some(*line)
     }
 
     /// The entries of a comma-separated setting.
@@ -142,14 +185,16 @@ impl ServerProperties {
         self.get("node.id").or_else(|| self.get("broker.id"))?.trim().parse().ok()
     }
 
-    /// The ids in `controller.quorum.voters`; empty if it is not set.
+    /// The ids in `controller.quorum.voters`; empty if it is not set. Kafka allows repeated ones.
     ///
     /// # Errors
     /// When the value is not a valid voter list.
     pub(crate) fn static_voters(&self) -> Result<Vec<i32>> {
-        parse_voter_ids(self.get(STATIC_VOTERS_KEY).unwrap_or_default()).map_err(|_| {
+        let entries = self.get(STATIC_VOTERS_KEY).unwrap_or_default().split(',');
+        let ids: std::result::Result<Vec<_>, _> = entries.map(parse_voter_ids).collect();
+        ids.map(|ids| ids.into_iter().flatten().unique().collect()).map_err(|_| {
             // The entry is not quoted: a stray backslash may have joined a password to it.
-            let message = format!("{STATIC_VOTERS_KEY} must list each voter once, as ID@HOST:PORT");
+            let message = format!("{STATIC_VOTERS_KEY} must list each voter as ID@HOST:PORT");
             Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), &self.path)
         })
     }

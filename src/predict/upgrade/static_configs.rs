@@ -5,6 +5,7 @@ use super::node::{BlockingNode, RegisteredNode};
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
+use crate::kafka::configs::checks::{Certainty, Settings};
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
@@ -37,6 +38,8 @@ pub(crate) struct ConfigProblem {
     pub node: Option<BlockingNode>,
     /// Null if the broker reported the value in its registration.
     pub file: Option<String>,
+    /// The line in that file; null if it is unknown, or for a removed key.
+    pub line: Option<usize>,
     /// The release that it was checked against.
     pub release: Release,
     pub key: String,
@@ -57,6 +60,7 @@ impl ConfigProblem {
         Self {
             node,
             file: file.map(str::to_owned),
+            line: None,
             release,
             key: key.to_owned(),
             value: value.trim().to_owned(),
@@ -108,19 +112,7 @@ impl StaticConfigCheck {
             let node = roles.find(|node| cluster.registered_node(*node).is_some());
             let release = release_for(node.and_then(|node| cluster.registered_node(node)));
             let path = file.path.display().to_string();
-            for (key, value) in file.entries() {
-                check.check_config(node, Some(&path), release, key, value);
-            }
-            if let Some((key, reason)) = configs::listener_error(file, release) {
-                let problem = ConfigProblem::new(
-                    node,
-                    Some(&path),
-                    release,
-                    key,
-                    file.get(key).unwrap_or_default(),
-                );
-                check.refused.push(ConfigProblem { reason: Some(reason), ..problem });
-            }
+            check.check_configs(node, Some(&path), release, &Settings::from_file(file));
             check.files.push(path);
         }
         let configs = BrokerConfigs::new(image, files);
@@ -139,21 +131,10 @@ impl StaticConfigCheck {
             }
 
             let Some(reported) = configs.reported_static_configs(broker.id) else { continue };
-            for setting in reported.values() {
-                let Some(value) = &setting.value else { continue };
-                // Brokers report their defaults too, and another release brings its own.
-                if !configs::exact_definition(Scope::Broker, &setting.key)
-                    .is_some_and(|known| known.is_default(value))
-                {
-                    check.check_config(
-                        Some(BlockingNode::Broker(broker.id)),
-                        None,
-                        release,
-                        &setting.key,
-                        value,
-                    );
-                }
-            }
+            let values =
+                reported.iter().filter_map(|(key, it)| Some((&**key, it.value.as_deref()?)));
+            let node = Some(BlockingNode::Broker(broker.id));
+            check.check_configs(node, None, release, &Settings::from_report(values));
         }
 
         if !request.reveals_secrets {
@@ -164,20 +145,36 @@ impl StaticConfigCheck {
         check
     }
 
-    fn check_config(
+    fn check_configs(
         &mut self,
         node: Option<BlockingNode>,
         file: Option<&str>,
         release: Release,
-        key: &str,
-        value: &str,
+        settings: &Settings<'_>,
     ) {
-        let Some(definition) = configs::exact_definition(Scope::Broker, key) else { return };
-        let problem = || ConfigProblem::new(node, file, release, key, value);
-        if definition.is_removed_as_of(release) && !definition.is_default(value) {
-            self.removed.push(problem());
-        } else if let Some(reason) = configs::static_value_error(definition, value, release) {
-            self.refused.push(ConfigProblem { reason: Some(reason), ..problem() });
+        for (key, value) in settings.values() {
+            if let Some(definition) = configs::exact_definition(Scope::Broker, key)
+                && definition.is_removed_as_of(release)
+                && !definition.is_default(value)
+            {
+                self.removed.push(ConfigProblem::new(node, file, release, key, value));
+            }
+        }
+
+        // A doubt is the same before and after the upgrade, so it is for `audit` to report.
+        for mistake in settings.find_mistakes(release) {
+            if mistake.certainty > Certainty::Doubtful {
+                let value = settings.values().get(mistake.key.as_str()).copied();
+                let problem = ConfigProblem::new(
+                    node,
+                    file,
+                    release,
+                    &mistake.key,
+                    value.unwrap_or_default(),
+                );
+                let reason = Some(format!("{}; {}", mistake.fault, mistake.fix));
+                self.refused.push(ConfigProblem { line: mistake.line, reason, ..problem });
+            }
         }
     }
 }

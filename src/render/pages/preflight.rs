@@ -274,15 +274,21 @@ impl PreflightPageBuilder<'_> {
                 .push(problem);
         }
         let rows = by_value.into_iter().map(|((key, value, reason), problems)| {
-            let files: Vec<_> =
-                problems.iter().filter_map(|problem| problem.file.as_ref()).collect();
+            let mut files = Vec::new();
+            for problem in &problems {
+                files.extend(problem.file.as_ref().map(|file| match problem.line {
+                    Some(line) => format!("{file} (line {line})"),
+                    None => file.clone(),
+                }));
+            }
+            let setting = if value.is_empty() { key.clone() } else { format!("{key}={value}") };
             let source = if files.is_empty() {
                 "its server.properties".to_owned()
             } else {
                 join_and(&files)
             };
             let message = format!(
-                "On {}, change {key}={value} in {source}: {}",
+                "On {}, change {setting} in {source}: {}",
                 format_nodes_with_configs(&problems),
                 reason.as_deref().unwrap_or_default()
             );

@@ -77,15 +77,30 @@ impl Page {
 
     /// `error[broker-down]: broker 2 has been down since ...`
     pub(crate) fn add_cause_heading(&mut self, assessment: &Assessment, cause: &Cause) {
-        let severity = match cause.problem.severity {
+        self.add_titled_heading(&cause.problem, cause.title(&assessment.cluster));
+    }
+
+    /// Adds a problem that belongs to no cluster, with its fixes.
+    pub(crate) fn add_lone_problem(&mut self, problem: &Problem) {
+        self.add_titled_heading(problem, problem.summary.clone());
+        let mut rows = evidence_rows(&Cause::new(problem.clone(), Scope::Node, []));
+        for fix in &problem.fixes {
+            let commands = fix.command.iter().map(ToString::to_string).collect();
+            rows.extend(Row::instruction("help:", &fix.action, commands));
+        }
+        self.rows(rows);
+    }
+
+    fn add_titled_heading(&mut self, problem: &Problem, title: String) {
+        let severity = match problem.severity {
             Severity::Error => "error",
             Severity::Warning => "warning",
             Severity::Info => "note",
         };
         self.problem_heading(
-            &format!("{severity}[{}]", cause.problem.code),
-            cause.title(&assessment.cluster),
-            Tone::from_severity(cause.problem.severity),
+            &format!("{severity}[{}]", problem.code),
+            title,
+            Tone::from_severity(problem.severity),
         );
     }
 }
@@ -138,6 +153,13 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
 
 /// `--> 00000000000000000112.log, byte 2652`
 fn place_row(problem: &Problem) -> Option<Row> {
+    if problem.code == Code::SERVER_PROPERTIES
+        && let Some(affected) = &problem.affected
+        && affected.is_described_by_summary
+    {
+        return Some(Row::prose("-->", &affected.first_objects.first()?.name));
+    }
+
     let mut location = problem.location.clone();
     if problem.affected.is_some() || location == Location::default() {
         return None;
@@ -200,7 +222,9 @@ fn verbose_rows(cause: &Cause, dir: Option<&Path>) -> Vec<Row> {
     let problem = &cause.problem;
 
     let mut rows = Vec::new();
-    if problem.affected.is_none() && problem.location != Location::default() {
+    if problem.affected.is_some() {
+        rows.extend(place_row(problem));
+    } else if problem.location != Location::default() {
         rows.push(Row::prose("-->", format_relative_location(&problem.location, dir)));
     }
     rows.extend(describe_consequences(problem, 0).map(sentence_row));
@@ -259,6 +283,9 @@ fn salvageable_batch_rows(problem: &Problem, max: usize) -> Vec<Row> {
 /// The first objects that it is about, each with the record that made it so.
 fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
     let Some(affected) = &problem.affected else { return Vec::new() };
+    // Each mistake that is left out would cost another restart.
+    let max =
+        if problem.code == Code::SERVER_PROPERTIES { affected.first_objects.len() } else { max };
 
     let mut rows = Vec::new();
     if !affected.is_described_by_summary {

@@ -1,7 +1,8 @@
 //! The failures of a server log, for `explain` and `audit --server-log`.
 
+use crate::base::problem::Code;
 use crate::base::text::{Thousands, truncate_end};
-use crate::diagnosis::explain::{KnownMessage, LoggedFailure, Subjects, Timing};
+use crate::diagnosis::explain::{CauseAnswer, KnownMessage, LoggedFailure, Subjects, Timing};
 use crate::render::{Page, Row, Tone};
 
 const MAX_OTHER_FAILURES: usize = 5;
@@ -27,15 +28,22 @@ impl Page {
         self.paragraph(rows);
     }
 
-    /// What a message can mean. `unconfirmed` is said of each cause that `audit` looks for.
-    pub(crate) fn add_possible_causes(&mut self, message: &KnownMessage, unconfirmed: &str) {
+    /// What a message can mean. `answers` has one entry for each cause, or none without files.
+    pub(crate) fn add_possible_causes(&mut self, message: &KnownMessage, answers: &[CauseAnswer]) {
         let mut rows = Vec::new();
-        for cause in &message.causes {
+        for (index, cause) in message.causes.iter().enumerate() {
             let label = if rows.is_empty() { "Likely cause" } else { "Other cause" };
-            let text = match cause.code {
-                Some(code) => format!("{} ({code}{unconfirmed})", cause.text),
-                None => cause.text.clone(),
-            };
+            let answer = answers.get(index).map(|answer| match answer {
+                CauseAnswer::Shown => "shown by the files",
+                CauseAnswer::RuledOut => "ruled out",
+                CauseAnswer::NotChecked => "not checked",
+            });
+            let remarks: Vec<&str> =
+                cause.code.map(Code::as_str).into_iter().chain(answer).collect();
+            let mut text = cause.text.clone();
+            if !remarks.is_empty() {
+                text += &format!(" ({})", remarks.join(", "));
+            }
             rows.push(Row::new(label, text));
         }
         self.paragraph(rows);

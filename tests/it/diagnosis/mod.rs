@@ -9,3 +9,5 @@ mod node_files;
 pub(crate) mod rules;
 #[cfg(feature = "cli")]
 pub(crate) mod server_log;
+#[cfg(feature = "cli")]
+mod static_configs;

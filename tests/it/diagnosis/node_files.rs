@@ -287,7 +287,7 @@ fn steps_name_each_node_and_info_leaves_none_out() {
     let answer = audit(drill.root());
     let fixes = steps(&answer, "fix").into_iter().map(|step| &step["action"]);
     let nodes = fixes
-        .filter(|action| action.to_string().contains("correct the listeners"))
+        .filter(|action| action.to_string().contains("listeners"))
         .map(|action| &action["nodes"][0]);
     let ids: Vec<_> =
         nodes.map(|index| &answer["nodes"][index.as_u64().unwrap() as usize]["nodeId"]).collect();

@@ -228,7 +228,8 @@ fn noise_and_long_lines_do_not_hide_the_failure() {
     writeln!(log, "{WRAPPER}\njava.lang.IllegalStateException: new").unwrap();
 
     let failures = read(&log);
-    assert_eq!(failures[0].line, 28);
+    // The earliest error of a failed start leads, and the fatal one is next.
+    assert_eq!([failures[0].line, failures[1].line], [2, 28]);
     assert!(failures.len() < 26);
 }
 

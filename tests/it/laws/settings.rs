@@ -54,9 +54,10 @@ fn each_mistake_is_reported_with_its_setting() {
         (&["broker.heartbeat.interval.ms=20000"], conflict, "20000"),
         (&["broker.session.timeout.ms=1500"], conflict, "1500"),
         (&["log.dirs"], conflict, "log.dirs"),
-        (&["process.roles"], doubt, "process.roles"),
-        (&["node.id"], doubt, "node.id"),
-        (&["node.id", "\u{feff}node.id=1"], doubt, "byte order mark"),
+        (&["process.roles"], refusal, "process.roles"),
+        (&["node.id"], refusal, "node.id"),
+        (&["node.id=${ID}"], doubt, "variable"),
+        (&["node.id", "\u{feff}node.id=1"], refusal, "byte order mark"),
         (&["super.users=User:ANONYMOUS,User:admin"], refusal, "semicolon"),
         (&["authorizer.class.name=kafka.security.authorizer.AclAuthorizer"], refusal, "authorizer"),
     ];
@@ -82,7 +83,7 @@ fn unusual_settings_that_work_raise_no_alarm() {
         &["broker.heartbeat.interval.ms=4000", "super.users=User:CN=a,O=b;User:ANONYMOUS"],
         &["log.dirs", "log.dir=node-1/data", "\u{feff}# a=b"],
         &["node.id", "broker.id=1"],
-        &["node.id=${ID}"],
+        &["node.id=${env:ID}"],
         &["process.roles", "zookeeper.connect=zk:2181"],
     ];
     for changes in sweep::one_in(4, rows) {

@@ -9,22 +9,31 @@ use std::collections::BTreeMap;
 /// When an escape is invalid.
 // Java: Properties.load.
 pub fn parse_properties(text: &str) -> Result<BTreeMap<String, String>, String> {
+    let entries = parse_numbered_properties(text)?;
+    Ok(entries.into_iter().map(|(key, (_, value))| (key, value)).collect())
+}
+
+/// Like [`parse_properties`]. Each value comes with the line of its key, counted from 1.
+pub(crate) fn parse_numbered_properties(
+    text: &str,
+) -> Result<BTreeMap<String, (usize, String)>, String> {
     let mut entries = BTreeMap::new();
-    let mut lines = text.lines().flat_map(|line| line.split('\r'));
-    while let Some(line) = lines.next() {
+    let mut lines = (1..).zip(text.lines().flat_map(|line| line.split('\r')));
+    while let Some((number, line)) = lines.next() {
         let mut line = line.trim_start().to_owned();
         if line.is_empty() || line.starts_with(['#', '!']) {
             continue;
         }
         while line.chars().rev().take_while(|c| *c == '\\').count() & 1 == 1 {
             line.pop();
-            line.push_str(lines.next().unwrap_or_default().trim_start());
+            let (_, next) = lines.next().unwrap_or_default();
+            line.push_str(next.trim_start());
         }
         let (key, rest) = unescape_until(&line, |c| c == '=' || c == ':' || c.is_whitespace())?;
         let rest = rest.trim_start();
         let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start();
         let (value, _) = unescape_until(rest, |_| false)?;
-        entries.insert(key, value);
+        entries.insert(key, (number, value));
     }
     Ok(entries)
 }

@@ -124,11 +124,15 @@ pub(crate) struct VerifyArgs {
 ///
 /// If the cluster was shut down, its state before the shutdown is checked. -v adds the evidence for
 /// each problem, and info-level notes. `kraftlens explain CODE` describes a problem in detail.
+///
+/// If every PATH is a server.properties, the files are checked as Kafka would check them on
+/// startup, and against each other. --release defaults to the newest release.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens audit node1/ node2/ node3/
   kraftlens audit /var/lib/kafka --server-log server.log
+  kraftlens audit server.properties --release 3.9
   kraftlens audit /var/lib/kafka --only offline-partition,under-min-isr
   kraftlens audit /var/lib/kafka --baseline accepted.json -o junit")]
 pub(crate) struct AuditArgs {
@@ -162,7 +166,7 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "TIME", value_parser = parse_now, hide = true)]
     now: Option<Timestamp>,
 
-    /// Kafka release of the controllers, such as 4.4
+    /// Kafka release that the nodes run, such as 4.4
     #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
     release: Option<Release>,
 
@@ -217,6 +221,11 @@ impl AuditArgs {
         global: &GlobalArgs,
     ) -> Result<(), Failure> {
         let Some(path) = &self.write_baseline else { return Ok(()) };
+        if report.config_files.is_some() {
+            return Err(usage_error(
+                "--write-baseline needs a log directory; use --ignore instead",
+            ));
+        }
         // Never overwrite anything but a baseline: it could be the log.
         if Storage::Disk.size(path).is_some()
             && (!Storage::Disk.is_file(path) || read_baseline(path).is_err())

@@ -3,6 +3,7 @@
 use super::{CheckReport, ServerLogAnswer};
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
+use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{BackupStatus, Cause, Disproved, Situation};
 use crate::evidence::RunState;
 use crate::evidence::inventory::Presence;
@@ -30,6 +31,9 @@ struct Document<'a> {
     /// From `audit --server-log`.
     #[serde(rename = "serverLog", skip_serializing_if = "Option::is_none")]
     server_log: Option<&'a ServerLogAnswer>,
+    /// From `audit` of nothing but server.properties files.
+    #[serde(rename = "configFiles", skip_serializing_if = "Option::is_none")]
+    config_files: Option<&'a ConfigFilesAudit>,
 }
 
 #[derive(Serialize)]
@@ -253,6 +257,7 @@ pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
             unreadable,
             receipts: &report.receipts,
             server_log: report.server_log.as_ref(),
+            config_files: report.config_files.as_ref(),
         },
         out,
     )
@@ -271,14 +276,21 @@ struct ProblemRow<'a> {
 }
 
 fn rows<'a>(report: &'a CheckReport<'_>) -> impl Iterator<Item = ProblemRow<'a>> {
-    report.all_selected_causes().flat_map(|(cluster, cause)| {
+    let in_clusters = report.all_selected_causes().flat_map(|(cluster, cause)| {
         cause.problems().enumerate().map(move |(index, problem)| ProblemRow {
             cluster: cluster.id(),
             nodes: cause.nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect(),
             cause: (index > 0).then_some(cause.problem.code.as_str()),
             problem,
         })
-    })
+    });
+    let in_files = report.config_file_problems().iter();
+    in_clusters.chain(in_files.map(|problem| ProblemRow {
+        cluster: None,
+        nodes: Vec::new(),
+        cause: None,
+        problem,
+    }))
 }
 
 pub(super) fn print_rows(

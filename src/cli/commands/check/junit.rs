@@ -3,6 +3,7 @@
 use super::{CheckReport, CheckRequest};
 use crate::base::problem::{Code, Problem, Severity};
 use crate::diagnosis::rule_runner::RULES;
+use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::diagnosis::{Cause, Scope};
 use crate::render::cluster_label;
 use std::collections::BTreeSet;
@@ -11,10 +12,7 @@ use std::io::{self, Write};
 
 pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
     let CheckRequest { filter, fail_on, .. } = report.request;
-    let is_wanted = |code: &Code| {
-        (filter.only_codes.is_empty() || filter.only_codes.contains(code.as_str()))
-            && !filter.ignored_codes.contains(code.as_str())
-    };
+    let is_wanted = |code: &Code| report.request.wants_code(code.as_str());
     let has_rules = filter.scopes.is_empty() || filter.scopes.contains(&Scope::State);
     let rules = if has_rules { RULES } else { &[] };
     let rules = rules.iter().map(|rule| Code::Rule(rule.code)).filter(is_wanted);
@@ -47,6 +45,9 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
         )?;
         writeln!(out, "{cases}  </testsuite>")?;
     }
+    if report.config_files.is_some() {
+        write_config_files(report, out)?;
+    }
     if let Some(answer) = report.failed_server_log()
         && fail_on.includes(Severity::Error)
     {
@@ -56,6 +57,22 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
         writeln!(out, "  </testsuite>")?;
     }
     writeln!(out, "</testsuites>")
+}
+
+fn write_config_files(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
+    let codes = [Code::SERVER_PROPERTIES, config_mismatch::RULE.code()];
+    let mut cases = String::new();
+    let mut failures = 0;
+    for code in codes {
+        let matching: Vec<_> =
+            report.config_file_problems().iter().filter(|problem| problem.code == code).collect();
+        let failed = matching.iter().any(|it| report.request.fail_on.includes(it.severity));
+        failures += usize::from(failed);
+        write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
+    }
+    let tests = codes.len();
+    writeln!(out, r#"  <testsuite name="configuration" tests="{tests}" failures="{failures}">"#)?;
+    writeln!(out, "{cases}  </testsuite>")
 }
 
 fn write_case(code: Code, matching: &[&Problem], failed: bool, out: &mut String) -> fmt::Result {

@@ -2,6 +2,7 @@
 //! select and show.
 
 mod args;
+mod config_files;
 mod json;
 mod junit;
 pub(super) mod premises;
@@ -13,7 +14,7 @@ pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
-use crate::base::problem::Severity;
+use crate::base::problem::{Problem, Severity};
 use crate::base::text::escape;
 
 use crate::cli::args::fail_on::FailOn;
@@ -23,6 +24,7 @@ use crate::cli::exit_status::{
 };
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
+use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, Scope};
 use crate::evidence::series::{CopyReceipt, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision};
@@ -68,6 +70,8 @@ struct CheckReport<'a> {
     receipts: Vec<Receipt>,
     /// Only `audit --server-log` has this.
     server_log: Option<ServerLogAnswer>,
+    /// Set, in place of clusters, if `audit` was given nothing but `server.properties` files.
+    config_files: Option<ConfigFilesAudit>,
 }
 
 impl<'a> CheckRequest<'a> {
@@ -110,7 +114,29 @@ impl<'a> CheckRequest<'a> {
             read_errors,
             receipts,
             server_log: None,
+            config_files: None,
         })
+    }
+
+    fn assess_config_files(&self, files: &[ServerProperties]) -> Result<CheckReport<'_>, Failure> {
+        let mut audit = ConfigFilesAudit::new(files, &self.options.audit_options)?;
+        audit.problems.retain(|problem| self.wants_code(problem.code.as_str()));
+        Ok(CheckReport {
+            request: self,
+            recovery_plan: None,
+            clusters: Vec::new(),
+            cluster_id_collisions: Vec::new(),
+            read_errors: Vec::new(),
+            receipts: Vec::new(),
+            server_log: None,
+            config_files: Some(audit),
+        })
+    }
+
+    /// Whether `--only` and `--ignore` allow a code.
+    fn wants_code(&self, code: &str) -> bool {
+        let CauseFilter { only_codes, ignored_codes, .. } = &self.filter;
+        (only_codes.is_empty() || only_codes.contains(code)) && !ignored_codes.contains(code)
     }
 
     fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
@@ -266,6 +292,11 @@ impl CheckReport<'_> {
         self.server_log.as_ref().filter(|answer| answer.has_open_failure)
     }
 
+    /// The problems of `server.properties` files that were given by themselves.
+    fn config_file_problems(&self) -> &[Problem] {
+        self.config_files.as_ref().map_or(&[], |audit| &audit.problems)
+    }
+
     /// The same for all clusters.
     fn all_selected_causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
         self.clusters.iter().flat_map(|assessment| {
@@ -319,7 +350,7 @@ impl CheckReport<'_> {
             writeln!(console.err, "note: {}", escape(&answer.headline))?;
         }
         match self.request.check_args.format {
-            CheckFormat::Text if self.clusters.is_empty() => {}
+            CheckFormat::Text if self.clusters.is_empty() && self.config_files.is_none() => {}
             CheckFormat::Text => console.show(&text::page(self, global))?,
             CheckFormat::Json => json::print(self, console.out)?,
             CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console.out)?,
@@ -337,6 +368,7 @@ impl CheckReport<'_> {
             || self.receipts.iter().any(|receipt| receipt.problem.is_some());
         let has_other_error = has_bad_copy || self.failed_server_log().is_some();
         let is_negative_verdict = (has_other_error && fail_on.includes(Severity::Error))
+            || self.config_file_problems().iter().any(|problem| fail_on.includes(problem.severity))
             || self
                 .all_selected_causes()
                 .any(|(_, cause)| fail_on.includes(cause.problem.severity));
@@ -420,8 +452,18 @@ pub(crate) fn audit(
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let server_log = args.read_server_log()?;
 
-    let mut report = request.assess(global)?;
-    report.server_log = server_log.map(|log| ServerLogAnswer::new(log, &report.clusters));
+    let mut lone_files = Vec::new();
+    let mut report = match config_files::read_all(&args.check_args.paths) {
+        Some(files) => {
+            lone_files = files;
+            lone_files.extend(global.server_properties.iter().cloned());
+            request.assess_config_files(&lone_files)?
+        }
+        None => request.assess(global)?,
+    };
+    let release = request.options.audit_options.overrides.active_controller_release;
+    report.server_log =
+        server_log.map(|log| ServerLogAnswer::new(log, &report.clusters, &lone_files, release));
     let report = global.leak_if_exiting(report);
     args.save_baseline(&report, global)?;
     report.print(global, console)

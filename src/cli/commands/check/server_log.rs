@@ -1,10 +1,15 @@
 //! `audit --server-log`: whether the files explain what Kafka logged.
 
-use crate::diagnosis::Cause;
+use crate::base::problem::{Code, Problem};
+use crate::base::text::to_sentence;
 use crate::diagnosis::explain::{
-    LoggedFailure, MessageKind, ServerLog, Timing, find_confirming_cause, may_be_node,
+    CauseAnswer, LogWitness, LoggedFailure, MessageKind, ServerLog, Timing, find_confirming_cause,
+    find_named_setting, may_be_node,
 };
+use crate::diagnosis::{Cause, Scope};
 use crate::evidence::log_dirs::LogDir;
+use crate::kafka::releases::Release;
+use crate::log::ServerProperties;
 use crate::plan::Assessment;
 use crate::render::{Page, Row, Tone};
 use serde::Serialize;
@@ -18,8 +23,10 @@ pub(super) struct ServerLogAnswer {
     pub headline: String,
     /// The cause that both the first failure and the files show; null if there is none.
     pub cause: Option<Cause>,
-    /// The index of the cluster that has this cause.
+    /// The index of the cluster that has this cause; null if it takes the log to find it.
     cluster: Option<usize>,
+    /// For each of the first failure's possible causes, in their order.
+    answers: Vec<CauseAnswer>,
     /// As `explain` lists them.
     failures: Vec<LoggedFailure>,
     /// Whether the log ends with a failure, explained or not. A text that is no log counts as one.
@@ -28,13 +35,20 @@ pub(super) struct ServerLogAnswer {
 }
 
 impl ServerLogAnswer {
-    pub(super) fn new(log: ServerLog, clusters: &[Assessment]) -> Self {
+    /// `lone_files` were given without a log directory, and `release` with `--release`.
+    pub(super) fn new(
+        log: ServerLog,
+        clusters: &[Assessment],
+        lone_files: &[ServerProperties],
+        release: Option<Release>,
+    ) -> Self {
         let headline = match log.failures.first() {
             None if log.has_log_entries => "The server log has no errors and no known warnings.",
             Some(LoggedFailure { message: Some(_), .. }) => {
-                "The files do not explain the error in the server log."
+                "The cause of the error in the server log is unknown: not every possible cause \
+                 was checked."
             }
-            _ => "The files do not explain the server log: kraftlens does not know its message.",
+            _ => "The server log was not checked: kraftlens does not know its message.",
         };
         let has_open_failure = match log.failures.first() {
             Some(failure) => failure.timing != Timing::BeforeSuccessfulStart,
@@ -44,6 +58,7 @@ impl ServerLogAnswer {
             headline: headline.into(),
             cause: None,
             cluster: None,
+            answers: Vec::new(),
             failures: log.failures,
             has_open_failure,
         };
@@ -53,6 +68,8 @@ impl ServerLogAnswer {
                 break;
             }
         }
+
+        answer.examine_first_failure(clusters, lone_files, release, log.user);
 
         // That is no problem by itself: it is how a volume should be mounted for an audit.
         if let Some(disk) = answer.failures.first().and_then(|it| find_read_only_disk(it, clusters))
@@ -66,6 +83,37 @@ impl ServerLogAnswer {
         answer
     }
 
+    /// Looks for a cause that only the log and the files together show, and answers for each.
+    fn examine_first_failure(
+        &mut self,
+        clusters: &[Assessment],
+        lone_files: &[ServerProperties],
+        release: Option<Release>,
+        user: Option<(u32, u32)>,
+    ) {
+        let Some(failure) = self.failures.first() else { return };
+        let clusters = clusters.iter().map(|assessment| &assessment.cluster);
+        let Some(witness) = LogWitness::new(failure, clusters, lone_files) else { return };
+
+        if self.cause.is_none()
+            && let Some(problem) = witness
+                .find_rejected_setting(release)
+                .or_else(|| witness.find_unwritable_dir(user?))
+        {
+            self.headline = explained_headline(&to_sentence(&problem.summary));
+            self.cause = Some(Cause::new(problem, Scope::Node, []));
+        }
+
+        let shown = self.cause.iter().flat_map(Cause::problems).flat_map(codes_of);
+        self.answers = witness.answers(&shown.collect::<Vec<_>>());
+        if self.cause.is_none()
+            && !self.answers.is_empty()
+            && self.answers.iter().all(|answer| *answer == CauseAnswer::RuledOut)
+        {
+            self.headline = "The files do not explain the error in the server log.".to_owned();
+        }
+    }
+
     /// Makes a failure the first one if the files explain it.
     fn try_to_confirm(&mut self, position: usize, clusters: &[Assessment]) -> bool {
         for (index, Assessment { cluster, diagnosis, .. }) in clusters.iter().enumerate() {
@@ -74,8 +122,9 @@ impl ServerLogAnswer {
                 continue;
             };
             let cause = &diagnosis.causes[found];
-            let sentence = cause.describe(cluster, diagnosis.offline_partition_count());
-            self.headline = format!("{sentence} This explains the error in the server log.");
+            let sentence = describe_one_of_several_mistakes(cause, &self.failures[position])
+                .unwrap_or_else(|| cause.describe(cluster, diagnosis.offline_partition_count()));
+            self.headline = explained_headline(&sentence);
             self.cause = Some(cause.clone());
             self.cluster = Some(index);
             self.failures[..=position].rotate_right(1);
@@ -98,15 +147,38 @@ impl ServerLogAnswer {
         page.line(&self.headline, tone);
 
         if let Some(failure) = self.failures.first() {
-            if self.cause.is_some() {
+            if let Some(cause) = &self.cause {
                 page.add_logged_failure(failure);
+                // No cluster's page shows it.
+                if self.cluster.is_none() && !clusters.is_empty() {
+                    page.blank_line();
+                    page.add_lone_problem(&cause.problem);
+                }
             } else {
-                add_unexplained_failure(failure, clusters, page);
+                add_unexplained_failure(failure, &self.answers, clusters, page);
             }
             page.add_other_failures(&self.failures, failure);
         }
         page.blank_line();
     }
+}
+
+fn explained_headline(sentence: &str) -> String {
+    format!("{sentence} This explains the error in the server log.")
+}
+
+fn codes_of(problem: &Problem) -> impl Iterator<Item = Code> {
+    problem.consequences.iter().filter_map(|it| it.code()).chain([problem.code])
+}
+
+/// Kafka logs only the first mistake in a file.
+fn describe_one_of_several_mistakes(cause: &Cause, failure: &LoggedFailure) -> Option<String> {
+    let problem = &cause.problem;
+    if problem.code != Code::SERVER_PROPERTIES || problem.affected.as_ref()?.count < 2 {
+        return None;
+    }
+    let mistake = find_named_setting(problem, failure.message?, &failure.subjects)?;
+    Some(to_sentence(&mistake.description))
 }
 
 /// The log directory that Kafka found to be read-only, if it is so for this process too.
@@ -125,18 +197,28 @@ fn find_read_only_disk<'a>(
     })
 }
 
-fn add_unexplained_failure(failure: &LoggedFailure, clusters: &[Assessment], page: &mut Page) {
+fn add_unexplained_failure(
+    failure: &LoggedFailure,
+    answers: &[CauseAnswer],
+    clusters: &[Assessment],
+    page: &mut Page,
+) {
     if let Some(message) = failure.message {
         page.line(message.meaning, None);
     }
     page.add_logged_failure(failure);
 
     let Some(message) = failure.message else { return };
-    page.add_possible_causes(message, ", not found in these files");
+    page.add_possible_causes(message, answers);
 
     let mut nodes = clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
     let next = match failure.logged_by {
         _ if message.codes().next().is_none() => return,
+        _ if !answers.contains(&CauseAnswer::NotChecked) => {
+            "Check that these are the files that the node had at the time of the error. A start \
+             script or a container can override server.properties."
+                .to_owned()
+        }
         Some(id) if !nodes.any(|node| may_be_node(node, id)) => {
             format!("Add the log directories of node {id}, which wrote this log, and audit again.")
         }

@@ -29,6 +29,9 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
     if let Some(answer) = &report.server_log {
         answer.add_to_page(&report.clusters, &mut page);
     }
+    if let Some(audit) = &report.config_files {
+        super::config_files::add_to_page(audit, &mut page);
+    }
     super::receipt::add_headline(&report.receipts, &mut page);
     if report.clusters.len() > 1 {
         page.line(

@@ -5,6 +5,7 @@ use super::server_log::compile;
 use crate::base::problem::Code;
 use crate::diagnosis::rule_runner::all_codes;
 use crate::diagnosis::rules::find_rule;
+use crate::kafka::configs::checks::Check;
 use itertools::Itertools as _;
 use regex::Regex;
 use serde::Serialize;
@@ -48,9 +49,13 @@ pub struct KnownMessage {
     /// If there are any, one of these patterns must be somewhere in the entry or its frames.
     #[serde(skip)]
     pub contexts: Vec<String>,
-    /// A mistake in a server.properties explains it only if it is about one of these.
+    /// A mistake in a server.properties explains it only if it is about one of these keys. A
+    /// leading `*` is any text.
     #[serde(skip)]
     pub(super) settings: Vec<&'static str>,
+    /// The checks of a server.properties that find everything for which Kafka logs it.
+    #[serde(skip)]
+    pub(super) checks: Vec<Check>,
 }
 
 /// What part a message plays in a log. Those that say most about a failure come first.
@@ -168,6 +173,7 @@ impl KnownMessage {
             patterns: Vec::new(),
             contexts: Vec::new(),
             settings: Vec::new(),
+            checks: Vec::new(),
         };
 
         for line in lines {
@@ -177,6 +183,11 @@ impl KnownMessage {
                 "text" => message.patterns.push(value.to_ascii_lowercase()),
                 "with" => message.contexts.push(value.to_ascii_lowercase()),
                 "about" => message.settings.extend(value.split(' ')),
+                "check" => {
+                    for name in value.split(' ') {
+                        message.checks.push(Check::ALL.into_iter().find(|it| it.name() == name)?);
+                    }
+                }
                 "means" => message.meaning = value,
                 "code" => message.causes.push(PossibleCause::parse_problem(value)?),
                 "cause" => message.causes.push(PossibleCause { code: None, text: value.into() }),

@@ -18,6 +18,7 @@ use regex::{Regex, RegexBuilder};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read as _};
+use std::sync::LazyLock;
 
 /// The rest of a longer line is skipped.
 const MAX_LINE_BYTES: usize = 128 << 10;
@@ -32,6 +33,8 @@ pub struct ServerLog {
     pub failures: Vec<LoggedFailure>,
     /// Whether any line has a level such as INFO. If not, the text may be anything.
     pub has_log_entries: bool,
+    /// The user and group ID that Kafka runs as, if a start script printed them.
+    pub user: Option<(u32, u32)>,
 }
 
 /// A known message, or an error that is not known. Its texts are shortened and without secrets, but
@@ -80,12 +83,14 @@ impl ServerLog {
         let mut processes = BTreeMap::new();
         let mut bytes = Vec::new();
         let mut number = 0;
+        let mut user = None;
         while input.by_ref().take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut bytes)? > 0 {
             if bytes.len() == MAX_LINE_BYTES && !bytes.ends_with(b"\n") {
                 input.skip_until(b'\n')?;
             }
             number += 1;
             let line = String::from_utf8_lossy(&bytes);
+            user = find_user(&line).or(user);
             add_line(&mut processes, number, line.trim_end_matches(['\r', '\n']));
             bytes.clear();
         }
@@ -100,8 +105,15 @@ impl ServerLog {
         }
         ranked.sort_by(|(one, _), (other, _)| one.cmp(other));
         let failures = ranked.into_iter().map(|(_, failure)| failure).collect();
-        Ok(Self { failures, has_log_entries })
+        Ok(Self { failures, has_log_entries, user })
     }
+}
+
+/// The output of `id`, with which the logs of the usual container images begin.
+fn find_user(line: &str) -> Option<(u32, u32)> {
+    static ID: LazyLock<Regex> = LazyLock::new(|| compile(r"\buid=(\d+)[\w().-]* gid=(\d+)"));
+    let found = ID.captures(line)?;
+    Some((found[1].parse().ok()?, found[2].parse().ok()?))
 }
 
 fn add_line(processes: &mut BTreeMap<String, Process>, number: u64, line: &str) {

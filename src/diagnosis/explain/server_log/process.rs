@@ -99,6 +99,8 @@ pub(super) struct Process {
     launch: Launch,
     last_successful_launch: Launch,
     phase: Phase,
+    /// Whether the current launch has come up.
+    is_started: bool,
     /// Of the last entry that had one. The report of a death has no time of its own.
     last_header: String,
     failures: Vec<Tracked>,
@@ -159,6 +161,9 @@ impl Process {
             self.add_failure(entry, is_fatal);
         }
         if is_fatal {
+            if !self.is_started {
+                self.promote_earliest_error();
+            }
             self.phase = Phase::Failed;
         }
     }
@@ -193,6 +198,7 @@ impl Process {
     fn begin_launch(&mut self, entry: &Entry) {
         self.launch.time = entry.time().or(self.launch.time);
         self.launch.number += 1;
+        self.is_started = false;
         self.phase = Phase::Running;
     }
 
@@ -201,6 +207,7 @@ impl Process {
         if self.phase != Phase::Running || self.is_before_launch(entry) {
             self.begin_launch(entry);
         }
+        self.is_started = true;
         self.forget_up_to_this_launch(&RETRIED);
         self.last_successful_launch = self.last_successful_launch.max(self.launch);
     }
@@ -222,6 +229,22 @@ impl Process {
             if is_old || tracked.is_kind(&[MessageKind::Notice, MessageKind::Refusal]) {
                 tracked.failure.timing = tracked.failure.timing.max(Timing::Earlier);
             }
+        }
+    }
+
+    /// A start ends at its first error, so an unknown one ranks like a known failure. The errors
+    /// after it come from components that it left half initialized.
+    fn promote_earliest_error(&mut self) {
+        let errors = self.failures.iter_mut().filter(|tracked| {
+            tracked.launch == self.launch
+                && tracked.failure.timing == Timing::Latest
+                && tracked.strength <= Strength::UnknownError
+                && !tracked.is_kind(&[MessageKind::Waiting, MessageKind::Wrapper])
+        });
+        if let Some(earliest) = errors.min_by_key(|tracked| tracked.failure.line)
+            && earliest.failure.message.is_none()
+        {
+            earliest.strength = Strength::Known(MessageKind::Failure);
         }
     }
 

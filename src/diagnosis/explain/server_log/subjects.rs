@@ -44,6 +44,7 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
         r"[Tt]opic '([\w.-]+)'",
         r"(?:topic named|topic as|TopicRecord for) ([\w.-]*\w)",
         r"topic=([\w.-]+)",
+        r"topic creation failed for ([\w.-]+)",
         r"topics: \[([\w.-]+)",
         r"[Tt]opic ([\w.-]+) (?:currently|not present)",
         r"\{([\w.-]+)=[A-Z_]{12}",
@@ -58,7 +59,7 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
         topic: compile(&topics.join("|")),
         offset: compile(r"(?:at|from|start|for|to) offset (\d+)"),
         config: compile(
-            r#"(?:configuration|config name:|failed for) ["`']?([a-z]+\.[a-z.]*[a-z])"#,
+            r#"(?:[Cc]onfiguration|config name:|failed for) ["`']?([a-z]+\.[a-z.]*[a-z]|listeners)"#,
         ),
     }
 });

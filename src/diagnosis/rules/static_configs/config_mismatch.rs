@@ -151,6 +151,6 @@ fn report(
 }
 
 fn add_key(key: &str, detail: String, violations: &mut Violations<'_>) {
-    let path = format!("/static-configs/*/{key}");
+    let path = super::setting_path(key);
     violations.add_lazy_by_path(|| ((key.to_owned(), path), None, detail));
 }

@@ -1,6 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::value_error_since_release;
-use crate::kafka::releases::Release;
+use crate::kafka::configs::checks::{Certainty, OLDEST_CHECKED_RELEASE, Settings};
 
 pub(crate) const RULE: Rule = rule!("invalid-static-config",
     Severity::Warning, Check::State(check), {
@@ -21,15 +20,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         let Some(reported) = configs.reported_static_configs(broker.id) else { continue };
         let level = context.brokers.max_metadata_version(broker.id);
-        let release = levels::first_production_release(level).unwrap_or(Release::new(3, 3));
+        let release = levels::first_production_release(level).unwrap_or(OLDEST_CHECKED_RELEASE);
 
-        for (key, setting) in reported.iter().filter(|(_, setting)| !setting.is_masked()) {
-            if let Some(value) = &setting.value
-                && let Some(reason) = value_error_since_release(key, value, release)
-                && !configs.should_redact(setting)
+        let shown = reported.iter().filter(|(_, it)| !it.is_masked() && !configs.should_redact(it));
+        let values = shown.filter_map(|(key, setting)| Some((&**key, setting.value.as_deref()?)));
+        for mistake in Settings::from_report(values).find_mistakes_since(release) {
+            if mistake.certainty == Certainty::Certain
+                && let Some((key, setting)) = reported.get_key_value(mistake.key.as_str())
             {
+                let value = setting.value.as_deref().unwrap_or_default();
                 let id = Id::StaticConfig(broker.id, Arc::clone(key));
-                violations.add(id, broker.registration, format!("{value}: {reason}"));
+                violations.add(id, broker.registration, format!("{value}: {}", mistake.fault));
             }
         }
     }

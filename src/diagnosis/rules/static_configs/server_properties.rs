@@ -1,25 +1,24 @@
+use super::setting_path;
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
 use crate::image::BrokerList;
 use crate::image::Image;
-use crate::kafka::configs::{Scope, exact_definition, listener_error, value_error_since_release};
+use crate::kafka::configs::checks::{self, Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
-use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties, file_name};
 use crate::predict::partition_dirs::assigned_directory;
 use std::path::Path;
 
 pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check::State(check), {
-    title: "A server.properties that keeps the node out of its quorum",
+    title: "Mistakes in a node's server.properties",
     summary: SummaryTemplate::WithCount("setting(s) in server.properties {is|are} wrong"),
     meaning:
-        "With this server.properties the node does not start, or does not find or join the other \
-         voters. Nothing is lost or damaged. The file is judged as it is, without `--override` \
-         options. Types, ranges and the usual mistakes in listeners, roles and voters are found, \
-         but not all that Kafka refuses.",
-    advice:
-        "Correct the file. Do not format anything, and do not delete \
-         quorum-state.",
+        "With this server.properties the node would not start, or would not join the other voters. \
+         Nothing is lost or damaged. The file is checked as Kafka checks it, with Kafka's defaults \
+         and without `--override` options, and is compared with the metadata. This is a warning if \
+         the outcome depends on something else, such as a JAAS file, a plugin or the exact release.",
+    advice: "Correct the file. Do not format anything, and do not delete quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
 });
 
@@ -27,37 +26,86 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(file) = context.server_properties else {
         return;
     };
+
+    let mut mistakes = find_mistakes(context, file);
+    if file.node_id().is_some() && node_id_unless_zk_broker(context, file).is_none() {
+        mistakes.retain(|mistake| mistake.check != checks::Check::VoterRole);
+    }
+    let mut conflicts = compare_with_metadata(context, file);
+
+    // Where both find the same fault, the metadata shows which voters to list, and the file shows
+    // that Kafka refuses it.
+    if let Some(mut missing) = check_missing_static_voters(context, file) {
+        missing.is_refused = mistakes.iter().any(|it| it.check == checks::Check::NoQuorum);
+        mistakes.retain(|mistake| mistake.check != checks::Check::NoQuorum);
+        conflicts.push(missing);
+    }
+    if mistakes.iter().all(|mistake| mistake.check != checks::Check::VoterRole) {
+        conflicts.extend(check_missing_role(context, file));
+    }
+
+    let (certain, doubtful): (Vec<_>, Vec<_>) =
+        mistakes.into_iter().partition(|mistake| mistake.certainty == Certainty::Certain);
+    if certain.is_empty() && conflicts.is_empty() {
+        violations.set_severity(Severity::Warning);
+    }
+    let mut all: Vec<_> = certain.into_iter().map(Misconfiguration::from).collect();
+    all.append(&mut conflicts);
+    all.extend(doubtful.into_iter().map(Misconfiguration::from));
+    report(file, all, violations);
+}
+
+/// The mistakes in the file itself. Unless the release was given, the node may have been upgraded
+/// since it last registered.
+fn find_mistakes(context: &Context<'_>, file: &ServerProperties) -> Vec<Mistake> {
+    let settings = Settings::from_file(file);
+    if let Some(release) = context.overrides.active_controller_release {
+        return settings.find_mistakes(release);
+    }
+
+    let features = context.cluster_features();
+    let registered = file.node_id().and_then(|id| {
+        features.brokers.get(&id).or(features.controllers.get(&id))?.inferred_release()
+    });
+    let mut oldest =
+        oldest_release(context.image()).max(registered.unwrap_or(OLDEST_CHECKED_RELEASE));
+    if file.get("process.roles").is_none() && file.get("zookeeper.connect").is_some() {
+        // The metadata says nothing about the release of a broker in ZooKeeper mode.
+        oldest = oldest.min(Release::new(3, 9));
+    }
+
+    let mut mistakes = settings.find_mistakes_since(oldest);
+    if registered != Some(oldest) {
+        mistakes.retain(|mistake| mistake.certainty != Certainty::SomeReleases);
+    }
+    mistakes
+}
+
+/// The oldest release that a node of this cluster may run. A new one has no metadata.version yet.
+pub(crate) fn oldest_release(image: &Image) -> Release {
+    let level = image.features().metadata_version();
+    let release = level.and_then(|(level, _)| levels::first_production_release(level));
+    release.unwrap_or(OLDEST_CHECKED_RELEASE)
+}
+
+/// What Kafka accepts in a file, but cannot work with this disk or these other nodes.
+fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<Misconfiguration> {
     // These checks take the text of a value at its word, so they need to know it.
     let knows = |keys: &[&str]| !keys.iter().any(|key| is_masked_or_from_provider(file.get(key)));
-    let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
     let knows_listeners = knows(&["listeners", "advertised.listeners"]);
-    // The oldest release that the node may run. A new node has no metadata.version yet.
-    let level = context.image().features().metadata_version();
-    let oldest = level
-        .and_then(|(level, _)| levels::first_production_release(level))
-        .unwrap_or(Release::new(3, 3));
 
-    let mut all = vec![
-        check_values(file, oldest).or_else(|| check_listeners(file, oldest)),
-        check_broker_id(file),
-        check_node_id(context, file).or_else(|| check_no_meta_properties(context, file)),
-    ];
-    if knows(&["process.roles"]) {
-        all.push(
-            check_role_against_voters(context, file).or_else(|| check_missing_role(context, file)),
-        );
-    }
-    if knows_dirs {
+    let mut all =
+        vec![check_node_id(context, file).or_else(|| check_no_meta_properties(context, file))];
+    if knows(&["metadata.log.dir", "log.dirs", "log.dir"]) {
         all.push(check_metadata_dir(context, file));
         all.push(check_log_dir_count(context, file));
     }
 
-    all.push(check_missing_static_voters(context, file).or_else(|| check_required_keys(file)));
     if knows_listeners {
         all.push(check_voter_listener(context, file));
     }
     all.push(check_quorum_addresses(context, file));
-    if knows_listeners && knows(&["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY]) {
+    if knows_listeners && knows(&[BOOTSTRAP_SERVERS, STATIC_VOTERS_KEY]) {
         all.push(check_voter_hosts_in_file(context, file));
     }
 
@@ -67,65 +115,55 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if knows(&["super.users", "controller.listener.names", "listener.security.protocol.map"]) {
         all.push(check_super_users(context, file));
     }
+    all.into_iter().flatten().collect()
+}
 
-    if all.iter().all(Option::is_none) {
-        violations.set_severity(Severity::Warning);
+fn report(file: &ServerProperties, all: Vec<Misconfiguration>, violations: &mut Violations<'_>) {
+    if all.iter().any(|it| it.is_refused) {
+        violations.set_kafka_behavior("Kafka would refuse to start.");
     }
-    all.push(check_byte_order_mark(file).or_else(|| check_identity_keys(file)));
+    let name = file_name(&file.path);
+    let keys = join_and(all.iter().map(|it| &it.key).unique());
+    violations.set_summary(format!("{name} has {} mistakes, in {keys}", all.len()));
 
-    for Misconfiguration { detail, fix } in all.into_iter().flatten() {
-        violations.set_full_summary_if_one(detail.clone());
-        violations.add_file(&file.path, None, detail);
-        violations.add_fix(fix);
+    for Misconfiguration { key, detail, fix, .. } in all {
+        let place = match file.line(&key) {
+            Some(line) => format!("{name}, line {line}"),
+            None => name.to_string(),
+        };
+        let object = (place, setting_path(&key));
+        if violations.add_lazy_by_path(|| (object, None, detail.clone())) {
+            violations.set_full_summary_if_one(detail);
+            violations.add_fix(fix);
+        }
     }
 }
 
+const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
+
 struct Misconfiguration {
+    /// The setting to change.
+    key: String,
     detail: String,
     fix: String,
+    /// Whether Kafka exits on startup, as opposed to running without a quorum.
+    is_refused: bool,
 }
 
 impl Misconfiguration {
-    /// A setting with which `KafkaConfig` throws.
-    fn refuses_to_start(fault: &str, fix: impl Into<String>) -> Self {
-        Self { detail: format!("{fault}: the node refuses to start"), fix: fix.into() }
+    fn new(key: &str, detail: impl Into<String>, fix: impl Into<String>) -> Self {
+        Self { key: key.to_owned(), detail: detail.into(), fix: fix.into(), is_refused: false }
+    }
+
+    fn refused(self) -> Self {
+        Self { is_refused: true, ..self }
     }
 }
 
-/// A value that Kafka refuses. It is not quoted: a remark after it may be a secret.
-fn check_values(file: &ServerProperties, oldest: Release) -> Option<Misconfiguration> {
-    let voters = file
-        .get(STATIC_VOTERS_KEY)
-        .filter(|text| !text.trim().is_empty() && !is_masked_or_from_provider(Some(text)));
-    let invalid_voters = voters.filter(|text| {
-        file.static_voters().is_err() || text.split(',').any(|entry| !entry.contains('@'))
-    });
-    // The finest unit wins.
-    let mut retention_keys =
-        ["log.retention.ms", "log.retention.minutes", "log.retention.hours"].into_iter();
-    let retention = retention_keys.find_map(|key| Some((key, file.get(key)?.trim())));
-    let (key, reason) = file
-        .entries()
-        .find_map(|(key, value)| Some((key, value_error_since_release(key, value, oldest)?)))
-        .or_else(|| {
-            invalid_voters
-                .map(|_| (STATIC_VOTERS_KEY, "it must list each voter as ID@HOST:PORT".into()))
-        })
-        .or_else(|| {
-            Some((
-                retention.filter(|(_, value)| *value == "0")?.0,
-                "it must be -1, or 1 or more".into(),
-            ))
-        })?;
-    let hint =
-        if file.get(key)?.contains('#') { "; a comment needs a line of its own" } else { "" };
-    let fix = format!("correct {key} in server.properties: {reason}{hint}");
-    Some(Misconfiguration::refuses_to_start(&format!("the value of {key} is invalid"), fix))
-}
-
-fn check_listeners(file: &ServerProperties, oldest: Release) -> Option<Misconfiguration> {
-    let (_, fault) = listener_error(file, oldest)?;
-    Some(Misconfiguration::refuses_to_start(&fault, "correct the listeners in server.properties"))
+impl From<Mistake> for Misconfiguration {
+    fn from(Mistake { key, certainty, fault, fix, .. }: Mistake) -> Self {
+        Self { key, detail: fault, fix, is_refused: certainty == Certainty::Certain }
+    }
 }
 
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles
@@ -137,56 +175,23 @@ fn node_id_unless_zk_broker(context: &Context<'_>, file: &ServerProperties) -> O
     file.node_id().filter(|id| !is_migrating(id))
 }
 
-// Kafka: KafkaConfig.validateValues.
-fn check_broker_id(file: &ServerProperties) -> Option<Misconfiguration> {
-    let old: i32 = file.get("process.roles").and(file.get("broker.id"))?.trim().parse().ok()?;
-    (old != file.node_id()?).then(|| {
-        Misconfiguration::refuses_to_start("broker.id differs from node.id", "remove broker.id")
-    })
-}
-
 // Kafka: MetaPropertiesEnsemble.verify.
 fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let owner = context.log().side_files().meta_properties.as_ref()?.node_id?;
     let configured = file.node_id().filter(|configured| *configured != owner.0)?;
-    Some(Misconfiguration::refuses_to_start(
-        &format!("node.id is {configured} in the file, but the directory belongs to node {owner}"),
-        format!(
-            "give node {configured} its own log directories; set node.id={owner} only if this \
+    Some(
+        Misconfiguration::new(
+            "node.id",
+            format!(
+                "node.id is {configured} in the file, but the directory belongs to node {owner}"
+            ),
+            format!(
+                "give node {configured} its own log directories; set node.id={owner} only if this \
              is node {owner}"
-        ),
-    ))
-}
-
-// Kafka: KafkaConfig.validateValues.
-fn check_role_against_voters(
-    context: &Context<'_>,
-    file: &ServerProperties,
-) -> Option<Misconfiguration> {
-    let voters = file.static_voters().ok().filter(|voters| !voters.is_empty())?;
-    let node = node_id_unless_zk_broker(context, file)?;
-    let is_controller = file.get_list("process.roles")?.contains(&"controller");
-    let is_voter = voters.contains(&node);
-
-    if is_controller && !is_voter {
-        Some(Misconfiguration::refuses_to_start(
-            &format!("process.roles has controller, but {STATIC_VOTERS_KEY} lacks node {node}"),
-            format!(
-                "add node {node} to {STATIC_VOTERS_KEY} if it is a voter, otherwise remove \
-                 controller from process.roles"
             ),
-        ))
-    } else if is_voter && !is_controller {
-        Some(Misconfiguration::refuses_to_start(
-            &format!("{STATIC_VOTERS_KEY} has node {node}, but process.roles lacks controller"),
-            format!(
-                "add controller to process.roles if node {node} is a voter, otherwise remove it \
-                 from {STATIC_VOTERS_KEY}"
-            ),
-        ))
-    } else {
-        None
-    }
+        )
+        .refused(),
+    )
 }
 
 /// A static quorum gets its voters only from the config files.
@@ -202,6 +207,12 @@ fn check_missing_static_voters(
     {
         return None;
     }
+    // An excerpt may just leave the quorum out.
+    if !file.is_complete() && file.get(STATIC_VOTERS_KEY).or(file.get(BOOTSTRAP_SERVERS)).is_none()
+    {
+        return None;
+    }
+
     let address = |id: &NodeId| {
         let controller = image.cluster().controllers().get(&id.0)?;
         let (host, port) =
@@ -212,6 +223,8 @@ fn check_missing_static_voters(
         last.voters.iter().map(|id| address(id).unwrap_or_else(|| format!("{id}@HOST:PORT")));
     let line = format!("{STATIC_VOTERS_KEY}={}", voters.collect::<Vec<_>>().join(","));
     Some(Misconfiguration {
+        key: STATIC_VOTERS_KEY.to_owned(),
+        is_refused: false,
         detail: format!(
             "the quorum is static, but the file has no {STATIC_VOTERS_KEY}: the node knows no \
              voter, and none is elected"
@@ -239,8 +252,8 @@ fn check_voter_hosts_in_file(
         return None;
     }
 
-    let listed = ["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY, "advertised.listeners"]
-        .map(|key| file.get(key));
+    let listed =
+        [BOOTSTRAP_SERVERS, STATIC_VOTERS_KEY, "advertised.listeners"].map(|key| file.get(key));
     let listed: Vec<String> = listed.into_iter().flatten().map(str::to_lowercase).collect();
     let hosts =
         || voters.voters.iter().flat_map(|voter| &voter.endpoints).map(|endpoint| &endpoint.host);
@@ -252,6 +265,8 @@ fn check_voter_hosts_in_file(
         return None;
     }
     Some(Misconfiguration {
+        key: BOOTSTRAP_SERVERS.to_owned(),
+        is_refused: false,
         detail: format!(
             "the voters look for each other at the addresses in the log, and none of these is in \
              the file: {}",
@@ -272,6 +287,8 @@ fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<M
         .and_then(|(_, protocol)| protocol)
         .is_none_or(|p| p.contains("SASL"));
     (has_sasl && has_other_voters(context, file)).then(|| Misconfiguration {
+        key: "sasl.mechanism.controller.protocol".to_owned(),
+        is_refused: false,
         detail:
             "controllers log in to each other with SCRAM, which fails when none of them leads, \
              because the users are in the metadata log"
@@ -326,6 +343,8 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
         (format!("{principal} is not in super.users"), format!("add {principal} to super.users"))
     };
     Some(Misconfiguration {
+        key: "super.users".to_owned(),
+        is_refused: false,
         detail: format!(
             "{fault}, so the controllers refuse each other's votes: ACLs are loaded only once \
              there is a leader"
@@ -348,6 +367,9 @@ fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
 /// A role that the node has in the log but not in the file.
 fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let node = node_id_unless_zk_broker(context, file)?;
+    if is_masked_or_from_provider(file.get("process.roles")) {
+        return None;
+    }
     let roles = file.get_list("process.roles")?;
     let image = context.image();
     let lacks = |role| !roles.contains(&role);
@@ -359,6 +381,8 @@ fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<
         return None;
     };
     Some(Misconfiguration {
+        key: "process.roles".to_owned(),
+        is_refused: false,
         detail: format!("node {node} {why}, but process.roles lacks {role}"),
         fix: format!("add {role} to process.roles"),
     })
@@ -382,7 +406,10 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
     let configured = redact_free_text(configured);
     let actual = redact_free_text(actual);
     let fault = format!("the metadata log is in {actual}, but the file expects it in {configured}");
-    Some(Misconfiguration::refuses_to_start(&fault, format!("set metadata.log.dir={actual}")))
+    Some(
+        Misconfiguration::new("metadata.log.dir", fault, format!("set metadata.log.dir={actual}"))
+            .refused(),
+    )
 }
 
 /// The file has fewer log directories than the broker keeps replicas in.
@@ -394,6 +421,8 @@ fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option
         .collect::<BTreeSet<_>>()
         .len();
     (used > listed).then(|| Misconfiguration {
+        key: "log.dirs".to_owned(),
+        is_refused: false,
         detail: format!(
             "broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"
         ),
@@ -411,54 +440,6 @@ fn assigned_dirs(image: &Image, node: i32) -> impl Iterator<Item = Uuid> {
             image.records().is_broker_in_list(partition, BrokerList::Replicas, node)
         })
         .filter_map(move |partition| assigned_directory(&image.partition_view(partition), node))
-}
-
-/// Settings that every node needs. A file without listeners is taken to be an excerpt.
-// Kafka: KafkaConfig.validateValues.
-fn check_required_keys(file: &ServerProperties) -> Option<Misconfiguration> {
-    file.get("process.roles").and(file.get("listeners"))?;
-    let needed: [&[&str]; 2] = [
-        &["controller.listener.names"],
-        &["controller.quorum.bootstrap.servers", STATIC_VOTERS_KEY],
-    ];
-    let key =
-        needed.into_iter().find(|keys| keys.iter().all(|key| file.get(key).is_none()))?.first()?;
-    Some(Misconfiguration::refuses_to_start(
-        &format!("the file has no {key}"),
-        format!("set {key} as on the other nodes"),
-    ))
-}
-
-// Java: Properties.load takes the mark as a part of the first key. Before a comment it does no
-// harm.
-fn check_byte_order_mark(file: &ServerProperties) -> Option<Misconfiguration> {
-    let key = file.entries().find_map(|(key, _)| key.strip_prefix('\u{feff}'))?;
-    if exact_definition(Scope::Broker, key).is_none() || file.get(key).is_some() {
-        return None;
-    }
-    Some(Misconfiguration {
-        detail: format!("Kafka ignores {key}, because a byte order mark precedes it"),
-        fix: "save server.properties without a byte order mark".to_owned(),
-    })
-}
-
-/// What a file for KRaft lacks if it is otherwise complete. Start scripts often supply these.
-// Checked with Kafka 4.4.0: "Missing required configuration".
-fn check_identity_keys(file: &ServerProperties) -> Option<Misconfiguration> {
-    if !file.is_complete() || file.get("zookeeper.connect").is_some() {
-        return None;
-    }
-    let key = if file.get("process.roles").is_none() {
-        "process.roles"
-    } else if file.get("node.id").or(file.get("broker.id")).is_none() {
-        "node.id"
-    } else {
-        return None;
-    };
-    Some(Misconfiguration {
-        detail: format!("the file has no {key}: the node starts only if --override supplies it"),
-        fix: format!("set {key} in server.properties, unless the start script does"),
-    })
 }
 
 /// The node does not listen where the other voters of a dynamic quorum look for it.
@@ -484,6 +465,8 @@ fn check_voter_listener(
 
     let first = endpoints.first()?;
     Some(Misconfiguration {
+        key: "listeners".to_owned(),
+        is_refused: false,
         detail: format!(
             "the other voters expect node {node} at {}://{}:{}, but the file has no such listener",
             first.name, first.host, first.port
@@ -513,11 +496,13 @@ fn check_quorum_addresses(
                 .map(|(host, port)| (format!("{host}:{port}"), role, id)),
         );
     }
-    [STATIC_VOTERS_KEY, "controller.quorum.bootstrap.servers"].into_iter().find_map(|key| {
+    [STATIC_VOTERS_KEY, BOOTSTRAP_SERVERS].into_iter().find_map(|key| {
         file.get_list(key)?.into_iter().find_map(|entry| {
             let (wanted, address) = entry
                 .split_once('@')
                 .map_or((None, entry), |(id, address)| (id.parse().ok(), address));
+            // Before 4.0, Kafka accepts an ID before a bootstrap server, and ignores it.
+            let wanted = if key == STATIC_VOTERS_KEY { wanted } else { None };
             let mut at_address = owners.iter().filter(|(known, ..)| known == address);
             let is_right = at_address.clone().any(|(_, role, id)| {
                 *role == "controller" && wanted.is_none_or(|wanted: i32| wanted == *id)
@@ -528,6 +513,8 @@ fn check_quorum_addresses(
 
             let (_, role, id) = at_address.next()?;
             Some(Misconfiguration {
+                key: key.to_owned(),
+                is_refused: false,
                 detail: format!("{key} has {entry}, but {role} {id} is registered at that address"),
                 fix: format!("correct the address in {key}"),
             })
@@ -550,10 +537,9 @@ fn check_no_meta_properties(
     let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
     (is_here && !is_reported && !log.storage().is_file(&log_dir.join("meta.properties"))).then(
         || Misconfiguration {
-            detail: format!(
-                "{} has no meta.properties: the node refuses to start",
-                log_dir.display()
-            ),
+            key: "log.dirs".to_owned(),
+            is_refused: true,
+            detail: format!("{} has no meta.properties", log_dir.display()),
             fix:
                 "recreate it with version=1 and the node's old node.id, cluster.id and directory.id"
                     .to_owned(),

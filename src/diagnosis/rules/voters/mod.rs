@@ -5,5 +5,6 @@ pub(crate) mod removed_controller;
 pub(crate) mod replaced_voter_directory;
 pub(crate) mod replaced_voters;
 pub(crate) mod static_voters;
+pub(crate) mod two_voters;
 pub(crate) mod unregistered_voter;
 pub(crate) mod voter_kraft_version;

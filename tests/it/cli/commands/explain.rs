@@ -96,7 +96,12 @@ fn sound_files_give_no_all_clear_beside_an_error() {
             let ran = run_with_stdin(&[&audit[..], &["-o", format]].concat(), log.as_bytes());
             let all = ran.out + &ran.err;
             assert_eq!(ran.status, 1, "{all}");
-            assert!(all.contains("do not explain") && !all.contains("No problem"), "{all}");
+            assert!(
+                all.contains("server log")
+                    && all.contains("checked")
+                    && !all.contains("No problem"),
+                "{all}"
+            );
         }
     }
     assert_eq!(run_with_stdin(&audit, recording("healthy").as_bytes()).status, 0);

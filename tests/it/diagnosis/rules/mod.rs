@@ -186,6 +186,8 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "skipped-migration",
     "reserved-topic",
     "unreplicated-offsets",
+    "no-offsets-topic",
+    "two-voters",
     "stuck-shutdown",
     "replaced-voter-directory",
     "removed-controller",

@@ -1,0 +1,109 @@
+//! Checks `server.properties` files by themselves, before any node has a log directory.
+
+use super::voter_addresses::check_ports;
+use crate::base::error::{Location, Result};
+use crate::base::problem::{Fix, Problem, Severity};
+use crate::base::sort::sort_by_key;
+use crate::base::text::join_and;
+use crate::diagnosis::rule_runner::{AuditOptions, check_config_mismatch, check_server_properties};
+use crate::diagnosis::rules::static_configs::config_mismatch;
+use crate::image::State;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::NEWEST_SAMPLED_RELEASE;
+use crate::kafka::configs::checks::Settings;
+use crate::kafka::releases::Release;
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
+use crate::log::{Log, ServerProperties};
+use itertools::Itertools as _;
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+/// For a node that uses SASL, and has no login in its `server.properties`.
+pub(in crate::diagnosis) const JAAS_FILE_NOT_CHECKED: &str = "the JAAS file";
+
+/// The result of checking server.properties files without any log directory.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct ConfigFilesAudit {
+    /// The release that they were checked for.
+    pub release: Release,
+    /// At most one for each file, and those between the files. Errors come first.
+    pub problems: Vec<Problem>,
+    /// What the files could not show.
+    #[serde(rename = "notSeen")]
+    pub not_checked: Vec<String>,
+}
+
+impl ConfigFilesAudit {
+    /// Checks each file, and all against each other. Without a release, it is for the newest.
+    pub(crate) fn new(files: &[ServerProperties], options: &AuditOptions) -> Result<Self> {
+        let mut options = options.clone();
+        let release =
+            *options.overrides.active_controller_release.get_or_insert(NEWEST_SAMPLED_RELEASE);
+        options.node_configs = files.to_vec();
+        let state = State::read(Arc::new(Log::empty()?));
+        let all: Vec<_> = files.iter().collect();
+
+        let mut problems = Vec::new();
+        for file in files {
+            options.server_properties = Some(file.clone());
+            let found = check_server_properties(&state, &options);
+            if let Some(mut problem) = found.or_else(|| check_ports(state.image(), &all, file)) {
+                name_file(&mut problem, file);
+                problems.push(problem);
+            }
+        }
+
+        options.server_properties = None;
+        if let Some(problem) = check_distinct_ids(files) {
+            problems.push(problem);
+        } else {
+            problems.extend(check_config_mismatch(&state, &options));
+        }
+        sort_by_key(&mut problems, |problem| Reverse(problem.severity));
+        Ok(Self { release, problems, not_checked: find_not_checked(files) })
+    }
+}
+
+/// No node stands for the file, and several files may have the same name.
+fn name_file(problem: &mut Problem, file: &ServerProperties) {
+    problem.location = Location::file(&*file.path);
+    let Some(affected) = &mut problem.affected else { return };
+    let name = crate::log::file_name(&file.path);
+    for object in &mut affected.first_objects {
+        object.name = object.name.replacen(&*name, &file.path.to_string_lossy(), 1);
+    }
+}
+
+/// A warning, since the files may be for different clusters.
+fn check_distinct_ids(files: &[ServerProperties]) -> Option<Problem> {
+    let id = files.iter().filter_map(ServerProperties::node_id).duplicates().next()?;
+    let sharing = files.iter().filter(|file| file.node_id() == Some(id));
+    let paths = join_and(sharing.map(|file| file.path.display()));
+
+    let summary = format!("node.id is {id} in {paths}");
+    let fix = Fix::new("give each node its own node.id, and check one cluster at a time");
+    let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
+    Some(problem.severity(Severity::Warning).fix(fix))
+}
+
+fn find_not_checked(files: &[ServerProperties]) -> Vec<String> {
+    let mut phrases = vec!["log directories, host names, key stores and plugins".to_owned()];
+    if files.iter().any(|file| Settings::from_file(file).needs_jaas_file()) {
+        phrases.push(JAAS_FILE_NOT_CHECKED.to_owned());
+    }
+    let hidden: Vec<_> = files.iter().flat_map(hidden_keys).unique().collect();
+    if !hidden.is_empty() {
+        phrases.push(join_and(hidden));
+    }
+    phrases
+}
+
+/// The keys whose values are masked or come from a provider, except secrets.
+pub(in crate::diagnosis) fn hidden_keys(file: &ServerProperties) -> impl Iterator<Item = &str> {
+    let hidden = file.entries().filter(|(_, value)| is_masked_or_from_provider(Some(value)));
+    hidden
+        .map(|(key, _)| key)
+        .filter(|key| !is_secret_config(ConfigResourceType::BROKER, key, "text"))
+}

@@ -1,0 +1,183 @@
+//! What the files say about a logged failure that no problem of the diagnosis explains.
+//!
+//! The log is evidence too: it shows which user Kafka runs as, and that its release rejects a
+//! setting. And a cause that was not found is ruled out only if a check has looked for it.
+
+use super::catalog::{KnownMessage, MessageKind};
+use super::confirmation::{is_about_setting, may_be_node};
+use super::server_log::LoggedFailure;
+use crate::base::error::Location;
+use crate::base::problem::{Code, Command, Fix, Problem};
+use crate::diagnosis::config_files::hidden_keys;
+use crate::diagnosis::rules::static_configs::server_properties::oldest_release;
+use crate::diagnosis::rules::{RULES_NEEDING_STATIC_CONFIGS, find_rule};
+use crate::evidence::log_dirs::{METADATA_TOPIC, WrongOwner};
+use crate::evidence::{Cluster, Node};
+use crate::kafka::configs::checks::{Certainty, OLDEST_CHECKED_RELEASE, Settings};
+use crate::kafka::configs::{SAMPLED_RELEASES, Scope, Type, exact_definition};
+use crate::kafka::releases::Release;
+use crate::log::{ServerProperties, file_name};
+use crate::source::FilePermissions;
+use serde::Serialize;
+use std::path::Path;
+
+/// What the files say about one possible cause of a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum CauseAnswer {
+    /// The files show it.
+    Shown,
+    /// A check looked for it, and it is not there.
+    RuledOut,
+    /// There is no check for it, or the files that the check needs were not given.
+    NotChecked,
+}
+
+/// A logged failure, and the files that may be those of the node that logged it.
+pub(crate) struct LogWitness<'a> {
+    failure: &'a LoggedFailure,
+    message: &'static KnownMessage,
+    nodes: Vec<(&'a Cluster, &'a Node)>,
+    /// Each with the oldest release that may have read it.
+    files: Vec<(&'a ServerProperties, Release)>,
+}
+
+impl<'a> LogWitness<'a> {
+    /// `lone_files` were given without a log directory. `None` for an unknown message.
+    pub(crate) fn new(
+        failure: &'a LoggedFailure,
+        clusters: impl Iterator<Item = &'a Cluster>,
+        lone_files: &'a [ServerProperties],
+    ) -> Option<Self> {
+        let mut nodes = Vec::new();
+        let mut files = Vec::new();
+        for cluster in clusters {
+            for node in &cluster.nodes {
+                if failure.logged_by.is_none_or(|id| may_be_node(node, id)) {
+                    nodes.push((cluster, &**node));
+                    let oldest = oldest_release(cluster.best_node().state().image());
+                    files.extend(node.config.as_ref().map(|file| (file, oldest)));
+                }
+            }
+        }
+        for file in lone_files {
+            if failure.logged_by.zip(file.node_id()).is_none_or(|(logger, id)| logger.0 == id) {
+                files.push((file, OLDEST_CHECKED_RELEASE));
+            }
+        }
+        Some(Self { failure, message: failure.message?, nodes, files })
+    }
+
+    /// A mistake for which `release` logs this message. Without a release, any that the node may
+    /// have been upgraded to counts.
+    pub(crate) fn find_rejected_setting(&self, release: Option<Release>) -> Option<Problem> {
+        for &(file, oldest) in &self.files {
+            let releases = match release {
+                Some(release) => vec![release],
+                None => SAMPLED_RELEASES.into_iter().map(|it| it.max(oldest)).rev().collect(),
+            };
+            let settings = Settings::from_file(file);
+            let mut mistakes = releases.into_iter().flat_map(|it| settings.find_mistakes(it));
+            let found = mistakes.find(|mistake| {
+                mistake.certainty > Certainty::Doubtful
+                    && self.message.checks.contains(&mistake.check)
+                    && is_about_setting(self.message, &self.failure.subjects, &mistake.key)
+            });
+
+            if let Some(mistake) = found {
+                let location = Location::file(&*file.path);
+                let problem = Problem::new(Code::SERVER_PROPERTIES, location, mistake.fault);
+                return Some(problem.fix(Fix::new(mistake.fix)));
+            }
+        }
+        None
+    }
+
+    /// A log directory that the message names, and that Kafka's user may not write to. The owner of
+    /// an empty directory is no problem by itself, because nothing in it shows who that user is.
+    pub(crate) fn find_unwritable_dir(&self, (uid, gid): (u32, u32)) -> Option<Problem> {
+        if uid == 0 || !self.message.codes().any(|code| code == Code::WrongOwner) {
+            return None;
+        }
+        let logged = Path::new(self.failure.subjects.path.as_ref()?);
+        let user = FilePermissions { uid, gid, mode: 0 };
+
+        let mut dirs = self.nodes.iter().flat_map(|(_, node)| &node.log_dirs);
+        dirs.find_map(|dir| {
+            // The directory may be a copy, or mounted elsewhere.
+            let name = file_name(&dir.path);
+            let logged_dir = logged.ancestors().take(2).find(|path| path.ends_with(&*name))?;
+            let owner = WrongOwner::check(&dir.storage, &dir.path, user)?;
+
+            let summary = format!(
+                "user {} owns {name} with mode {:04o}, but Kafka runs as user {uid}",
+                owner.uid, owner.mode
+            );
+            let argv = ["chown", "-R", &uid.to_string(), &logged_dir.to_string_lossy()];
+            let fix = Fix::new(
+                "before you format or start the node, give Kafka's user the directory. In \
+                 Kubernetes, set fsGroup; elsewhere, run",
+            );
+            let problem = Problem::new(Code::WrongOwner, Location::file(&*dir.path), summary);
+            Some(problem.fix(fix.command(Command::needing_no_cluster(argv))))
+        })
+    }
+
+    /// The answer for each possible cause of the message. `shown` is the problem that explains it.
+    pub(crate) fn answers(&self, shown: &[Code]) -> Vec<CauseAnswer> {
+        let answer = |code| match code {
+            Some(code) if shown.contains(&code) => CauseAnswer::Shown,
+            Some(code) if self.was_checked(code) => CauseAnswer::RuledOut,
+            _ => CauseAnswer::NotChecked,
+        };
+        self.message.causes.iter().map(|cause| answer(cause.code)).collect()
+    }
+
+    fn was_checked(&self, code: Code) -> bool {
+        if code == Code::SERVER_PROPERTIES {
+            return self.were_settings_checked();
+        }
+        !self.nodes.is_empty()
+            && self.nodes.iter().all(|(cluster, node)| self.was_checked_on(cluster, node, code))
+    }
+
+    fn were_settings_checked(&self) -> bool {
+        // Nothing is known about the classes on the node's class path.
+        let is_key_checked = match &self.failure.subjects.config {
+            Some(key) => {
+                exact_definition(Scope::Broker, key).is_some_and(|it| it.kind != Type::Class)
+            }
+            None => !self.message.settings.is_empty(),
+        };
+        let is_known =
+            |file: &ServerProperties| file.is_complete() && hidden_keys(file).next().is_none();
+        is_key_checked
+            && !self.message.checks.is_empty()
+            && self.files.len() >= self.nodes.len().max(1)
+            && self.files.iter().all(|(file, _)| is_known(file))
+    }
+
+    fn was_checked_on(&self, cluster: &Cluster, node: &Node, code: Code) -> bool {
+        use MessageKind::{Peer, Refusal, Waiting};
+        let involves_others = matches!(self.message.kind, Peer | Refusal | Waiting);
+        if involves_others && !cluster.absent_voters().is_empty() {
+            return false;
+        }
+
+        if find_rule(code).is_some() {
+            let best = cluster.best_node();
+            // They would need the files of all nodes, and nothing shows that none is missing.
+            let needs_configs = RULES_NEEDING_STATIC_CONFIGS.iter().any(|it| it.code() == code);
+            return !needs_configs && best.has_records() && !best.has_damaged_records();
+        }
+
+        // A copy keeps neither owners nor free space, and the contents of topics are not read.
+        let topic = self.failure.subjects.topic.as_deref();
+        match code {
+            Code::WrongOwner => node.is_in_place() && node.kafka_user().is_some(),
+            Code::WrongMode | Code::DiskFull => node.is_in_place(),
+            _ => node.has_all_configured_disks() && topic.is_none_or(|it| it == METADATA_TOPIC),
+        }
+    }
+}

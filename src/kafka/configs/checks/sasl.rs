@@ -1,0 +1,132 @@
+//! SASL: whether the nodes use mechanisms that they also accept, and have a login for each.
+
+use super::listeners::Listeners;
+use super::{Certainty, Check, Checker, PROTOCOL_MAP, Roles, quote};
+use regex::Regex;
+use std::sync::LazyLock;
+
+const ENABLED: &str = "sasl.enabled.mechanisms";
+const INTER_BROKER_MECHANISM: &str = "sasl.mechanism.inter.broker.protocol";
+const CONTROLLER_MECHANISM: &str = "sasl.mechanism.controller.protocol";
+const SERVICE_NAME: &str = "sasl.kerberos.service.name";
+const KERBEROS: &str = "GSSAPI";
+
+/// A login module, its flag, any options and a semicolon.
+static JAAS_ENTRY: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"(?is)^[^\s\x22']+\s+(required|requisite|sufficient|optional)\b.*;\s*(//.*)?$")
+        .expect("the pattern is a valid constant")
+});
+
+/// What the whole file says about logins.
+#[derive(Clone, Copy)]
+struct Logins {
+    /// If it has none, the node probably has a JAAS file.
+    has_jaas_setting: bool,
+    has_service_name: bool,
+}
+
+pub(super) fn check(checker: &mut Checker<'_>, roles: Roles, listeners: &Listeners) {
+    let mut keys = checker.settings.values.keys();
+    let logins = Logins {
+        has_jaas_setting: keys.clone().any(|key| key.to_lowercase().contains("jaas")),
+        has_service_name: keys.any(|key| key.ends_with(SERVICE_NAME)),
+    };
+
+    if let Some(name) = &listeners.inter_broker_name
+        && listeners.uses_sasl(name)
+    {
+        check_is_enabled(checker, name, INTER_BROKER_MECHANISM, Certainty::Certain);
+    }
+
+    // Every node is a client of the first controller listener.
+    if let Some(name) = listeners.first_controller_name()
+        && listeners.uses_sasl(&name)
+        && let Some(mechanism) = checker.effective(CONTROLLER_MECHANISM)
+    {
+        // Kafka does not compare these, but fails when it sets up Kerberos.
+        let is_kerberos_by_accident =
+            checker.is_unset(CONTROLLER_MECHANISM) && !logins.has_service_name;
+        let certainty =
+            if is_kerberos_by_accident { Certainty::Certain } else { Certainty::Doubtful };
+        if !roles.is_controller || check_is_enabled(checker, &name, CONTROLLER_MECHANISM, certainty)
+        {
+            check_login(checker, logins, &name, CONTROLLER_MECHANISM, mechanism);
+        }
+    }
+
+    for endpoint in listeners.bound.iter().flatten().filter(|it| listeners.uses_sasl(&it.name)) {
+        let key = enabled_key(checker, &endpoint.name);
+        for mechanism in checker.list(&key).unwrap_or_default() {
+            check_login(checker, logins, &endpoint.name, &key, mechanism);
+        }
+    }
+}
+
+/// The setting that lists the mechanisms of a listener.
+fn enabled_key(checker: &Checker<'_>, listener: &str) -> String {
+    let prefixed = format!("listener.name.{}.{ENABLED}", listener.to_lowercase());
+    if checker.is_set(&prefixed) { prefixed } else { ENABLED.to_owned() }
+}
+
+/// Returns false if the listener does not accept the mechanism in `key`.
+fn check_is_enabled(
+    checker: &mut Checker<'_>,
+    listener: &str,
+    key: &str,
+    certainty: Certainty,
+) -> bool {
+    let enabled_key = enabled_key(checker, listener);
+    let Some(mechanism) = checker.effective(key) else { return true };
+    let Some(enabled) = checker.list(&enabled_key) else { return true };
+    if enabled.contains(&mechanism) {
+        return true;
+    }
+
+    let shown = quote(key, mechanism);
+    let origin = if checker.is_unset(key) { " by default" } else { "" };
+    let fault = format!("{key} is {shown}{origin}, which is not in {enabled_key}");
+    let fix = match enabled.first() {
+        Some(first) if !checker.is_unset(&enabled_key) => {
+            format!("set {key}={} on every node, or enable {shown}", quote(ENABLED, first))
+        }
+        _ => format!("add {shown} to {enabled_key}"),
+    };
+    checker.report(certainty, Check::SaslMechanism, key, fault, fix);
+    false
+}
+
+/// `source` is the setting that selects the mechanism. A JAAS file can supply whatever is missing.
+fn check_login(
+    checker: &mut Checker<'_>,
+    logins: Logins,
+    listener: &str,
+    source: &str,
+    mechanism: &str,
+) {
+    let prefix = format!("listener.name.{}", listener.to_lowercase());
+    let key = format!("{prefix}.{}.sasl.jaas.config", mechanism.to_lowercase());
+    let shown = quote(ENABLED, mechanism);
+    let usage = format!("listener {listener} uses SASL ({PROTOCOL_MAP}) with {shown} ({source})");
+
+    if checker.is_set(&key) {
+        let Some(entry) = checker.get(&key) else { return };
+        if shown == mechanism && !entry.contains("/*") && !JAAS_ENTRY.is_match(entry) {
+            let fix = format!("write {key} as MODULE required OPTION=\"VALUE\" ...;");
+            checker.refuse(Check::Jaas, &key, format!("{key} is not a valid JAAS entry"), fix);
+        }
+    } else if mechanism == KERBEROS && !logins.has_service_name {
+        let fault = format!("{usage}, but {SERVICE_NAME} is not set");
+        let fix = format!(
+            "set {source} to the mechanism that you use. For Kerberos, set {SERVICE_NAME} unless \
+             the JAAS file has a serviceName"
+        );
+        checker.report(Certainty::Doubtful, Check::Kerberos, source, fault, fix);
+    } else if logins.has_jaas_setting {
+        let key = format!("{prefix}.{}.sasl.jaas.config", shown.to_lowercase());
+        let fault = format!("{usage}, but {key} is not set");
+        let fix = format!("set {key}, unless the node's JAAS file has a KafkaServer entry");
+        checker.report(Certainty::Doubtful, Check::Jaas, &key, fault, fix);
+    } else {
+        checker.needs_jaas_file = true;
+    }
+}

@@ -1,0 +1,111 @@
+//! Each value by itself: its type, its range, and the class that it names.
+
+use super::{Certainty, Check, Checker, ROLES};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::valid_values::static_value_error;
+use crate::kafka::configs::{ConfigKey, Scope, Type, definition, exact_definition};
+use crate::kafka::secrets::REDACTED;
+
+const AUTHORIZER: &str = "authorizer.class.name";
+const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+pub(super) fn check(checker: &mut Checker<'_>) {
+    for (key, value) in checker.settings.values.clone() {
+        check_byte_order_mark(checker, key);
+        if let Some(known) = definition(ConfigResourceType::BROKER, key)
+            && known.kind != Type::Password
+            && has_unexpanded_variable(value)
+        {
+            let fault = format!("{key} has a variable that Kafka does not expand");
+            let fix = format!(
+                "replace the variable in {key} with its value, unless a script does so before \
+                 startup"
+            );
+            checker.report(Certainty::Doubtful, Check::Variable, key, fault, fix);
+        }
+        if let Some(known) = exact_definition(Scope::Broker, key) {
+            check_value(checker, key, known);
+        }
+    }
+    check_authorizer(checker);
+}
+
+/// Checks the value of `key`, which may have a listener's prefix.
+pub(super) fn check_value(checker: &mut Checker<'_>, key: &str, known: &ConfigKey) {
+    let Some(value) = checker.settings.values.get(key).copied() else { return };
+    let (check, reason) = match static_value_error(known, value, checker.release) {
+        Some(reason) => (Check::Value, reason),
+        None if lacks_class_name(checker, key, known) => {
+            (Check::Class, "it must be the name of a class".to_owned())
+        }
+        None => return,
+    };
+
+    // The value is not quoted: a remark after it may be a secret.
+    let fix = match known.default_value() {
+        _ if value.contains('#') => format!("move the comment after {key} to a line of its own"),
+        _ if value.starts_with(['"', '\'']) => {
+            format!("remove the quotes around the value of {key}")
+        }
+        Some(default) if !default.is_empty() && !known.required => {
+            format!("correct {key}, or remove it to use the default")
+        }
+        _ => format!("correct {key}"),
+    };
+    checker.refuse(check, key, format!("{key} has an invalid value: {reason}"), fix);
+    checker.unusable_keys.insert(key.to_owned());
+}
+
+fn lacks_class_name(checker: &Checker<'_>, key: &str, known: &ConfigKey) -> bool {
+    let Some(value) = checker.get(key) else { return false };
+    let has_other_chars = value.contains(|c: char| !c.is_alphanumeric() && !"._$".contains(c));
+    if key == AUTHORIZER {
+        return has_other_chars;
+    }
+    known.kind == Type::Class
+        && known.exists_in_release(checker.release)
+        && (has_other_chars || value.is_empty())
+}
+
+// Kafka: ConfigTransformer replaces only ${PROVIDER:KEY} and ${PROVIDER:PATH:KEY}.
+fn has_unexpanded_variable(value: &str) -> bool {
+    let mut names = value.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+    names.any(|name| !name.contains(':') && name != REDACTED)
+}
+
+// Java: Properties.load takes the mark as a part of the first key. Before a comment it does no
+// harm.
+fn check_byte_order_mark(checker: &mut Checker<'_>, marked_key: &str) {
+    let Some(key) = marked_key.strip_prefix('\u{feff}') else { return };
+    if exact_definition(Scope::Broker, key).is_none() || checker.is_set(key) {
+        return;
+    }
+
+    let is_needed = key == ROLES || (key == "node.id" && !checker.is_set("broker.id"));
+    let certainty = if is_needed { Certainty::Certain } else { Certainty::Doubtful };
+    let fault = format!("Kafka ignores {key}, because a byte order mark precedes it");
+    let fix = "save the file without a byte order mark";
+    checker.report(certainty, Check::ByteOrderMark, key, fault, fix);
+    checker.unusable_keys.insert(key.to_owned());
+}
+
+/// A class outside Kafka's own packages is a plugin, of which nothing is known.
+fn check_authorizer(checker: &mut Checker<'_>) {
+    let Some(class) = checker.get(AUTHORIZER) else { return };
+    let (certainty, fault) = match class {
+        STANDARD_AUTHORIZER => return,
+        "kafka.security.authorizer.AclAuthorizer" if !checker.is_at_least(4, 0) => return,
+        "kafka.security.authorizer.AclAuthorizer" => {
+            (Certainty::Certain, "names AclAuthorizer, which was removed in Kafka 4.0")
+        }
+        "kafka.security.auth.SimpleAclAuthorizer" => {
+            (Certainty::Certain, "names SimpleAclAuthorizer, which was removed in Kafka 3.0")
+        }
+        _ if class.starts_with("kafka.") || class.starts_with("org.apache.kafka.") => {
+            (Certainty::Doubtful, "names a class that Apache Kafka does not include")
+        }
+        _ => return,
+    };
+    let fix = format!("set {AUTHORIZER}={STANDARD_AUTHORIZER}");
+    checker.report(certainty, Check::Class, AUTHORIZER, format!("{AUTHORIZER} {fault}"), fix);
+}

@@ -1,0 +1,262 @@
+//! The checks of a server.properties against Kafka's recorded answers, and the failures in
+//! tests/configs.
+
+use super::server_log::read;
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
+use crate::support::project;
+use kraftlens::internal::kafka::configs::checks::{Certainty, Check, Settings};
+use kraftlens::internal::log::ServerProperties;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::fs;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::path::{Path, PathBuf};
+
+fn path(name: &str) -> String {
+    arg(&project().join("tests/configs").join(name)).to_owned()
+}
+
+/// A sound file in which `KEY=VALUE` sets a key in the first line, and `KEY` removes it.
+fn edited(role: &str, changes: &str) -> String {
+    let text = fs::read_to_string(path(&format!("{role}.properties"))).unwrap();
+    let mut lines: Vec<_> = text.lines().collect();
+    for change in changes.split(" | ") {
+        lines.retain(|line| line.split('=').next() != change.split('=').next());
+        if change.contains('=') {
+            lines.insert(0, change);
+        }
+    }
+    lines.join("\n")
+}
+
+fn write(dir: &Path, name: &str, text: &str) -> PathBuf {
+    fs::write(dir.join(name), text).unwrap();
+    dir.join(name)
+}
+
+/// The audit of a case's directory with one of its files, and with its server log.
+fn audit_with_log(case: &str, file: &str) -> Value {
+    let data = path(&format!("{case}/data"));
+    let file = path(&format!("{case}/{file}.properties"));
+    let log = path(&format!("{case}/server.log"));
+    run_json(&["audit", &data, "--server-properties", &file, "--server-log", &log])
+}
+
+fn codes_with_file(case: &str, file: &str) -> Vec<String> {
+    let file = path(&format!("{case}/{file}.properties"));
+    let cluster =
+        only_cluster(&["audit", &path(&format!("{case}/data")), "--server-properties", &file]);
+    codes(&cluster).into_iter().map(str::to_owned).collect()
+}
+
+#[test]
+fn each_check_agrees_with_three_releases() {
+    let table = fs::read_to_string(path("answers.tsv")).unwrap();
+    let mut rows = table.lines().map(|line| line.split('\t').collect::<Vec<_>>());
+    let header = rows.next().unwrap();
+
+    let mut wrong = Vec::new();
+    let mut seen = BTreeSet::new();
+    for row in rows {
+        let text = edited(row[1], row[2]);
+        let file = ServerProperties::parse(Path::new("server.properties"), text.as_bytes());
+        let file = file.unwrap().into_complete();
+        assert_eq!(row.len(), header.len(), "{row:?}");
+
+        for (release, answer) in header.iter().zip(&row).skip(3) {
+            let mistakes = Settings::from_file(&file).find_mistakes(release.parse().unwrap());
+            let is_certain = mistakes.iter().any(|it| it.certainty == Certainty::Certain);
+            let is_named = mistakes.iter().any(|it| it.check.name() == row[0]);
+            // Kafka's answer to these depends on more than the file.
+            let may_be_doubtful = ["variable", "class", "jaas", "kerberos"].contains(&row[0]);
+
+            if (*answer == "refused") != is_certain && (is_certain || !may_be_doubtful || !is_named)
+            {
+                wrong.push(format!("{release} {answer}: {}: {mistakes:?}", row[2]));
+            }
+            if is_named {
+                seen.insert(row[0]);
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert_eq!(seen, BTreeSet::from(Check::ALL.map(Check::name)));
+}
+
+#[test]
+fn a_file_alone_is_complete_and_is_checked_for_the_given_release() {
+    let temp = tempfile::tempdir().unwrap();
+    let text = edited("controller", "advertised.listeners=CONTROLLER://host:9093");
+    let file = write(temp.path(), "kafka.conf", &text);
+    for format in ["text", "json", "jsonl", "csv", "junit"] {
+        let refused = kraftlens(["audit", arg(&file), "--release", "3.8", "-o", format]);
+        assert_eq!(refused.status, 1, "{}", refused.err);
+        assert!(refused.out.contains("advertised.listeners"), "{}", refused.out);
+        assert_eq!(kraftlens(["audit", arg(&file), "--release", "3.9", "-o", format]).status, 0);
+    }
+
+    let excerpt = write(temp.path(), "excerpt.properties", "num.io.threads=8\n");
+    assert_eq!(kraftlens(["audit", arg(&excerpt)]).status, 1);
+    let data = path("too-few-brokers/data");
+    assert_eq!(kraftlens(["audit", &data, "--server-properties", arg(&excerpt)]).status, 0);
+    assert_eq!(kraftlens(["audit", &format!("{data}/meta.properties")]).status, 2);
+}
+
+#[test]
+fn files_alone_are_checked_against_each_other() {
+    let temp = tempfile::tempdir().unwrap();
+    let controller = edited("controller", "listeners=CONTROLLER://ctl-1.example:9093");
+    let controller = write(temp.path(), "controller.properties", &controller);
+    for (change, expected) in [
+        ("node.id=4", None),
+        ("node.id=1", Some("server-properties")),
+        ("controller.quorum.voters=1@ctl-1.example:9095", Some("server-properties")),
+        ("broker.heartbeat.interval.ms=20000", Some("config-mismatch")),
+    ] {
+        let broker = write(temp.path(), "broker.properties", &edited("broker", change));
+        let answer = run_json(&["audit", arg(&controller), arg(&broker)]);
+        assert_eq!(answer["configFiles"]["problems"][0]["code"].as_str(), expected, "{change}");
+    }
+}
+
+#[test]
+fn all_mistakes_are_listed_with_their_lines_and_the_log_names_one() {
+    let answer = audit_with_log("no-controller-listener", "two-listeners");
+    let problem = &answer["serverLog"]["cause"]["problem"];
+    let objects = items(&problem["evidence"]["objects"]);
+    let expected = [
+        ("line 7", "/listeners"),
+        ("line 8", "/listener.security.protocol.map"),
+        ("line 6", "/controller.quorum.voters"),
+    ];
+    assert_eq!(objects.len(), expected.len(), "{problem}");
+    for (object, (line, key)) in objects.iter().zip(expected) {
+        let text = object.to_string();
+        assert!(text.contains(line) && text.contains(key), "{text}");
+    }
+    let headline = answer["serverLog"]["headline"].as_str().unwrap();
+    assert!(headline.starts_with(objects[0]["what"].as_str().unwrap()), "{headline}");
+
+    let corrected = audit_with_log("no-controller-listener", "three-listeners");
+    assert_eq!(corrected["serverLog"]["answers"], json!(["ruled-out"]));
+    assert_eq!(codes(&corrected["clusters"][0]), [""; 0]);
+}
+
+#[test]
+fn a_cause_is_not_checked_without_its_file_and_not_shown_by_another_setting() {
+    let data = path("no-controller-listener/data");
+    let log = path("no-controller-listener/server.log");
+    let answer = run_json(&["audit", &data, "--server-log", &log]);
+    assert_eq!(answer["serverLog"]["answers"], json!(["not-checked"]));
+
+    let temp = tempfile::tempdir().unwrap();
+    let text = edited("combined", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT");
+    let file = write(temp.path(), "server.properties", &text);
+    let answer =
+        run_json(&["audit", &data, "--server-log", &log, "--server-properties", arg(&file)]);
+    assert_eq!(codes(&answer["clusters"][0]), ["server-properties"]);
+    assert_eq!(answer["serverLog"]["answers"], json!(["ruled-out"]));
+}
+
+#[test]
+fn the_earliest_error_of_a_failed_start_comes_first() {
+    let answer = audit_with_log("kerberos-by-default", "without-it");
+    assert_eq!(answer["serverLog"]["answers"][0], "shown");
+    assert_eq!(answer["serverLog"]["cause"]["problem"]["severity"], "error");
+    assert!(codes_with_file("kerberos-by-default", "with-it").is_empty());
+
+    let log = fs::read_to_string(path("kerberos-by-default/server.log")).unwrap();
+    let unknown = log.replace("No serviceName", "Something new");
+    assert!(read(&unknown)[0].message.is_none());
+    assert_eq!(read(&unknown)[0].line, 1);
+
+    // A node that has come up survives most errors.
+    let running = format!("[2026-01-01 00:00:05,000] INFO Kafka Server started\n{unknown}");
+    assert!(read(&running)[0].text.contains("NullPointerException"));
+}
+
+#[test]
+fn a_file_that_only_the_next_release_refuses() {
+    let case = "rejected-by-next-release";
+    assert!(!codes_with_file(case, "any-address").contains(&"server-properties".to_owned()));
+    for (file, status, answer) in [("any-address", 1, "shown"), ("no-address", 0, "ruled-out")] {
+        assert_eq!(audit_with_log(case, file)["serverLog"]["answers"], json!([answer]));
+
+        let data = path(&format!("{case}/data"));
+        let file = path(&format!("{case}/{file}.properties"));
+        let preflight = run_json(&["preflight", &data, "3.9", "--server-properties", &file]);
+        assert_eq!(items(&preflight["configs"]["refused"]).len(), status);
+        assert_eq!(kraftlens(["audit", &file, "--release", "4.4"]).status, 0);
+    }
+}
+
+#[test]
+fn the_log_shows_that_an_empty_volume_has_the_wrong_owner() {
+    let temp = tempfile::tempdir().unwrap();
+    let data = temp.path().join("data");
+    fs::create_dir(&data).unwrap();
+    fs::set_permissions(&data, fs::Permissions::from_mode(0o755)).unwrap();
+    // Only root can do this, and only root needs to.
+    let _ = std::os::unix::fs::chown(&data, Some(1000), None);
+    let owner = data.metadata().unwrap().uid();
+
+    let log = fs::read_to_string(path("volume-of-root/server.log")).unwrap();
+    let file = path("volume-of-root/server.properties");
+    for (user, expected) in [(owner + 1, Some("wrong-owner")), (owner, None)] {
+        let log = write(temp.path(), "server.log", &log.replace("1000", &user.to_string()));
+        let answer = run_json(&[
+            "audit",
+            arg(&data),
+            "--server-properties",
+            &file,
+            "--server-log",
+            arg(&log),
+        ]);
+        assert_eq!(answer["serverLog"]["cause"]["problem"]["code"].as_str(), expected);
+    }
+}
+
+#[test]
+fn no_consumer_group_can_form_with_too_few_brokers() {
+    assert_eq!(codes_with_file("too-few-brokers", "defaults"), ["no-offsets-topic"]);
+    assert!(codes_with_file("too-few-brokers", "for-one").is_empty());
+    assert_eq!(audit_with_log("too-few-brokers", "defaults")["serverLog"]["answers"][0], "shown");
+    assert!(codes(&only_cluster(&["audit", &path("too-few-brokers/data")])).is_empty());
+}
+
+#[test]
+fn a_quorum_of_two_is_noted() {
+    for (name, expected) in [("two", true), ("three", false)] {
+        let cluster = only_cluster(&["audit", &path(&format!("quorum-size/{name}"))]);
+        let mut all = items(&cluster["problems"]).iter().map(|cause| &cause["problem"]);
+        let is_noted = all.any(|it| it["code"] == "two-voters" && it["severity"] == "info");
+        assert_eq!(is_noted, expected);
+    }
+}
+
+#[test]
+fn retention_is_stuck_behind_a_message_from_the_future() {
+    let blocked = only_cluster(&["audit", &path("future-message/blocked")]);
+    assert_eq!(codes(&blocked), ["stuck-retention"]);
+    let problem = problems(&blocked)[0].to_string();
+    for fact in ["events-1", "2027-01-01", " 8 ", "offset 4 "] {
+        assert!(problem.contains(fact), "{fact}: {problem}");
+    }
+    assert!(codes(&only_cluster(&["audit", &path("future-message/cleaned")])).is_empty());
+}
+
+#[test]
+fn values_in_messages_are_masked_as_in_the_file() {
+    for message in [
+        "Invalid value 168 # hunter2 for configuration log.retention.hours: Not a number",
+        "Invalid value hunter2 for configuration principal.builder.class: Class hunter2 could not",
+        "Error creating broker listeners from 'A://:1 # hunter2': Unable to parse A://:1 # hunter2 \
+         to a broker endpoint",
+        &format!("Invalid value 1 # hunter2 {} for configuration num.io.threads", "x".repeat(500)),
+    ] {
+        let failures = read(&format!("ERROR {message}"));
+        assert!(!format!("{:?}", failures[0]).contains("hunter2"), "{failures:?}");
+    }
+    let plain = "Invalid value 0 for configuration num.io.threads: Value must be at least 1";
+    assert_eq!(read(plain)[0].text, plain);
+}
