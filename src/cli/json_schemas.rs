@@ -62,6 +62,7 @@ fn check_document(name: &str, commands: &str, mut schema: Value) {
 
 fn check_file(name: &str, mut schema: Value) {
     simplify_schema(&mut schema);
+    schema["$id"] = format!("{name}.json").into();
     let text = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     let path =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/schema").join(name).with_extension("json");
@@ -72,18 +73,12 @@ fn check_file(name: &str, mut schema: Value) {
     assert!(written == text, "{} is stale: KRAFTLENS_REWRITE=1 writes it again", path.display());
 }
 
-/// Drops the bounds of Rust's integer types, and closes objects whose keys are all known.
+/// Drops the bounds of Rust's integer types. Objects stay open, because later versions add keys.
 fn simplify_schema(schema: &mut Value) {
     match schema {
         Value::Object(fields) => {
             for bound in ["format", "minimum", "maximum", "minItems", "maxItems"] {
                 fields.remove(bound);
-            }
-            let is_open = ["oneOf", "anyOf", "additionalProperties"]
-                .iter()
-                .any(|key| fields.contains_key(*key));
-            if fields.get("properties").is_some_and(Value::is_object) && !is_open {
-                fields.insert("additionalProperties".to_owned(), false.into());
             }
             // Keys that are numbers.
             if let Some(value_schema) = fields.remove("patternProperties") {
@@ -92,14 +87,10 @@ fn simplify_schema(schema: &mut Value) {
                 fields
                     .insert("additionalProperties".to_owned(), value_schema.unwrap_or(true.into()));
             }
-            let is_flat = fields.contains_key("properties");
-            fields.values_mut().for_each(simplify_schema);
-            // What one of several forms adds to keys that all have.
-            if is_flat && let Some(Value::Array(variants)) = fields.get_mut("oneOf") {
-                for variant in variants.iter_mut().filter_map(Value::as_object_mut) {
-                    variant.remove("additionalProperties");
-                }
+            if fields.get("additionalProperties") == Some(&Value::Bool(false)) {
+                fields.remove("additionalProperties");
             }
+            fields.values_mut().for_each(simplify_schema);
         }
         Value::Array(all) => all.iter_mut().for_each(simplify_schema),
         _ => {}

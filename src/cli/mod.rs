@@ -176,6 +176,10 @@ fn run(
         }
         _ => answer,
     };
+    let answer = answer.map(|outcome| {
+        let is_in_doubt = global.is_answer_in_doubt.load(std::sync::atomic::Ordering::Relaxed);
+        Outcome { has_failed: outcome.has_failed || is_in_doubt, ..outcome }
+    });
     let is_usage_error =
         |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));

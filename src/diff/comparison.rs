@@ -7,10 +7,13 @@ use super::risk::RiskAssessor;
 use super::summary::{SummaryBuilder, SummaryRow};
 use super::{
     Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, for_each_difference,
+    server_properties_differences,
 };
-use crate::image::State;
+use crate::image::{Image, State};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::secrets::is_secret_config;
 use crate::log::ServerProperties;
-use crate::model::{Kind, Object};
+use crate::model::{Id, Kind, Object, RecordSubject};
 use std::collections::BTreeMap;
 
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
@@ -70,6 +73,8 @@ pub struct Comparison<'a> {
     assessor: RiskAssessor<'a>,
     losses: Option<RecordLosses>,
     ignored_risks: &'a [RiskCode],
+    /// The `server.properties` of the nodes in the first and in the second state.
+    server_properties: [&'a [ServerProperties]; 2],
 }
 
 impl<'a> Comparison<'a> {
@@ -83,14 +88,100 @@ impl<'a> Comparison<'a> {
             assessor,
             losses,
             ignored_risks: &[],
+            server_properties: [&[], &[]],
         }
     }
 
     /// Supplies the static configs that risks depend on, such as `super.users`, for both states.
     #[must_use]
-    pub fn with_server_properties(mut self, files: &'a [ServerProperties]) -> Self {
-        self.assessor.set_server_properties(files);
-        self
+    pub fn with_server_properties(self, files: &'a [ServerProperties]) -> Self {
+        self.with_server_properties_of_each(files, files)
+    }
+
+    /// Gives each state its own files. What differs between two files of a node is a change.
+    pub(crate) fn with_server_properties_of_each(
+        mut self,
+        before: &'a [ServerProperties],
+        after: &'a [ServerProperties],
+    ) -> Self {
+        self.assessor.set_server_properties(before, after);
+        Self { server_properties: [before, after], ..self }
+    }
+
+    /// The changes in the files of nodes that do not report their static configs themselves.
+    fn server_properties_outcomes(&self) -> Vec<DifferenceOutcome> {
+        let [old_files, new_files] = self.server_properties;
+        let mut outcomes = Vec::new();
+        for new in new_files {
+            let Some(node) = new.node_id() else { continue };
+            let Some(old) = old_files.iter().find(|old| old.node_id() == Some(node)) else {
+                continue;
+            };
+            let is_reported = reports_static_configs(self.images.before, node)
+                || reports_static_configs(self.images.after, node);
+            if is_reported || self.selection.is_cross_cluster {
+                continue;
+            }
+
+            for difference in server_properties_differences(old, new) {
+                outcomes.push(if self.selects(difference.id.clone()) {
+                    self.assess(difference)
+                } else {
+                    DifferenceOutcome::Unselected
+                });
+            }
+        }
+        outcomes
+    }
+
+    fn selects(&self, id: Id) -> bool {
+        let subject =
+            RecordSubject { kind: Some(id.kind()), id: Some(id), ..RecordSubject::default() };
+        self.selection.selects_object(&subject)
+    }
+
+    /// The risks that a masked input could hide: both states have a selected secret that cannot
+    /// be compared.
+    pub(crate) fn risks_hidden_by_masking(&self) -> Vec<RiskCode> {
+        let ImagePair { before, after } = self.images;
+        let mut risks = Vec::new();
+        if !before.log().is_masked() && !after.log().is_masked() {
+            return risks;
+        }
+
+        let mut credentials = after.scram().keys().filter(|key| before.scram().contains_key(*key));
+        if credentials.any(|(mechanism, user)| self.selects(Id::Scram(*mechanism, user.clone()))) {
+            risks.push(RiskCode::ScramPasswordChanged);
+        }
+
+        let has_secret_config = after.configs().iter().any(|(resource, configs)| {
+            configs.iter().any(|(key, record)| {
+                let value = after.config_value(*record).unwrap_or_default();
+                is_secret_config(ConfigResourceType(resource.kind), key, &value)
+                    && before.configs().get(resource).is_some_and(|it| it.contains_key(key))
+                    && self.selects(Id::Config(resource.clone(), key.clone()))
+            })
+        });
+        if has_secret_config {
+            risks.push(RiskCode::SecretChanged);
+        }
+        risks.retain(|risk| !self.ignored_risks.contains(risk));
+        risks
+    }
+
+    /// A broker that begins or ceases to report its static configs has not added or removed them.
+    fn mark_if_only_reported(&self, difference: &mut Difference) {
+        let Id::StaticConfig(broker, _) = difference.id else { return };
+        let ImagePair { before, after } = self.images;
+        let is_silent = |image: &Image| {
+            image.cluster().brokers().contains_key(&broker)
+                && !reports_static_configs(image, broker)
+        };
+        if is_silent(before) {
+            difference.action = Action::Reported;
+        } else if is_silent(after) {
+            difference.action = Action::Unreported;
+        }
     }
 
     /// Leaves out these risks, and the changes that have no others.
@@ -129,20 +220,22 @@ impl<'a> Comparison<'a> {
             match self.selection.narrow(difference, object) {
                 None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
                 Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
-                Some(difference) => Some(self.assess(difference)),
+                Some(mut difference) => {
+                    self.mark_if_only_reported(&mut difference);
+                    Some(self.assess(difference))
+                }
             }
         };
         let mut totals = Totals::default();
-        for_each_difference(
-            self.images,
-            self.selection.is_cross_cluster,
-            |_| true,
-            assess,
-            &mut |outcome| {
-                totals.add(&outcome);
-                if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
-            },
-        )?;
+        let mut count_and_emit = |outcome: DifferenceOutcome| {
+            totals.add(&outcome);
+            if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
+        };
+        let is_cross_cluster = self.selection.is_cross_cluster;
+        for_each_difference(self.images, is_cross_cluster, |_| true, assess, &mut count_and_emit)?;
+        for outcome in self.server_properties_outcomes() {
+            count_and_emit(outcome)?;
+        }
         Ok(totals)
     }
 
@@ -183,4 +276,9 @@ impl<'a> Comparison<'a> {
             is_cross_cluster: self.selection.is_cross_cluster,
         }
     }
+}
+
+fn reports_static_configs(image: &Image, broker: i32) -> bool {
+    let registration = image.cluster().brokers().get(&broker);
+    registration.is_some_and(|it| image.records().static_configs(it).is_some())
 }

@@ -110,7 +110,7 @@ impl Describer<'_> {
             Action::Changed if difference.former_id.is_some() => {
                 "the name now belongs to a different topic".to_owned()
             }
-            Action::Changed | Action::IdChanged => self.describe_fields(difference),
+            _ => self.describe_fields(difference),
         }
     }
 

@@ -10,6 +10,7 @@ mod matching;
 mod record_losses;
 mod risk;
 mod selection;
+mod server_properties;
 mod state_lines;
 mod summary;
 
@@ -21,6 +22,7 @@ pub(crate) use describe::{
 pub(crate) use record_losses::damage_defects;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
+pub(crate) use server_properties::server_properties_differences;
 pub use state_lines::write_state_lines;
 pub use summary::SummaryRow;
 
@@ -49,6 +51,10 @@ named! {
         Recreated = "recreated" => "deleted and recreated",
         /// The same ACL under another id: no permission changed.
         IdChanged = "renumbered" => "unchanged except for its ID",
+        /// A static config of a broker that reported none in the first state. It may not be new.
+        Reported = "reported" => "reported for the first time",
+        /// A static config of a broker that reports none in the second state. It may still be set.
+        Unreported = "unreported" => "no longer reported",
     }
 }
 

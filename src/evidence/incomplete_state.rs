@@ -43,9 +43,6 @@ impl IncompleteState {
         let all_read = described.len() as u64 == unapplied.count;
         let objects: Vec<String> = described.into_iter().sorted().dedup().collect();
         let count = counted(Thousands(unapplied.count), "unknown record", "unknown records");
-        let level = unapplied
-            .metadata_version
-            .map_or_else(String::new, |level| format!(" at metadata.version {level}"));
         let more =
             (objects.len() > MAX_LISTED).then(|| format!("{} more", objects.len() - MAX_LISTED));
         let named: Vec<_> = objects.iter().take(MAX_LISTED).chain(&more).collect();
@@ -57,6 +54,9 @@ impl IncompleteState {
             [] => format!("What {} is unknown", changes.to_lowercase()),
             named => format!("{changes} {}", join_and(named)),
         };
+        let level = unapplied.metadata_version.map_or_else(String::new, |level| {
+            format!("; {last} was written at metadata.version {level}")
+        });
         let is_named = |&reference: &RecordRef| {
             let record = log.record(reference);
             record.is_some_and(|record| {
@@ -81,7 +81,7 @@ impl IncompleteState {
         }
         let summary = vec![
             format!("The cluster state is incomplete: {count} could not be applied."),
-            format!("{changes}; {last} was written{level}."),
+            format!("{changes}{level}."),
             help + ".",
         ];
         let first_offset = unapplied

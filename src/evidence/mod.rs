@@ -29,6 +29,7 @@ pub(crate) use copies::copy_identity::CopyIdentity;
 pub(crate) use copies::node_names::strip_common_prefix;
 pub use copies::{Cluster, CommitProof};
 pub(crate) use copies::{LogLineage, Voters};
+pub(crate) use divergence::altered::find_altered_records;
 pub(crate) use divergence::fork::Fork;
 pub use divergence::fork::ForkKind;
 pub(crate) use divergence::overlap::first_difference;

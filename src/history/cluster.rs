@@ -4,7 +4,6 @@ use super::events::event::MAX_LISTED_NAMES;
 use super::{ClusterEvent, Coverage, Elapsed, HistoryBounds, PointInTime};
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::problem::Severity;
-use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::diff::Selection;
 use crate::log::ServerProperties;
@@ -41,6 +40,9 @@ pub struct HistoryOptions {
     /// They supply the min.insync.replicas that brokers did not report. It is assumed to have been
     /// the same for the whole history.
     pub server_properties: Vec<ServerProperties>,
+    /// Whether it begins with the logs that the cluster had before it was restored, wiped or
+    /// repaired. Offsets are then ordered only between two resets.
+    pub includes_former_logs: bool,
 }
 
 /// A stretch of the log during which something was the case.
@@ -205,7 +207,9 @@ impl ClusterHistory {
                 all.push(event);
             }
         }
-        sort_by_key(&mut all, |event| event.start.offset);
+        for events in all.chunk_by_mut(|_, next| !next.is_reset()) {
+            events.sort_by_key(|event| event.start.offset);
+        }
         all
     }
 
@@ -222,6 +226,8 @@ impl ClusterHistory {
         if !has_cause {
             return None;
         }
-        containing(&self.events, interval.start.offset)
+        let mut logs = self.events.chunk_by(|_, next| !next.is_reset());
+        let events = logs.rfind(|it| !it[0].is_reset() || it[0].start.time <= interval.start.time);
+        containing(events?, interval.start.offset)
     }
 }

@@ -5,7 +5,7 @@ use super::{HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
 use crate::base::text::HumanTime;
-use crate::log::{Log, Moment};
+use crate::log::{Log, Moment, Reset};
 use serde::Serialize;
 use std::fmt;
 
@@ -21,6 +21,8 @@ pub struct Coverage {
     last_lost_offset: Option<Offset>,
     /// Whether its offsets only count snapshots.
     has_ordinal_offsets: bool,
+    /// What is on record from before a reset.
+    former: Option<Box<(Reset, Self)>>,
 }
 
 /// Every record after `start`, up to and including `end`. For a bare snapshot the two are equal.
@@ -59,6 +61,7 @@ impl Coverage {
             stretches: Vec::new(),
             last_lost_offset,
             has_ordinal_offsets: log.has_ordinal_offsets(),
+            former: None,
         };
 
         if let Some(snapshot) = log.snapshot() {
@@ -70,6 +73,24 @@ impl Coverage {
 
         coverage.push_batches(log, log.first_applied_offset());
         coverage
+    }
+
+    /// Like [`Self::of_log`], but with the logs that the cluster had before resets.
+    pub(crate) fn with_former_logs(log: &Log) -> Self {
+        let former = log.former().map(|it| Box::new((it.reset, Self::with_former_logs(&it.log))));
+        Self { former, ..Self::of_log(log) }
+    }
+
+    /// The stretches of the former logs, followed by its own.
+    pub(crate) fn all_stretches(&self) -> Vec<Stretch> {
+        let Some((reset, former)) = self.former.as_deref() else { return self.stretches.clone() };
+        let start = PointInTime { offset: reset.first_offset.plus(-1), time: reset.to };
+
+        let mut all = former.all_stretches();
+        for stretch in self.stretches.iter().filter(|it| it.end.offset >= reset.first_offset) {
+            all.push(Stretch { start: stretch.start.max(start), end: stretch.end });
+        }
+        all
     }
 
     /// Like [`Self::of_log`], but with the records that are older than the snapshot.
@@ -115,6 +136,23 @@ impl Coverage {
     /// The gaps that reach into a period, oldest first. Without `from` the period begins at offset
     /// 0, and without `to` it ends with the last record.
     pub fn gaps(&self, period: HistoryBounds) -> Vec<Gap> {
+        let mut own = self.own_gaps(period);
+        let Some((reset, former)) = self.former.as_deref() else { return own };
+        own.retain(|gap| gap.to.is_none_or(|to| to > reset.to));
+        let Some(before) = period.before_reset(reset) else { return own };
+
+        // What follows the former log is unknown only up to the reset.
+        let mut gaps = former.gaps(before);
+        gaps.retain(|gap| gap.from.is_none() || gap.to.is_some());
+        let end = PointInTime { offset: reset.former_last_offset, time: reset.from };
+        if before.ends_after(end) {
+            gaps.extend(Gap::before_reset(reset));
+        }
+        gaps.append(&mut own);
+        gaps
+    }
+
+    fn own_gaps(&self, period: HistoryBounds) -> Vec<Gap> {
         let Some((first, last)) = self.stretches.first().zip(self.stretches.last()) else {
             return vec![Gap::default()];
         };
@@ -152,6 +190,12 @@ impl Coverage {
     /// within it. A question without bounds is about whatever they have.
     pub fn covers_any(&self, period: HistoryBounds) -> bool {
         if (period.from.is_none() && period.to.is_none()) || self.gaps(period).is_empty() {
+            return true;
+        }
+
+        if let Some((reset, former)) = self.former.as_deref()
+            && period.before_reset(reset).is_some_and(|before| former.covers_any(before))
+        {
             return true;
         }
 
@@ -220,7 +264,18 @@ impl Gap {
             from: Some(gap.from),
             to: Some(gap.to),
             first_offset: has_offsets.then_some(gap.first_offset),
-            last_offset: has_offsets.then_some(gap.last_offset),
+            last_offset: (has_offsets && gap.first_offset <= gap.last_offset)
+                .then_some(gap.last_offset),
+        })
+    }
+
+    /// The time between the last copy of a log and its reset, in which it may have grown.
+    pub(crate) fn before_reset(reset: &Reset) -> Option<Self> {
+        (reset.to.millis_since(reset.from) > MAX_LAG_MS).then(|| Self {
+            from: Some(reset.from),
+            to: Some(reset.to),
+            first_offset: Some(reset.former_last_offset.plus(1)),
+            last_offset: None,
         })
     }
 

@@ -7,6 +7,7 @@
 //! Records that had no effect, later snapshots and missing offsets are events too.
 
 mod cluster;
+mod contradiction;
 mod coverage;
 mod events;
 mod last_healthy;
@@ -18,6 +19,7 @@ pub mod shutdown;
 
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind};
 pub(crate) use cluster::{BrokerPhase, Interval};
+pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use events::HistoryRecorder;
 pub(crate) use events::event::{
@@ -34,12 +36,12 @@ pub use object_event::ObjectEvent;
 pub(crate) use object_event::ObjectEventKind;
 
 use crate::base::ids::{Offset, Timestamp};
-use crate::log::{BridgedGap, Moment};
+use crate::log::{BridgedGap, Moment, Reset};
 use crate::model::access::Period;
 use std::cmp::Ordering;
 
 /// Which part of a history is reported.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct HistoryBounds {
     /// The inclusive start.
     pub from: Option<Moment>,
@@ -48,6 +50,19 @@ pub struct HistoryBounds {
 }
 
 impl HistoryBounds {
+    /// The period of one state; `None` means the end of the log.
+    pub(crate) fn of_state(at: Option<Moment>) -> Self {
+        Self { from: at.or(Some(Moment::Offset(Offset(i64::MAX)))), to: at }
+    }
+
+    /// The part of the period that is in the log from before a reset, if there is one.
+    pub(crate) fn before_reset(self, reset: &Reset) -> Option<Self> {
+        if self.from.is_some_and(|from| !reset.is_after(from)) {
+            return None;
+        }
+        Some(Self { from: self.from, to: self.to.filter(|to| reset.is_after(*to)) })
+    }
+
     pub(crate) fn contains(&self, offset: Offset, time: Option<Timestamp>) -> bool {
         let compare = |moment: Moment| match moment {
             Moment::Offset(bound) => Some(offset.cmp(&bound)),

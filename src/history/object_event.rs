@@ -38,13 +38,18 @@ named! {
         MissingOffsets = "missing" => "",
         /// The followed log was truncated, invalidating events from this offset on.
         LogTruncated = "cut" => "",
+        /// The cluster was restored, wiped or repaired. Earlier events are from its former log.
+        LogReset = "reset" => "",
     }
 }
 
 impl ObjectEventKind {
     /// Whether the event concerns an object rather than the log.
     pub(crate) fn is_object_event(self) -> bool {
-        !matches!(self, Self::SnapshotTaken | Self::MissingOffsets | Self::LogTruncated)
+        !matches!(
+            self,
+            Self::SnapshotTaken | Self::MissingOffsets | Self::LogTruncated | Self::LogReset
+        )
     }
 }
 

@@ -9,6 +9,7 @@ pub(crate) mod admin_commands;
 pub mod codes;
 pub mod configs;
 pub mod decommission_marker;
+pub(crate) mod distribution;
 pub mod features;
 pub mod levels;
 pub mod releases;

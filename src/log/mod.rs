@@ -43,8 +43,11 @@ pub(crate) use file::{
     BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset,
 };
 pub use file::{FileKind, LogFile};
-pub(crate) use file_selection::joined::{BatchSource, BridgedGap, JoinedBatch, JoinedParts};
+pub(crate) use file_selection::joined::{
+    BatchSource, BridgedGap, DatedProperties, JoinedBatch, JoinedParts,
+};
 pub use file_selection::joined::{CopySeries, MomentRange};
+pub(crate) use file_selection::reset::{FormerLog, Reset, ResetKind};
 pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};

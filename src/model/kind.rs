@@ -100,3 +100,15 @@ impl Kind {
         self.appears_in_diffs() && !is_ours && self != Self::Provenance
     }
 }
+
+impl Kind {
+    /// Whether the rows of this kind can change with the objects of `other`. Most kinds have
+    /// columns that are derived from others, but not from who has access.
+    pub(crate) fn depends_on(self, other: Self) -> bool {
+        match (self, other) {
+            (Self::Acl | Self::Scram | Self::Token | Self::Quota, _) => self == other,
+            (_, Self::Acl | Self::Scram | Self::Token | Self::Quota) => self == Self::User,
+            _ => true,
+        }
+    }
+}

@@ -305,6 +305,10 @@ codes! {
     UncommittedTail = "uncommitted-tail", Info;
     /// Logs that differ, but lead to the same state.
     HarmlessFork = "harmless-fork", Info;
+    /// Files that give two versions of what was committed.
+    Contradiction = "contradiction", Error;
+    /// A cluster that was restored, wiped or repaired between two copies.
+    LogReset = "log-reset", Warning;
     /// Logs that were copied one after another from a running quorum.
     CopiedWhileRunning = "copied-while-running", Info;
     /// Logs that have no offset in common.

@@ -658,6 +658,24 @@ impl Code {
                 "Kafka does not notice, and all nodes have the same state.",
                 NO_ACTION_NEEDED,
             ),
+            Self::Contradiction => help(
+                "Two copies have different committed records at the same offsets, or a snapshot \
+                 differs from the log that leads to it. The checksums are valid, so this is not \
+                 disk damage: a file was edited, or it is from a different history.",
+                "Kafka never compares these files, and would not notice.",
+                "Keep all the files, and find out which one was changed, for example with the \
+                 checksums in an earlier receipt. Questions that depend on the difference exit \
+                 with status 2.",
+            ),
+            Self::LogReset => help(
+                "Between two copies, the cluster was restored from a backup, formatted again or \
+                 repaired. The changes in the older copies did happen, and `kraftlens history` \
+                 shows them.",
+                "Kafka knows only the current log. Changes after the restored state were undone, \
+                 including revoked ACLs and credentials.",
+                "Use `kraftlens diff` to see what was undone, and keep the older copies. If the \
+                 reset was intended, accept it with `kraftlens verify --write-baseline`.",
+            ),
             Self::DisjointLogs => help(
                 "One copy ends before the other begins, so there is no way to confirm that they \
                  share the same history.",

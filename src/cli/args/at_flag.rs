@@ -89,6 +89,15 @@ impl FromToArgs {
         let from = resolve(self.from)?;
         let to = resolve(self.to)?;
         check_from_not_after_to(from, to)?;
+        if let Some(Moment::Time(time)) = from
+            && from == to
+        {
+            return Err(usage_error(format!(
+                "--from and --to are both {}, so the period is empty. For a whole day, pass the \
+                 next day to --to",
+                HumanTime(time)
+            )));
+        }
         // Start after these states, not with the record that led to them.
         let from = match (from, self.from) {
             (Some(Moment::Offset(offset)), Some(MomentSpec::LastHealthy | MomentSpec::End)) => {

@@ -37,8 +37,8 @@ pub(crate) struct GlobalArgs {
 
     /// A node's server.properties; repeat it for several nodes
     ///
-    /// It supplies the static configs, which are not in the log. Checks find it on their own if it
-    /// is beside the log directory. It has no effect on records, history and diff.
+    /// It supplies the static configs, which are not in the log. A file beside the log directory
+    /// is found without this option.
     #[arg(long = "server-properties", global = true, value_name = "FILE")]
     pub(crate) properties_paths: Vec<PathBuf>,
 
@@ -126,6 +126,10 @@ pub(crate) struct GlobalArgs {
     /// Set when results are being discarded: with --quiet, or after the reader closed the pipe.
     #[arg(skip)]
     pub(crate) is_output_discarded: Arc<AtomicBool>,
+
+    /// Set when the answer depends on files that contradict each other.
+    #[arg(skip)]
+    pub(crate) is_answer_in_doubt: Arc<AtomicBool>,
 
     /// The schemas loaded from `--schema`.
     #[arg(skip)]

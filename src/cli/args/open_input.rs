@@ -6,15 +6,34 @@ use crate::base::problem::Defects;
 use crate::base::text::{HumanTime, counted, join_and};
 use crate::evidence::series::Catalog;
 use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, open_unless_damaged_bundle};
-use crate::history::Gap;
+use crate::history::{Gap, HistoryBounds};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
+use crate::model::Kind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 impl GlobalArgs {
-    /// Reads the state, and queues a warning if it is incomplete.
+    /// Reads the state, and queues a warning if it is incomplete or other files contradict it.
     pub(crate) fn read_state(&self, path: &Path) -> Result<State> {
+        self.read_state_for(path, &|_| true)
+    }
+
+    /// Like [`Self::read_state`], for an answer that shows only the selected kinds of objects.
+    pub(crate) fn read_state_for(
+        &self,
+        path: &Path,
+        selects: &dyn Fn(Kind) -> bool,
+    ) -> Result<State> {
+        let state = self.read_unchecked_state(path)?;
+        let period = HistoryBounds::of_state(self.at);
+        let found = self.find_contradictions(path, state.image().log(), period, selects);
+        self.warn_of_contradictions(&found);
+        Ok(state)
+    }
+
+    /// For commands that call [`Self::find_contradictions`] themselves.
+    pub(crate) fn read_unchecked_state(&self, path: &Path) -> Result<State> {
         let state = State::read(self.open_log(path)?);
         self.warnings.warn_if_incomplete(&state);
         Ok(state)

@@ -3,7 +3,7 @@
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{RiskCode, Selection, SelectionTerm};
 use crate::image::Image;
-use crate::model::{Selector, TopicNames, suggest_selectors};
+use crate::model::{Kind, Selector, TopicNames, suggest_selectors};
 use clap::Args;
 
 #[derive(Clone, Debug, Default, Args)]
@@ -49,15 +49,21 @@ impl SelectionArgs {
         &self,
         selection: &Selection,
         images: [&Image; 2],
+        has_server_properties: bool,
     ) -> Result<(), Failure> {
-        let mut terms = terms(&self.only).zip(&selection.only);
+        let is_in_files = |selector: &Selector| {
+            has_server_properties && selector.targets_directly(Kind::StaticConfig)
+        };
+        let mut terms = terms(&self.only).zip(&selection.only).filter(
+            |(_, term)| !matches!(term, SelectionTerm::Objects(selector) if is_in_files(selector)),
+        );
         match terms
             .find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?)))
         {
             Some((text, reason)) => Err(usage_error(format!(
                 "--only: {text} can never show a difference, because {reason}"
             ))),
-            None => self.check_names_exist(&images, |_| false),
+            None => self.check_names_exist(&images, is_in_files),
         }
     }
 

@@ -4,7 +4,7 @@ use super::global::GlobalArgs;
 use crate::base::error::{Error, Result};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
-use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, ReadDepth, discover};
+use crate::log::{LogOptions, ReadDepth, discover};
 use crate::log::{ServerProperties, parse_voter_ids};
 use std::path::{Path, PathBuf};
 
@@ -61,18 +61,35 @@ impl GlobalArgs {
     /// The files of `--server-properties`, and those beside the log directories of other nodes at
     /// `path`.
     pub(crate) fn find_server_properties(&self, path: &Path) -> Vec<ServerProperties> {
-        let mut files = self.server_properties.clone();
+        let past = self.server_properties_in_series(path);
         let options =
             LogOptions { at: None, partition_depth: ReadDepth::Listing, ..self.log_options() };
-        if !may_have_server_properties(path, &options) {
-            return files;
+        if !past.is_empty() || !may_have_server_properties(path, &options) {
+            return self.with_given_properties(past);
         }
 
         let evidence = self.catalog(&[path.to_owned()]).collect_newest(&[], &options);
         let cluster = evidence.clusters.iter().find(|cluster| cluster.best_node().has_records());
-        for found in cluster.map(|cluster| cluster.server_properties(&[])).unwrap_or_default() {
-            if files.iter().all(|given| given.node_id() != found.node_id()) {
-                files.push(found);
+        self.with_given_properties(cluster.map(|it| it.server_properties(&[])).unwrap_or_default())
+    }
+
+    /// If `path` has copies from different times, the files that they have for the time of `--at`.
+    pub(crate) fn server_properties_in_series(&self, path: &Path) -> Vec<ServerProperties> {
+        let Some(at) = self.at else { return Vec::new() };
+        let catalog = self.catalog(&[path.to_owned()]);
+        let series = catalog.main_series().filter(|series| series.repeats_a_node());
+        series.map(|series| series.server_properties_at(at)).unwrap_or_default()
+    }
+
+    /// The files of `--server-properties`, followed by those of `found` that are of other nodes.
+    pub(crate) fn with_given_properties(
+        &self,
+        found: Vec<ServerProperties>,
+    ) -> Vec<ServerProperties> {
+        let mut files = self.server_properties.clone();
+        for file in found {
+            if files.iter().all(|known| known.node_id() != file.node_id()) {
+                files.push(file);
             }
         }
         files
@@ -91,7 +108,7 @@ fn may_have_server_properties(path: &Path, options: &LogOptions) -> bool {
     }
 
     // The path may be a log directory, or the metadata directory in it.
-    let names = ["server.properties", "config/server.properties", BUNDLED_SERVER_PROPERTIES];
+    let names = ServerProperties::USUAL_PATHS;
     let mut around =
         std::iter::successors(Some(path.to_owned()), |dir| storage.parent(dir)).take(3);
     around.any(|dir| names.iter().any(|name| storage.is_file(&dir.join(name))))

@@ -122,7 +122,7 @@ pub(crate) fn run(
             &global.server_properties,
             global,
         )?,
-        _ => (global.read_state(args.operands.path())?, 0),
+        _ => (global.read_state_for(args.operands.path(), &|it| kind.depends_on(it))?, 0),
     };
     let state = global.leak_if_exiting(state);
     let files = global.find_server_properties(args.operands.path());

@@ -6,7 +6,7 @@ use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::max_age::MaxAgeArg;
 use crate::cli::args::server_properties::{Voters, parse_voters};
-use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::evidence::CopyIdentity;
 use crate::image::Image;
@@ -149,6 +149,7 @@ pub(crate) fn run(
     let checked = global.leak_if_exiting(checked);
     let premises = &checked.premises;
     let state = checked.assessment.cluster.best_node().state();
+    check_is_apache_kafka(state.image())?;
     let files = &premises.server_properties;
     let static_voters = match &args.voters {
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
@@ -190,6 +191,17 @@ pub(crate) fn run(
     );
     outcome.has_failed |= preflight.accepted.is_none();
     Ok(outcome)
+}
+
+fn check_is_apache_kafka(image: &Image) -> std::result::Result<(), Failure> {
+    let Some((distribution, ..)) = image.features().distribution() else { return Ok(()) };
+    Err(Failure::Other {
+        message: format!(
+            "no prediction is possible: this cluster runs {distribution}, whose releases and \
+             feature levels are not those of Apache Kafka"
+        ),
+        hint: Some(format!("follow the upgrade guide of {distribution}")),
+    })
 }
 
 /// `controller.quorum.voters` from the leader's file, or else from the first file that sets it.

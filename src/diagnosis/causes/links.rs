@@ -98,7 +98,9 @@ const CAUSAL_LINKS: &[CausalLink] = {
         }),
         (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
         (&[Code::ELR_WITHOUT_FEATURE], &[PrematureRecordVersion], |cause, _| is_error(cause)),
-        (&[Code::CONFLUENT_SERVER], &[UnknownRecordType, UnknownRecordVersion, UnknownTag], always),
+        (&[Code::OTHER_DISTRIBUTION], &[UnknownRecordType, UnknownTag], |_, symptom| {
+            !symptom.needs_action()
+        }),
         (&[], &[OrphanDirectory], |cause, symptom| {
             cause.loses_records() && covers_symptom_nodes(cause, symptom)
         }),

@@ -2,6 +2,7 @@
 
 pub(super) mod config_conflicts;
 pub(crate) mod config_files;
+mod contradictions;
 pub(super) mod rule_causes;
 pub(super) mod start_checks;
 pub(super) mod too_new_records;
@@ -16,7 +17,8 @@ use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun,
 use crate::diagnosis::node_files::metadata_files::{at_risk_objects_fact, list_admin_changes};
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{
-    Cluster, Fork, ForkKind, NodeIndex, RunState, compare_snapshots, normalize_cluster_id, overlap,
+    Cluster, Fork, ForkKind, NodeIndex, RunState, compare_snapshots, find_altered_records,
+    normalize_cluster_id, overlap,
 };
 use crate::predict::QuorumElection;
 use std::collections::BTreeMap;
@@ -676,6 +678,16 @@ fn check_log_overlaps(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Ve
     let two_leaders = others.find_map(|node| {
         let shared = overlap(&cluster.best_node().log, &cluster.nodes[node].log);
         let offset = shared.first_harmless_difference?;
+        if let Some(found) =
+            find_altered_records(&cluster.best_node().log, &cluster.nodes[node].log)
+        {
+            let nodes = [cluster.best_node_index, node];
+            return Some(Cause::new(
+                contradictions::contradiction_problem(&found),
+                Scope::Quorum,
+                nodes,
+            ));
+        }
         let summary = format!(
             "{} differ at offset {offset} but have the same state (an epoch had two leaders \
              during a voter change)",

@@ -17,7 +17,7 @@ use super::causes::links::{demote_rule_symptoms, demote_to_symptom};
 use super::rules::framework::{
     Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations,
 };
-use super::rules::{LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, static_configs};
+use super::rules::{APACHE_KAFKA_RULES, LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, static_configs};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
 use crate::base::sort::sort_by_key;
@@ -294,6 +294,9 @@ fn run_rules(
         let mut violations = options.new_violations(rule, state.image());
         check(&context, kept, &mut violations);
         all.push(violations);
+    }
+    if state.image().features().distribution().is_some() {
+        all.retain(|it| APACHE_KAFKA_RULES.iter().all(|rule| rule.code() != it.rule.code()));
     }
     let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> =

@@ -25,8 +25,8 @@ impl Code {
     pub(crate) const AT_MIN_ISR: Self = partitions::at_min_isr::RULE.code();
     /// A registered broker is fenced.
     pub const BROKER_DOWN: Self = brokers::broker_down::RULE.code();
-    /// Confluent Server wrote the log.
-    pub const CONFLUENT_SERVER: Self = features::confluent_server::RULE.code();
+    /// Confluent Server or AutoMQ wrote the log.
+    pub const OTHER_DISTRIBUTION: Self = features::other_distribution::RULE.code();
     pub(crate) const REMOVABLE_CONTROLLER: Self = controllers::removable_controller::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
@@ -169,7 +169,7 @@ pub const RULES: &[&Rule] = &[
     &security::unenforced_acls::RULE,
     &brokers::drained_broker::RULE,
     &directory_assignment::ineffective_cordon::RULE,
-    &features::confluent_server::RULE,
+    &features::other_distribution::RULE,
     &metadata_log::aborted_transaction::RULE,
 ];
 
@@ -180,6 +180,19 @@ pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
     (&voters::replaced_voter_directory::RULE, true),
     (&voters::removed_controller::RULE, true),
     (&topics::reserved_topic::RULE, true),
+];
+
+/// Rules that rely on the releases, fields and configs of Apache Kafka. Their advice could harm a
+/// cluster of another distribution.
+pub(crate) const APACHE_KAFKA_RULES: &[&Rule] = &[
+    &configs::dropped_config::RULE,
+    &configs::ignored_broker_config::RULE,
+    &configs::refused_topic_config::RULE,
+    &controllers::unknown_controller_tag::RULE,
+    &features::old_metadata_version::RULE,
+    &features::unsupported_feature::RULE,
+    &static_configs::invalid_static_config::RULE,
+    &static_configs::static_config_by_release::RULE,
 ];
 
 /// Rules that rely on the absence of a registration, topic, voter or feature.

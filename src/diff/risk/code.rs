@@ -57,9 +57,12 @@ codes! {
     ReplicasReduced = "replicas-lost" High, "the records have fewer replicas";
     UnderMinIsr = "under-min-isr" High,
         "too few replicas are in sync, so writes with acks=all are refused";
+    MinIsrAboveReplicas = "min-isr-above-replicas" High,
+        "writes with acks=all need every replica, and before Kafka 3.7 they are always refused";
     MinIsrLowered = "min-isr-lowered" High, "fewer replicas acknowledge a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
+    ConnectionsRefused = "connections-refused" High, "the limit of 0 lets no client connect";
     DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";
     AclOpenedWidely = "acl-opened-widely" High,
         "everyone gained access, or somebody did to the cluster or to all resources of a type";

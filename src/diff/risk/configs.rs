@@ -1,11 +1,14 @@
 //! Risks from changes to dynamic configs, static configs and quotas.
 
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
+use crate::base::text::{Thousands, counted};
 use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{
-    Scope, definition, exact_definition as defined, inheriting_topic_configs,
-};
+use crate::kafka::configs::{definition, inheriting_topic_configs};
+use crate::log::ServerProperties;
+use crate::model::DerivedState;
+use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::{EffectiveConfigs, Setting};
 use std::collections::BTreeSet;
 
 impl RiskAssessor<'_> {
@@ -17,45 +20,131 @@ impl RiskAssessor<'_> {
         found: &mut RiskList,
     ) {
         let kind = ConfigResourceType(resource.kind);
+        let is_topic = kind == ConfigResourceType::TOPIC;
         // The configs of a topic matter only if both states have the topic.
         let has_topic = |image: &Image| image.topics().by_name(&resource.name).is_some();
-        if kind == ConfigResourceType::TOPIC && !(has_topic(self.before) && has_topic(self.after)) {
+        if is_topic && !(has_topic(self.before) && has_topic(self.after)) {
             return;
         }
         let Some([old, new]) = values_or_report_secret(difference, found) else { return };
-        let effective = |image: &Image, explicit: Option<&Value>| match explicit {
-            Some(value) => EffectiveValue::explicit(value.as_text()),
-            None => EffectiveValue::inherited(inherited_value(image, resource, key)),
-        };
-        let mut before = effective(self.before, old);
-        // Kafka: a local retention of -2 means the topic's total retention. A broker's default has
-        // no single total.
-        if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
-            let record = self.before.configs().get(resource).and_then(|configs| configs.get(total));
-            let explicit =
-                record.and_then(|record| self.before.config_value(*record)).map(String::from);
-            before = EffectiveValue::inherited(
-                explicit.or_else(|| inherited_value(self.before, resource, total)),
-            );
+
+        for broker in self.affected_brokers(resource) {
+            let mut before = effective_value(&self.derived_before, resource, broker, key, old);
+            // Kafka: a local retention of -2 means the topic's total retention. A broker's default
+            // has no single total.
+            if let (Some(total), Some(-2)) = (key.strip_prefix("local."), before.number()) {
+                before = effective_value(&self.derived_before, resource, broker, total, None);
+            }
+            let after = effective_value(&self.derived_after, resource, broker, key, new);
+            assess_config_change(kind, key, &before, &after, found);
+
+            // There may be millions of topics, and their own values are the same on every broker.
+            if is_topic && before.is_explicit && after.is_explicit {
+                break;
+            }
         }
-        assess_config_change(kind, key, &before, &effective(self.after, new), found);
+        if key == MIN_ISR_KEY {
+            self.assess_min_isr(is_topic.then_some(&*resource.name), found);
+        }
+    }
+
+    pub(super) fn assess_static_config(
+        &self,
+        difference: &Difference,
+        broker: i32,
+        key: &str,
+        found: &mut RiskList,
+    ) {
+        // A key that appears or disappears indicates different software, not necessarily a
+        // different value.
+        if difference.action != Action::Changed {
+            return;
+        }
+        let Some(values) = values_or_report_secret(difference, found) else { return };
+        let [old, new] = values.map(|value| value.filter(|value| **value != Value::Null));
+
+        let kind = ConfigResourceType::BROKER;
+        let resource = ConfigResource { kind: kind.0, name: broker.to_string().into() };
+        let before = effective_value(&self.derived_before, &resource, broker, key, old);
+        let after = effective_value(&self.derived_after, &resource, broker, key, new);
+        assess_config_change(kind, key, &before, &after, found);
+    }
+
+    /// The brokers on which a change is judged. -1 is a broker that sets nothing.
+    fn affected_brokers(&self, resource: &ConfigResource) -> Vec<i32> {
+        let is_broker = resource.kind == ConfigResourceType::BROKER.0;
+        if is_broker && let Ok(id) = resource.name.parse() {
+            return vec![id];
+        }
+        let ids: Vec<i32> = self.after.cluster().brokers().keys().copied().collect();
+        if ids.is_empty() { vec![-1] } else { ids }
+    }
+
+    /// Reports the partitions, of one topic or of all, that cannot meet a higher min.insync.replicas.
+    fn assess_min_isr(&self, topic: Option<&str>, found: &mut RiskList) {
+        let topics: Vec<_> = match topic {
+            Some(name) => Vec::from_iter(self.after.topics().by_name(name)),
+            None => self.after.topics().iter().collect(),
+        };
+
+        let mut refusing_count = 0;
+        let mut too_small_count = 0;
+        for topic in topics {
+            let Some(old_topic) = self.before.topics().by_id(topic.id()) else { continue };
+            for partition in topic.partitions().iter().filter(|it| !it.is_offline()) {
+                let (old, _) = self.derived_before.min_isr().for_partition(old_topic, partition);
+                let (new, _) = self.derived_after.min_isr().for_partition(topic, partition);
+                let raised = old..new;
+                let replicas = self.after.partition_view(partition).replicas.iter().count();
+                let [in_sync, replicas] = [partition.isr_count(), replicas]
+                    .map(|count| i32::try_from(count).unwrap_or(i32::MAX));
+
+                // Kafka: since 3.7, Partition.effectiveMinIsr is at most the number of replicas.
+                refusing_count += u64::from(raised.contains(&in_sync) && in_sync < replicas);
+                too_small_count += u64::from(raised.contains(&replicas));
+            }
+        }
+        for (code, count) in
+            [(R::UnderMinIsr, refusing_count), (R::MinIsrAboveReplicas, too_small_count)]
+        {
+            if count > 0 {
+                found.add_with_details(code, counted(Thousands(count), "partition", "partitions"));
+            }
+        }
     }
 }
 
-pub(super) fn assess_static_config(difference: &Difference, key: &str, found: &mut RiskList) {
-    // A key that appears or disappears indicates different software, not necessarily a different
-    // value.
-    if difference.action != Action::Changed {
-        return;
-    }
-    let Some(values) = values_or_report_secret(difference, found) else { return };
-    let default = definition(ConfigResourceType::BROKER, key)
-        .and_then(|definition| definition.default_value());
-    let [before, after] = values.map(|value| match value.and_then(Value::as_text) {
-        None => EffectiveValue::inherited(default.map(str::to_owned)),
-        text => EffectiveValue::explicit(text),
-    });
-    assess_config_change(ConfigResourceType::BROKER, key, &before, &after, found);
+/// The value of a key that is in effect on a broker. `explicit` is what the resource itself sets.
+/// A broker config that topics inherit is resolved like the topic config, in that one's unit.
+// Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
+fn effective_value(
+    derived: &DerivedState<'_>,
+    resource: &ConfigResource,
+    broker: i32,
+    key: &str,
+    explicit: Option<&Value>,
+) -> EffectiveValue {
+    let files = derived.server_properties();
+    let own_file = files.iter().find(|file| file.node_id() == Some(broker));
+    let file = own_file.or_else(|| ServerProperties::choose_for_brokers(files));
+    let configs = EffectiveConfigs::new(derived.state().image(), file);
+
+    let kind = ConfigResourceType(resource.kind);
+    let is_broker = kind == ConfigResourceType::BROKER;
+    let settings = if is_broker && let Some(inheriting) = inheriting_topic_configs(key).next() {
+        configs.inherited_topic_settings(broker, inheriting.name)
+    } else if let Some(value) = explicit {
+        return EffectiveValue { value: value.as_text().map(str::to_owned), is_explicit: true };
+    } else if is_broker {
+        configs.broker_settings(broker, key)
+    } else if kind == ConfigResourceType::TOPIC {
+        configs.topic_settings(&resource.name, broker, key)
+    } else {
+        Vec::from_iter(Setting::kafka_default(kind, key))
+    };
+
+    let value = settings.into_iter().find_map(|setting| setting.value);
+    EffectiveValue { value, is_explicit: explicit.is_some() }
 }
 
 /// The old and the new value. `None` if they are not selected, or if they are secret, which is
@@ -97,14 +186,6 @@ struct EffectiveValue {
 }
 
 impl EffectiveValue {
-    fn explicit(value: Option<&str>) -> Self {
-        Self { value: value.map(str::to_owned), is_explicit: true }
-    }
-
-    fn inherited(value: Option<String>) -> Self {
-        Self { value, is_explicit: false }
-    }
-
     fn number(&self) -> Option<i64> {
         self.value.as_deref()?.trim().parse().ok()
     }
@@ -117,30 +198,6 @@ impl EffectiveValue {
         let value = self.value.as_deref().unwrap_or_default();
         value.split(',').map(str::trim).filter(|part| !part.is_empty()).collect()
     }
-}
-
-/// The value of a key that a resource does not set: the dynamic cluster-wide default, or else
-/// Kafka's default.
-// Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig; static broker configs rank between the two.
-fn inherited_value(image: &Image, resource: &ConfigResource, key: &str) -> Option<String> {
-    let kind = ConfigResourceType(resource.kind);
-    let scope = Scope::from_resource_type(kind)?;
-    let definition = defined(scope, key)?;
-    let mut names = vec![key];
-    match kind {
-        ConfigResourceType::TOPIC => names.extend(&definition.broker_synonyms),
-        ConfigResourceType::BROKER if !resource.name.is_empty() => {}
-        _ => names.clear(),
-    }
-    let default = ConfigResource { kind: ConfigResourceType::BROKER.0, name: "".into() };
-    let dynamic = image.configs().get(&default).and_then(|configs| {
-        // Skip broker synonyms that use a different unit.
-        let names =
-            names.iter().filter(|name| !name.ends_with(".hours") && !name.ends_with(".minutes"));
-        let record = names.into_iter().find_map(|name| configs.get(*name))?;
-        image.config_value(*record)
-    });
-    dynamic.map(String::from).or_else(|| definition.default_value().map(str::to_owned))
 }
 
 /// Assesses a config change. `name` is the topic config name if there is one, otherwise the broker
@@ -170,6 +227,9 @@ fn assess_storage_config(
         }
         "cleanup.policy" if gains("delete") || gains("compact") => R::CleanupPolicyAdded,
         "remote.storage.enable" if before.is_true() && !after.is_true() => R::RemoteStorageDisabled,
+        "max.connections" | "max.connections.per.ip" if is_lower && after.number() == Some(0) => {
+            R::ConnectionsRefused
+        }
         "max.message.bytes" if is_lower => R::MessageSizeLowered,
         "default.replication.factor" if is_lower => R::DefaultReplicationLowered,
         _ => return,

@@ -70,10 +70,15 @@ impl<'a> RiskAssessor<'a> {
         }
     }
 
-    pub(super) fn set_server_properties(&mut self, files: &'a [ServerProperties]) {
-        for derived in [&mut self.derived_before, &mut self.derived_after] {
-            *derived = DerivedState::with_server_properties(derived.state(), files);
-        }
+    pub(super) fn set_server_properties(
+        &mut self,
+        before: &'a [ServerProperties],
+        after: &'a [ServerProperties],
+    ) {
+        self.derived_before =
+            DerivedState::with_server_properties(self.derived_before.state(), before);
+        self.derived_after =
+            DerivedState::with_server_properties(self.derived_after.state(), after);
     }
 
     /// For a config that came or went with its topic, the risk of that topic.
@@ -113,7 +118,9 @@ impl<'a> RiskAssessor<'a> {
             Id::ProducerIds => found
                 .add_if(difference.has_decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
             Id::Config(resource, key) => self.assess_config(&difference, resource, key, &mut found),
-            Id::StaticConfig(_, key) => configs::assess_static_config(&difference, key, &mut found),
+            Id::StaticConfig(broker, key) => {
+                self.assess_static_config(&difference, *broker, key, &mut found)
+            }
             Id::Quota(..) => configs::assess_quota(&difference, &mut found),
             Id::Acl(_) => self.assess_acl(&difference, &mut found),
             Id::Scram(mechanism, user) => {

@@ -106,6 +106,33 @@ pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
     }
 }
 
+/// Every offset at which two logs hold different records, and the last at which they agree.
+pub(super) fn all_differences(left: &Log, right: &Log) -> (Vec<RecordDifference>, Option<Offset>) {
+    let mut a = LogCursor::new(left);
+    let mut b = LogCursor::new(right);
+    let mut differences = Vec::new();
+    let mut last_common = None;
+    while let Some(((x, batch_x), (y, batch_y))) = a.peek().zip(b.peek()) {
+        if x.offset == y.offset && records_equal(&x, &batch_x, &y, &batch_y) {
+            last_common = Some(x.offset);
+        } else if x.offset == y.offset {
+            differences.push(RecordDifference {
+                offset: x.offset,
+                left: (x.reference, batch_x.header.epoch),
+                right: (y.reference, batch_y.header.epoch),
+            });
+        }
+
+        if x.offset <= y.offset {
+            a.advance();
+        }
+        if y.offset <= x.offset {
+            b.advance();
+        }
+    }
+    (differences, last_common)
+}
+
 fn state_at(log: &Log, last: Offset) -> State {
     State::read(Arc::new(log.with_cutoff(Some(last))))
 }

@@ -5,7 +5,7 @@ use super::foreign::foreign_snapshot_error;
 use super::lineage::{Lineage, Relation, snapshot_ids};
 use super::period::StatePoint;
 use super::reader::CopyReader;
-use super::{LogCopy, Series};
+use super::{LogCopy, Series, lock};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::offset_set::OffsetSet;
@@ -13,8 +13,8 @@ use crate::base::sort::sort_by_key;
 use crate::diff::are_different_clusters;
 use crate::image::State;
 use crate::log::{
-    Batch, BatchHeader, BatchSource, BridgedGap, FileKind, JoinedBatch, JoinedParts, Log, LogFile,
-    Moment, MomentRange,
+    Batch, BatchHeader, BatchSource, BridgedGap, DatedProperties, FileKind, FormerLog, JoinedBatch,
+    JoinedParts, Log, LogFile, Moment, MomentRange, Reset, ServerProperties,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
@@ -29,6 +29,24 @@ pub(super) struct JoinedHistory {
     pub log: Log,
     /// The indexes of the copies of which every record is history.
     pub ancestors: BTreeSet<usize>,
+    /// The history of [`Log::former`].
+    former: Option<Box<Self>>,
+}
+
+impl JoinedHistory {
+    /// The history that has the state at a moment, and the reset that ended it, if one did.
+    pub(super) fn at(&self, moment: Option<Moment>) -> (&Self, Option<Reset>) {
+        let mut history = self;
+        let mut ended_by = None;
+        while let Some((FormerLog { reset, .. }, former)) =
+            history.log.former().zip(history.former.as_deref())
+            && moment.is_some_and(|moment| reset.is_after(moment))
+        {
+            history = former;
+            ended_by = Some(*reset);
+        }
+        (history, ended_by)
+    }
 }
 
 /// What was taken from the copies.
@@ -42,6 +60,11 @@ struct Harvest {
     ancestors: BTreeSet<usize>,
     unrelated: Vec<(usize, String)>,
     has_unreadable_copy: bool,
+    /// Newest first.
+    properties: Vec<DatedProperties>,
+    /// What was taken from the copies of the logs that replaced this one, newest first, each with
+    /// the reset that began it.
+    later_logs: Vec<(Reset, Self)>,
 }
 
 impl Series {
@@ -64,8 +87,10 @@ impl Series {
     pub(super) fn join_all(
         &self,
         inspect: &mut dyn FnMut(&LogCopy, &Arc<Log>),
-    ) -> Result<JoinedHistory> {
-        self.assemble(self.harvest(0, MomentRange::default(), inspect))
+    ) -> Result<Arc<JoinedHistory>> {
+        let history = Arc::new(self.assemble(self.harvest(0, MomentRange::default(), inspect))?);
+        *lock(&self.complete_history) = Some(Arc::clone(&history));
+        Ok(history)
     }
 
     fn harvest(
@@ -77,7 +102,7 @@ impl Series {
         let progress = self.reader.progress();
         if let Some(progress) = progress {
             let copies = &self.copies[first..];
-            let last = copies.iter().position(|copy| copy.reaches_back_to(period.from));
+            let last = copies.iter().position(|copy| copy.is_last_needed_from(period.from));
             progress.add_to_total(last.map_or(copies.len(), |last| last + 1) as u64);
         }
 
@@ -93,22 +118,32 @@ impl Series {
             };
             inspect(copy, &log);
 
-            let end = match lineage.add(&log, &copy.period) {
-                Relation::Ancestor => {
+            let mut end = Offset(i64::MAX);
+            match self.compare(&mut lineage, copy, &log) {
+                Relation::Ancestor | Relation::Altered(_) => _ = harvest.ancestors.insert(index),
+                Relation::OverwrittenFrom(offset) => end = offset,
+                Relation::Former(reset) => {
+                    harvest.begin_former_log(reset);
                     harvest.ancestors.insert(index);
-                    Offset(i64::MAX)
                 }
-                Relation::OverwrittenFrom(offset) => offset,
+                Relation::Forked(fork) => {
+                    let offset = fork.first_offset;
+                    let reason = format!("it differs from the newer copies at offset {offset}");
+                    harvest.unrelated.push((index, reason));
+                    continue;
+                }
                 Relation::Unrelated(reason) => {
                     harvest.unrelated.push((index, reason));
                     continue;
                 }
-            };
+            }
+            self.check_snapshots(&log);
+            harvest.note_properties(copy, &log);
             harvest.take_batches(&log, end, period.to);
             harvest.note_snapshots(copy, &log);
             harvest.newest.get_or_insert(log);
 
-            if copy.reaches_back_to(period.from) {
+            if copy.is_last_needed_from(period.from) {
                 break;
             }
         }
@@ -116,9 +151,23 @@ impl Series {
     }
 
     fn assemble(&self, mut harvest: Harvest) -> Result<JoinedHistory> {
-        for (index, reason) in harvest.unrelated {
+        for (index, reason) in std::mem::take(&mut harvest.unrelated) {
             self.reader.leave_out(&self.copies[index].path, reason);
         }
+
+        let later_logs = std::mem::take(&mut harvest.later_logs);
+        let mut history = self.assemble_log(harvest, None)?;
+        for (reset, harvest) in later_logs.into_iter().rev() {
+            history = self.assemble_log(harvest, Some((reset, history)))?;
+        }
+        Ok(history)
+    }
+
+    fn assemble_log(
+        &self,
+        mut harvest: Harvest,
+        former: Option<(Reset, JoinedHistory)>,
+    ) -> Result<JoinedHistory> {
         let Some(newest) = harvest.newest else {
             let path = &*self.copies[0].path;
             self.reader.open(path)?;
@@ -143,13 +192,43 @@ impl Series {
             }
         }
 
-        let parts =
-            JoinedParts { has_ordinal_offsets: self.has_ordinal_offsets, ..assembler.finish() };
-        Ok(JoinedHistory { log: newest.join(parts), ancestors: harvest.ancestors })
+        harvest.properties.reverse();
+        let log = newest.join(JoinedParts {
+            has_ordinal_offsets: self.has_ordinal_offsets,
+            former: former.as_ref().map(|(reset, history)| FormerLog {
+                reset: *reset,
+                log: Arc::new(history.log.clone()),
+            }),
+            properties: harvest.properties,
+            ..assembler.finish()
+        });
+        self.review_joined_log(&log);
+
+        let former = former.map(|(_, history)| Box::new(history));
+        Ok(JoinedHistory { log, ancestors: harvest.ancestors, former })
     }
 }
 
 impl Harvest {
+    /// Puts aside what was taken so far. The older copies are of another log.
+    fn begin_former_log(&mut self, reset: Reset) {
+        let former = Self {
+            unrelated: std::mem::take(&mut self.unrelated),
+            has_unreadable_copy: self.has_unreadable_copy,
+            later_logs: std::mem::take(&mut self.later_logs),
+            ..Self::default()
+        };
+        let later = std::mem::replace(self, former);
+        self.later_logs.push((reset, later));
+    }
+
+    fn note_properties(&mut self, copy: &LogCopy, log: &Log) {
+        if let Some(file) = ServerProperties::find_beside(log) {
+            let end = copy.period.end();
+            self.properties.push(DatedProperties { offset: end.offset, time: end.time(), file });
+        }
+    }
+
     /// Copies the batches below `end` that no newer copy had. The last one up to `moment` is kept
     /// in any case.
     fn take_batches(&mut self, log: &Log, end: Offset, moment: Option<Moment>) {
@@ -217,7 +296,7 @@ fn is_known(offsets: &OffsetSet, batch: &Batch<'_>) -> bool {
     ranges.get(index).is_some_and(|range| range.start <= batch.header.last_offset())
 }
 
-fn is_no_op(batch: &Batch<'_>) -> bool {
+pub(super) fn is_no_op(batch: &Batch<'_>) -> bool {
     !batch.header.is_control() && batch.records().all(|it| it.is_ok_and(|it| it.is_no_op()))
 }
 
@@ -240,7 +319,7 @@ fn open_intact_snapshot(reader: &CopyReader, paths: &[Arc<Path>]) -> Option<Log>
     None
 }
 
-fn is_intact_snapshot(log: &Log) -> bool {
+pub(super) fn is_intact_snapshot(log: &Log) -> bool {
     log.snapshot().is_some_and(|file| file.has_footer) && log.find_record_loss_defect().is_none()
 }
 

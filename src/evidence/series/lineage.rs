@@ -1,11 +1,14 @@
 //! Decides how much of an older copy is the past of the newer ones.
 
 use super::period::CopyPeriod;
+use super::reset::{find_repair, find_rewritten_offsets};
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::diff::are_different_clusters;
-use crate::evidence::overlap;
+use crate::evidence::divergence::altered::{find_altered_records, version_of};
+use crate::evidence::divergence::overlap::{LogOverlap, overlap};
+use crate::history::{Contradiction, ContradictionKind, Version};
 use crate::image::State;
-use crate::log::{BaseSnapshot, FileKind, Log};
+use crate::log::{BaseSnapshot, FileKind, Log, Reset};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,6 +20,12 @@ const MAX_RESIGNATION_MS: i64 = 60_000;
 pub(super) enum Relation {
     /// Nothing in it contradicts the newer copies.
     Ancestor,
+    /// It leads to the newer copies, but some records before its end differ.
+    Altered(Box<Contradiction>),
+    /// It is the newest copy of a log that the cluster has given up since.
+    Former(Reset),
+    /// From some offset on it has other records than the newer copies, for the same time.
+    Forked(Box<Contradiction>),
     /// A later leader overwrote its last records. Those below this offset are history.
     OverwrittenFrom(Offset),
     /// It is not of this history, for this reason.
@@ -42,6 +51,36 @@ impl OpenCopy {
     fn state(&self) -> &State {
         self.state.get_or_init(|| State::read(Arc::clone(&self.log)))
     }
+
+    /// Exclusive. A snapshot has only committed records.
+    fn committed_end(&self) -> Offset {
+        snapshot_ids(&self.log).map(|(end, _)| end).max().unwrap_or_default()
+    }
+
+    /// Whether no later leader can have overwritten its record at this offset.
+    fn has_committed(&self, offset: Offset) -> bool {
+        let time = self.time_at(offset).unwrap_or(Timestamp(i64::MAX));
+        let has_continued = self.period.end().time().millis_since(time) > MAX_RESIGNATION_MS;
+
+        // The only voter commits whatever it writes.
+        offset == Offset(0)
+            || self.committed_end() > offset
+            || has_continued
+            || self.state().image().quorum().voter_ids().len() == 1
+    }
+
+    fn time_at(&self, offset: Offset) -> Option<Timestamp> {
+        Some(self.log.trusted_batch_at(offset)?.header.max_timestamp)
+    }
+
+    fn version_at(&self, offset: Offset) -> Version {
+        let batch = self.log.trusted_batch_at(offset);
+        let record = batch.and_then(|it| it.records().flatten().find(|it| it.offset == offset));
+        record.and_then(|it| version_of(&self.log, it.reference)).unwrap_or_else(|| Version {
+            file: self.log.path().display().to_string(),
+            content: format!("another state at offset {offset}"),
+        })
+    }
 }
 
 impl Lineage {
@@ -53,8 +92,10 @@ impl Lineage {
             Some(newer) => self.compare(&copy, newer),
             None => Relation::Ancestor,
         };
-        if matches!(relation, Relation::Unrelated(_)) {
-            return relation;
+        match relation {
+            Relation::Forked(_) | Relation::Unrelated(_) => return relation,
+            Relation::Former(_) => *self = Self::default(),
+            Relation::Ancestor | Relation::Altered(_) | Relation::OverwrittenFrom(_) => {}
         }
 
         self.committed_epochs.extend(snapshot_ids(log));
@@ -62,7 +103,7 @@ impl Lineage {
             .successor
             .as_ref()
             .is_none_or(|newer| period.latest.first.offset <= newer.period.latest.first.offset);
-        if relation == Relation::Ancestor && reaches_as_far {
+        if !matches!(relation, Relation::OverwrittenFrom(_)) && reaches_as_far {
             self.successor = Some(copy);
         }
         relation
@@ -83,20 +124,22 @@ impl Lineage {
 
     fn compare(&self, older: &OpenCopy, newer: &OpenCopy) -> Relation {
         let shared = overlap(&newer.log, &older.log);
-        let committed_end = snapshot_ids(&older.log).map(|(end, _)| end).max().unwrap_or_default();
+        let differs =
+            shared.first_difference.is_some() || shared.first_harmless_difference.is_some();
+        if differs && let Some(contradiction) = find_altered_records(&newer.log, &older.log) {
+            return Relation::Altered(Box::new(contradiction));
+        }
+        if let Some(reset) = find_reset(older, newer, &shared) {
+            return Relation::Former(reset);
+        }
 
+        let committed_end = older.committed_end();
+        let fork_at = |offset| Relation::Forked(Box::new(describe_fork(offset, older, newer)));
         if let Some(difference) = shared.first_difference {
             let offset = difference.offset;
-            let (record, epoch) = difference.right;
-            let parted_at = older.log.origin(record).map_or(Timestamp(i64::MAX), |it| it.time);
-            let has_continued =
-                older.period.end().time().millis_since(parted_at) > MAX_RESIGNATION_MS;
 
-            // Raft: an epoch has one leader, and a snapshot has only committed records.
-            let is_fork = epoch == difference.left.1 || committed_end > offset || has_continued;
-            // The only voter commits whatever it writes, so its disk was rolled back.
-            let is_only_voter = older.state().image().quorum().voter_ids().len() == 1;
-            if is_fork || is_only_voter || offset == Offset(0) {
+            // Raft: an epoch has one leader.
+            if difference.right.1 == difference.left.1 || older.has_committed(offset) {
                 return fork_at(offset);
             }
             let common_end = shared.last_common.map_or(Offset(0), |(last, _)| last.plus(1));
@@ -158,8 +201,35 @@ fn topic_and_acl_records(log: &Log, offset: Offset) -> Option<BTreeSet<Vec<u8>>>
     handles.map(|handle| image.log().record_value(handle).map(<[u8]>::to_vec)).collect()
 }
 
-fn fork_at(offset: Offset) -> Relation {
-    Relation::Unrelated(format!("it differs from the newer copies at offset {offset}"))
+fn find_reset(older: &OpenCopy, newer: &OpenCopy, shared: &LogOverlap) -> Option<Reset> {
+    let have_ids = older.period.cluster_id.is_some() && newer.period.cluster_id.is_some();
+    let agree = shared.first_difference.is_none() && shared.common_record_count > 0;
+    if agree || !have_ids || !newer.period.ends_long_after(&older.period) {
+        return None;
+    }
+
+    let Some(reset) = find_rewritten_offsets(&newer.log, &older.period) else {
+        return find_repair((&newer.log, &newer.period), (&older.log, &older.period));
+    };
+
+    // Two logs that grew apart at the same time are a fork.
+    let is_succession = shared.first_difference.is_none_or(|it| it.offset >= reset.first_offset);
+    (is_succession && older.has_committed(reset.first_offset)).then_some(reset)
+}
+
+fn describe_fork(offset: Offset, older: &OpenCopy, newer: &OpenCopy) -> Contradiction {
+    let times = [older, newer].map(|it| it.time_at(offset).unwrap_or(it.period.start().time()));
+    let [older_end, newer_end] = [older, newer].map(|it| it.period.end());
+    Contradiction {
+        kind: ContradictionKind::Records,
+        from: times[0].min(times[1]),
+        to: Some(older_end.time().max(newer_end.time())),
+        first_offset: offset,
+        last_offset: Some(older_end.offset.max(newer_end.offset)),
+        versions: [newer.version_at(offset), older.version_at(offset)],
+        found_at: offset,
+        objects: BTreeSet::new(),
+    }
 }
 
 /// The exclusive end and the epoch of each snapshot.

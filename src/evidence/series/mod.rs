@@ -5,6 +5,7 @@
 //! the present, and gets only the newest copies.
 
 mod bridge;
+mod findings;
 mod foreign;
 mod join;
 mod lineage;
@@ -12,7 +13,10 @@ mod open;
 mod period;
 mod reader;
 mod receipt;
+mod reset;
+mod snapshot_check;
 
+pub(crate) use findings::Findings;
 pub(crate) use period::{BUNDLE_PERIODS, CopyPeriod};
 pub(crate) use receipt::{CopyReceipt, Receipt};
 
@@ -26,6 +30,7 @@ use itertools::Itertools as _;
 use join::JoinedHistory;
 use lineage::{Lineage, Relation};
 use reader::CopyReader;
+use snapshot_check::SnapshotCheck;
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
@@ -51,8 +56,20 @@ pub struct Series {
     /// Whether all are snapshots that have lost their names, and with them their offsets.
     has_ordinal_offsets: bool,
     reader: Arc<CopyReader>,
-    undisputed_newest: OnceLock<Option<usize>>,
+    undisputed_newest: OnceLock<Option<NewestCopies>>,
     complete_history: Mutex<Option<Arc<JoinedHistory>>>,
+    findings: Mutex<Findings>,
+    snapshot_check: Mutex<SnapshotCheck>,
+    compared_nodes: OnceLock<()>,
+}
+
+/// The copies that are about the present, as indexes.
+#[derive(Clone, Copy, Debug)]
+struct NewestCopies {
+    newest: usize,
+    /// Copies from long before this one are superseded. It differs from `newest` right after a
+    /// reset, when the former log could still be started by mistake.
+    oldest_diagnosed: usize,
 }
 
 #[derive(Clone, Debug)]
@@ -67,10 +84,9 @@ impl LogCopy {
         moment.is_some_and(|moment| self.period.start().is_after(moment))
     }
 
-    /// Whether older copies add nothing from this moment on.
-    fn reaches_back_to(&self, moment: Option<Moment>) -> bool {
-        let start = self.period.latest.first;
-        self.period.is_intact && moment.is_some_and(|moment| start.is_before(moment))
+    /// Whether older copies neither add to the history from this moment on nor contradict it.
+    fn is_last_needed_from(&self, moment: Option<Moment>) -> bool {
+        self.period.is_intact && moment.is_some_and(|moment| self.period.end().is_before(moment))
     }
 
     /// The copies of a node must come newest first.
@@ -217,6 +233,20 @@ impl Catalog {
     }
 }
 
+/// Sorts copies by time, newest first. Those that were taken together keep their order.
+fn sort_by_night(copies: Vec<LogCopy>) -> Vec<LogCopy> {
+    let mut ranked: Vec<_> = copies.into_iter().enumerate().collect();
+    sort_by_key(&mut ranked, |(_, copy)| Reverse(copy.period.end().time_ms));
+
+    let mut sorted = Vec::new();
+    while let Some((_, newest)) = ranked.first() {
+        let count = ranked.partition_point(|(_, it)| !newest.period.ends_long_after(&it.period));
+        let night = ranked.drain(..count).sorted_by_key(|(rank, _)| *rank);
+        sorted.extend(night.map(|(_, copy)| copy));
+    }
+    sorted
+}
+
 fn describe_left_out(path: &Path, reason: &str) -> String {
     format!("{} is left out of the history: {reason}", path.display())
 }
@@ -279,6 +309,9 @@ impl Series {
             let end = (is_recent, period.epoch, period.end().offset);
             (Reverse(end), period.start().offset, path.clone())
         });
+        if copies.windows(2).any(|pair| pair[1].period.ends_long_after(&pair[0].period)) {
+            copies = sort_by_night(copies);
+        }
 
         Self {
             copies,
@@ -286,11 +319,18 @@ impl Series {
             reader: Arc::clone(reader),
             undisputed_newest: OnceLock::new(),
             complete_history: Mutex::default(),
+            findings: Mutex::default(),
+            snapshot_check: Mutex::default(),
+            compared_nodes: OnceLock::new(),
         }
     }
 
     pub(crate) fn copy_count(&self) -> usize {
         self.copies.len()
+    }
+
+    fn cluster_id(&self) -> Option<&str> {
+        self.copies.iter().find_map(|copy| copy.period.cluster_id.as_deref())
     }
 
     pub(crate) fn contains(&self, path: &Path) -> bool {
@@ -303,7 +343,10 @@ impl Series {
         if self.copies.len() == 1 {
             return !newest.earlier.is_empty() && newest.ranges().all(|it| it.first == it.last);
         }
-        self.copies.iter().any(|copy| copy.period.start().offset < newest.latest.first.offset)
+
+        // After a reset, older copies have another history at the same offsets.
+        self.repeats_a_node()
+            || self.copies.iter().any(|it| it.period.start().offset < newest.latest.first.offset)
     }
 
     /// Whether a node is here at several times. One copy of each node is a quorum, however far
@@ -337,15 +380,14 @@ impl Series {
     /// The newest intact copy that can be read. `None` for a quorum, and if the latest copies
     /// contradict each other: only a diagnosis can choose among those.
     pub(crate) fn undisputed_newest_path(&self) -> Option<&Path> {
-        Some(&self.undisputed_newest()?.path)
+        Some(&self.copies[self.undisputed_newest()?.newest].path)
     }
 
-    fn undisputed_newest(&self) -> Option<&LogCopy> {
-        let index = self.undisputed_newest.get_or_init(|| self.find_undisputed_newest());
-        self.copies.get((*index)?)
+    fn undisputed_newest(&self) -> Option<NewestCopies> {
+        *self.undisputed_newest.get_or_init(|| self.find_undisputed_newest())
     }
 
-    fn find_undisputed_newest(&self) -> Option<usize> {
+    fn find_undisputed_newest(&self) -> Option<NewestCopies> {
         if !self.repeats_a_node() {
             return None;
         }
@@ -354,18 +396,27 @@ impl Series {
         let mut newest = None;
         for (index, copy) in self.copies.iter().enumerate().skip(self.newest_intact_index()) {
             let Some(log) = self.open_or_leave_out(copy) else { continue };
-            if lineage.add(&log, &copy.period) != Relation::Ancestor {
-                return None;
-            }
-            if self.copies[*newest.get_or_insert(index)].period.ends_long_after(&copy.period) {
-                break;
+            let newest = *newest.get_or_insert(index);
+            let is_older = self.copies[newest].period.ends_long_after(&copy.period);
+            match self.compare(&mut lineage, copy, &log) {
+                Relation::Former(_) => {
+                    return Some(NewestCopies { newest, oldest_diagnosed: index });
+                }
+                Relation::Ancestor | Relation::Altered(_) | Relation::OverwrittenFrom(_)
+                    if is_older =>
+                {
+                    break;
+                }
+                Relation::Ancestor | Relation::Altered(_) => {}
+                _ => return None,
             }
         }
-        newest
+        newest.map(|newest| NewestCopies { newest, oldest_diagnosed: newest })
     }
 
     fn is_superseded(&self, copy: &LogCopy) -> bool {
-        self.undisputed_newest().is_some_and(|newest| newest.period.ends_long_after(&copy.period))
+        let oldest = self.undisputed_newest().map(|it| &self.copies[it.oldest_diagnosed]);
+        oldest.is_some_and(|oldest| oldest.period.ends_long_after(&copy.period))
     }
 
     fn open_or_leave_out(&self, copy: &LogCopy) -> Option<Arc<Log>> {

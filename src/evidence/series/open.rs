@@ -5,7 +5,11 @@ use super::period::StatePoint;
 use super::{Catalog, Series, lock};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Offset;
-use crate::log::{BaseSnapshot, CopySeries, Log, LogOptions, Moment, MomentRange, OffsetRange};
+use crate::history::Gap;
+use crate::log::{
+    BaseSnapshot, BridgedGap, CopySeries, Log, LogOptions, Moment, MomentRange, OffsetRange, Reset,
+    ServerProperties,
+};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -24,7 +28,8 @@ impl CopySeries for Catalog {
         if options.base == BaseSnapshot::EarliestWithDeleted {
             return Some(series.open_history(index, at, options.period));
         }
-        let at = at.filter(|at| period.latest.first.is_after(*at))?;
+        let at = at
+            .filter(|at| period.latest.first.is_after(*at) || series.is_before_reset(index, *at))?;
         Some(series.open_past_state(index, at, options.base))
     }
 
@@ -50,12 +55,12 @@ impl Series {
     fn open_history(&self, index: usize, at: Option<Moment>, period: MomentRange) -> Result<Log> {
         if period != MomentRange::default() {
             let history = self.join(index, MomentRange { to: at.or(period.to), ..period })?;
-            return self.cut(&history.log, at);
+            return self.cut(&history, at);
         }
 
         let known = lock(&self.complete_history).clone();
         if let Some(history) = known.filter(|history| history.ancestors.contains(&index)) {
-            return self.cut(&history.log, at);
+            return self.cut(&history, at);
         }
 
         // Without a moment, the history of an old copy continues in the newer ones.
@@ -65,20 +70,21 @@ impl Series {
             let history = Arc::new(self.join(newest, MomentRange::default())?);
             *lock(&self.complete_history) = Some(Arc::clone(&history));
             if history.ancestors.contains(&index) {
-                return self.cut(&history.log, at);
+                return self.cut(&history, at);
             }
         }
 
         let history = self.join(index, MomentRange { from: None, to: at })?;
-        self.cut(&history.log, at)
+        self.cut(&history, at)
     }
 
     /// Opens the newest copy that has the state, so that the answer is about real files.
     fn open_past_state(&self, index: usize, at: Moment, base: BaseSnapshot) -> Result<Log> {
-        let JoinedHistory { log, ancestors } =
-            self.join(index, MomentRange { from: Some(at), to: Some(at) })?;
-        let offset = self.resolve(&log, at)?;
-        let gap = log.bridged_gaps().iter().copied().find(|gap| {
+        let history = self.join(index, MomentRange { from: Some(at), to: Some(at) })?;
+        let (JoinedHistory { log, ancestors, .. }, reset) = history.at(Some(at));
+        let offset = self.resolve(log, at)?;
+        let mut gaps = log.bridged_gaps().iter().copied().chain(reset.and_then(gap_before_reset));
+        let gap = gaps.find(|gap| {
             gap.first_offset == offset.plus(1)
                 && StatePoint::new(offset, Some(gap.from)).is_before(at)
         });
@@ -96,7 +102,31 @@ impl Series {
         Ok(state.into_past_state(gap))
     }
 
-    fn cut(&self, log: &Log, at: Option<Moment>) -> Result<Log> {
+    /// Whether a time is in a log that was given up before the copy at `index` ended. A restored
+    /// copy has a state for such a time, but not the one that the cluster had.
+    fn is_before_reset(&self, index: usize, at: Moment) -> bool {
+        let period = MomentRange { from: Some(at), to: Some(at) };
+        matches!(at, Moment::Time(_))
+            && self.copies[index].period.end().is_after(at)
+            && self.repeats_a_node()
+            && self.join(index, period).is_ok_and(|history| history.at(Some(at)).1.is_some())
+    }
+
+    /// The `server.properties` in the first copies that end at this moment or later.
+    pub(crate) fn server_properties_at(&self, at: Moment) -> Vec<ServerProperties> {
+        let later_count =
+            self.copies.iter().take_while(|copy| !copy.period.end().is_before(at)).count();
+        let later = &self.copies[..later_count];
+        let Some(first) = later.last() else { return Vec::new() };
+
+        let same_night =
+            later.iter().rev().take_while(|it| !it.period.ends_long_after(&first.period));
+        let logs = same_night.filter_map(|copy| self.reader.open(&copy.path).ok());
+        logs.filter_map(|log| ServerProperties::find_beside(&log)).collect()
+    }
+
+    fn cut(&self, history: &JoinedHistory, at: Option<Moment>) -> Result<Log> {
+        let log = &history.at(at).0.log;
         let cutoff = at.map(|at| self.resolve(log, at)).transpose()?;
         Ok(log.with_cutoff(cutoff))
     }
@@ -140,4 +170,11 @@ impl Series {
             dir.map(Location::file).unwrap_or_default(),
         )
     }
+}
+
+/// It has no last offset, because nobody knows how far the former log got.
+fn gap_before_reset(reset: Reset) -> Option<BridgedGap> {
+    let first_offset = Gap::before_reset(&reset)?.first_offset?;
+    let last_offset = reset.former_last_offset;
+    Some(BridgedGap { first_offset, last_offset, from: reset.from, to: reset.to })
 }

@@ -1,7 +1,7 @@
 //! What `verify` confirms about bundles and series: the files, their periods, and the gaps.
 
 use super::reader::enclosing_file;
-use super::{Catalog, LogCopy, Series};
+use super::{Catalog, Findings, LogCopy, Series};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Defects, Severity};
 use crate::evidence::{Cluster, Manifest, sha256_hex};
@@ -26,6 +26,8 @@ pub(crate) struct Receipt {
     pub covered: Vec<Stretch>,
     /// What is missing between these.
     pub gaps: Vec<Gap>,
+    #[serde(flatten)]
+    pub findings: Findings,
     /// Why the copies are no history at all.
     pub problem: Option<String>,
 }
@@ -101,7 +103,8 @@ impl Series {
             inspected.insert(copy.path.clone(), receipt);
         });
         let problem = history.as_ref().err().map(ToString::to_string);
-        let coverage = history.map(|history| Coverage::of_log(&history.log)).unwrap_or_default();
+        let coverage =
+            history.map(|history| Coverage::with_former_logs(&history.log)).unwrap_or_default();
         let mut gaps = coverage.gaps(HistoryBounds::default());
         gaps.retain(|gap| gap.from.is_some());
 
@@ -115,8 +118,14 @@ impl Series {
             copies.push(receipt);
         }
 
-        let cluster_id = self.copies.iter().find_map(|copy| copy.period.cluster_id.clone());
-        Receipt { cluster_id, copies, covered: coverage.stretches, gaps, problem }
+        Receipt {
+            cluster_id: self.cluster_id().map(str::to_owned),
+            copies,
+            covered: coverage.all_stretches(),
+            gaps,
+            findings: self.findings_for_receipt(),
+            problem,
+        }
     }
 
     fn describe(&self, copy: &LogCopy) -> CopyReceipt {

@@ -10,6 +10,7 @@ mod snapshot_structure;
 
 pub(crate) use epochs::check_epochs;
 pub use snapshot_against_replay::check_snapshot_content;
+pub(crate) use snapshot_against_replay::find_unexplained_differences;
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects, Severity};

@@ -38,6 +38,19 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
     defects
 }
 
+/// The differences for which [`check_snapshot_content`] would report an error.
+pub(crate) fn find_unexplained_differences(replayed: &State, loaded: &State) -> Vec<Difference> {
+    let mut found = Vec::new();
+    let Ok(()) = diff(replayed, loaded, &Selection::for_snapshot_contents(), &mut |difference| {
+        let defect = difference_defect(&difference, replayed, Location::default());
+        if defect.severity == Severity::Error {
+            found.push(difference);
+        }
+        Ok::<_, Infallible>(())
+    });
+    found
+}
+
 /// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at
 /// these feature levels.
 // Kafka: ImageWriterOptions.handleLoss, PartitionRegistration.toRecord.
@@ -85,8 +98,12 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display();
     let object = difference.object_description();
     let summary = match difference.action {
-        Action::Added => format!("{name} contains {object}, which is not in the log"),
-        Action::Removed => format!("{name} is missing {object}, which is in the log"),
+        Action::Added | Action::Reported => {
+            format!("{name} contains {object}, which is not in the log")
+        }
+        Action::Removed | Action::Unreported => {
+            format!("{name} is missing {object}, which is in the log")
+        }
         Action::Recreated | Action::IdChanged => {
             format!("{name} and the log have different IDs for {object}")
         }

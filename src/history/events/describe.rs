@@ -98,6 +98,7 @@ impl ClusterEvent {
             Kind::MissingOffsets { first, last } => {
                 format!("offsets {first}-{last} are missing or damaged")
             }
+            Kind::Reset(reset) => reset.to_string(),
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
                 let restarts = || {

@@ -5,6 +5,7 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Action;
+use crate::log::Reset;
 use crate::model::{Id, ObjectKey, Value};
 use ClusterEventKind as K;
 use std::sync::Arc;
@@ -87,6 +88,8 @@ pub(crate) enum ClusterEventKind {
     OtherObject(Box<ObjectUpdate>),
     /// These offsets, both inclusive, are not in the files or are damaged.
     MissingOffsets { first: Offset, last: Offset },
+    /// The cluster gave up its log. Earlier events are from the former one.
+    Reset(Reset),
     /// A controlled shutdown, a registration and the broker's return.
     Restart { broker: i32 },
     /// Restarts of several brokers, and the leader elections that restore the balance.
@@ -271,6 +274,10 @@ impl ClusterEvent {
         matches!(self.kind, K::Restart { .. } | K::RollingRestart | K::Group)
     }
 
+    pub(crate) fn is_reset(&self) -> bool {
+        matches!(self.kind, K::Reset(_))
+    }
+
     /// The name of its kind in JSON and CSV, such as `broker-down` or `config-changed`.
     pub fn kind_name(&self) -> String {
         let name = match &self.kind {
@@ -282,6 +289,7 @@ impl ClusterEvent {
             K::OtherPartitionChanges => "partitions-changed",
             K::OtherObject(update) => return format!("{}-{}", update.id.kind(), update.action),
             K::MissingOffsets { .. } => "missing",
+            K::Reset(reset) => reset.event_name(),
             K::Restart { .. } => "restart",
             K::RollingRestart => "rolling-restart",
             K::Group => "group",
@@ -301,7 +309,11 @@ impl ClusterEvent {
             K::Controller(id, _) => Id::Controller(*id),
             K::Topic { id, name, .. } => return Some(ObjectKey::new(&Id::Topic(*id), Some(name))),
             K::OtherObject(update) => update.id.clone(),
-            K::OtherPartitionChanges | K::MissingOffsets { .. } | K::RollingRestart | K::Group => {
+            K::OtherPartitionChanges
+            | K::MissingOffsets { .. }
+            | K::Reset(_)
+            | K::RollingRestart
+            | K::Group => {
                 return None;
             }
         };
@@ -341,6 +353,7 @@ impl ClusterEvent {
                 )
             }
             K::Controller(_, change) => change == ControllerChange::UnknownIdUnregistered,
+            K::Reset(_) => true,
             _ => false,
         };
         let without_children = if self.effects.went_offline > 0

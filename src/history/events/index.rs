@@ -211,7 +211,7 @@ impl HistoryIndex {
                 let definition = self.entries.definitions.get(&update.id).copied();
                 recorder.selects_defined_object(&update.id, definition)
             }
-            K::MissingOffsets { .. } => true,
+            K::MissingOffsets { .. } | K::Reset(_) => true,
             K::OtherPartitionChanges | K::Restart { .. } | K::RollingRestart | K::Group => false,
         }
     }

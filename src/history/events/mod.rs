@@ -1,5 +1,6 @@
 //! Turns the changes of a replay into the events and intervals of a [`ClusterHistory`].
 
+mod copies;
 pub(crate) mod describe;
 pub(crate) mod event;
 pub(crate) mod fold;
@@ -186,13 +187,18 @@ impl HistoryRecorder {
             .retain(|interval| !ended_before_history(interval) && self.selects_interval(interval));
         intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_before_log));
         let replayed_range = self.current_batch_end.map(|end| (self.history_start, end));
-        ClusterHistory {
+        let mut history = ClusterHistory {
             events: self.select_and_fold(events),
             intervals,
             offline_counts,
             replayed_range,
             coverage,
+        };
+        self.add_server_properties_changes(&mut history);
+        if self.options.includes_former_logs {
+            self.prepend_former_log(&mut history);
         }
+        history
     }
 
     /// Applies the bounds and the selection, and folds what remains.

@@ -22,6 +22,9 @@ pub(crate) struct EventSubject {
     /// Of an ACL: READ, WRITE, ...
     #[serde(skip_serializing_if = "Option::is_none")]
     pub operation: Option<String>,
+    /// Of an ACL: the name or the prefix of its resources.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resource_name: Option<String>,
     /// Of an ACL: LITERAL or PREFIXED.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pattern_type: Option<String>,
@@ -44,7 +47,7 @@ impl EventSubject {
             Some(MetadataRecord::AccessControlEntry(acl)) => {
                 subject.key.resource_type =
                     Some(AclResourceType(acl.resource_type).display_name().into());
-                subject.key.resource = Some(acl.resource_name.to_str().into());
+                subject.resource_name = Some(acl.resource_name.to_str().into());
                 subject.principal = Some(acl.principal.to_str().into());
                 subject.permission_type =
                     Some(AclPermissionType(acl.permission_type).display_name().into());

@@ -6,7 +6,7 @@ use super::tally::Tally;
 use super::transactions::ImageBuilder;
 use super::unapplied::NewerKafkaRecords;
 use crate::base::ids::Position;
-use crate::base::problem::{Code, Defects, Problem, Problems};
+use crate::base::problem::{Defects, Problem, Problems};
 use crate::image::checks::{defect_refinement, final_state};
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
 use crate::image::{Change, Image, Progress, Provenance};
@@ -295,14 +295,8 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         let mut defects = self.log.defects().clone();
         defects.extend(record_defects);
         defect_refinement::refine_defects(&mut defects, &image);
-        // Confluent Server writes records that Kafka does not know.
-        if image.features().confluent_feature().is_some() {
-            newer_kafka_records = NewerKafkaRecords::default();
-            defects.downgrade_to_info(&[Code::UnknownRecordType, Code::UnknownRecordVersion]);
-            // It keeps its level in confluent.metadata.version.
-            defects.retain_codes(|code| {
-                !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion)
-            });
+        if image.features().distribution().is_some() {
+            newer_kafka_records.adjust_to_distribution(image.log(), &mut defects);
         }
         let state = State {
             image,

@@ -1,8 +1,11 @@
 //! Records of a newer Kafka: they may change the state, and could not be applied.
 
+use crate::base::problem::{Code, Defects, Severity};
 use crate::image::DecodedRecord;
 use crate::image::retired_records::describe_retired_type;
-use crate::record::ParseError;
+use crate::kafka::distribution::Distribution;
+use crate::log::Log;
+use crate::record::{Frame, ParseError};
 use crate::source::RecordRef;
 
 /// Records that were not applied because their type or version is unknown.
@@ -14,6 +17,8 @@ pub struct NewerKafkaRecords {
     pub first_records: Vec<RecordRef>,
     /// The metadata.version at which the last of them was written.
     pub metadata_version: Option<i16>,
+    /// How many of them have a type that may be a distribution's own.
+    foreign_type_count: u64,
 }
 
 impl NewerKafkaRecords {
@@ -46,10 +51,48 @@ impl NewerKafkaRecords {
         if !is_newer {
             return;
         }
+        let new_type = match record {
+            DecodedRecord::CustomSchemaNewType(decoded) => Some(decoded.frame.api_key),
+            DecodedRecord::Undecodable(ParseError::UnknownType(frame)) => Some(frame.api_key),
+            _ => None,
+        };
+        self.foreign_type_count +=
+            u64::from(new_type.is_some_and(Distribution::may_own_record_type));
         self.count += 1;
         self.metadata_version = level;
         if self.first_records.len() < Self::MAX_FIRST_RECORDS {
             self.first_records.push(handle);
         }
+    }
+
+    /// For the log of another distribution: its own records are no part of Kafka's image, and its
+    /// nodes can read them all. A record of one of Kafka's types still leaves the state incomplete.
+    pub(crate) fn adjust_to_distribution(&mut self, log: &Log, defects: &mut Defects) {
+        self.count -= std::mem::take(&mut self.foreign_type_count);
+        self.first_records.retain(|record| {
+            let frame = log.record_value(*record).and_then(|value| Frame::parse(value).ok());
+            !frame.is_some_and(|frame| Distribution::may_own_record_type(frame.api_key))
+        });
+
+        let unapplied_offsets: Vec<_> =
+            self.first_records.iter().filter_map(|it| Some(log.origin(*it)?.offset)).collect();
+        let codes = [Code::UnknownRecordType, Code::UnknownRecordVersion];
+        defects.downgrade_to_info(&codes);
+        defects.update_each(|defect| {
+            if !codes.contains(&defect.code) {
+                return;
+            }
+            defect.kafka_behavior = None;
+            defect.startup_effect = None;
+            if defect.code == Code::UnknownRecordVersion
+                || defect.location.offset.is_some_and(|it| unapplied_offsets.contains(&it))
+            {
+                defect.severity = Severity::Warning;
+            }
+        });
+
+        // Its levels are its own. Confluent Server has no metadata.version at all.
+        defects
+            .retain_codes(|code| !matches!(code, Code::UnsupportedLevel | Code::NoMetadataVersion));
     }
 }

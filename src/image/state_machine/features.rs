@@ -3,6 +3,7 @@
 use crate::base::problem::{Code, Severity};
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
+use crate::kafka::distribution::Distribution;
 use crate::kafka::features;
 use crate::kafka::levels::{self, MetadataVersionText};
 use crate::record::FeatureLevelRecord;
@@ -21,11 +22,11 @@ pub struct Features {
 }
 
 impl Features {
-    /// The first feature that only Confluent Server has, and the record that set it.
-    pub(crate) fn confluent_feature(&self) -> Option<(&Arc<str>, RecordRef)> {
+    /// The distribution that wrote the log, with the feature that shows it and that feature's
+    /// record. `None` for Apache Kafka.
+    pub(crate) fn distribution(&self) -> Option<(Distribution, &Arc<str>, RecordRef)> {
         self.non_metadata_features()
-            .find(|(name, ..)| name.starts_with("confluent."))
-            .map(|(name, _, handle)| (name, handle))
+            .find_map(|(name, _, handle)| Some((Distribution::from_feature(name)?, name, handle)))
     }
 
     /// The metadata.version level; `None` in a log created by 3.0 to 3.2.

@@ -10,7 +10,8 @@ use crate::base::ids::{Offset, Position, Timestamp};
 use crate::base::problem::Defects;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::{
-    Batch, BatchEntry, FileKind, Log, LogFile, LogOptions, Moment, OffsetRange, ScannedFile,
+    Batch, BatchEntry, FileKind, FormerLog, Log, LogFile, LogOptions, Moment, OffsetRange,
+    ScannedFile, ServerProperties,
 };
 use crate::source::Storage;
 use itertools::Itertools as _;
@@ -72,6 +73,14 @@ pub(crate) struct BatchSource {
     pub first_offset: Offset,
 }
 
+/// The `server.properties` of a copy. It shows the node's static configs at the end of that copy.
+#[derive(Clone, Debug)]
+pub(crate) struct DatedProperties {
+    pub offset: Offset,
+    pub time: Timestamp,
+    pub file: ServerProperties,
+}
+
 /// What a joined log is made of.
 #[derive(Debug, Default)]
 pub(crate) struct JoinedParts {
@@ -83,6 +92,9 @@ pub(crate) struct JoinedParts {
     pub defects: Defects,
     /// Whether the offsets only put snapshots in order, because these have lost their names.
     pub has_ordinal_offsets: bool,
+    pub former: Option<FormerLog>,
+    /// Oldest first.
+    pub properties: Vec<DatedProperties>,
 }
 
 #[derive(Debug)]
@@ -91,12 +103,22 @@ pub(crate) struct JoinIndex {
     sources: Vec<BatchSource>,
     gaps: Vec<BridgedGap>,
     has_ordinal_offsets: bool,
+    former: Option<FormerLog>,
+    properties: Vec<DatedProperties>,
 }
 
 impl Log {
     /// Builds a log of `parts`, with the path and the small files of this one.
     pub(crate) fn join(&self, parts: JoinedParts) -> Self {
-        let JoinedParts { snapshot, batches, gaps, defects, has_ordinal_offsets } = parts;
+        let JoinedParts {
+            snapshot,
+            batches,
+            gaps,
+            defects,
+            has_ordinal_offsets,
+            former,
+            properties,
+        } = parts;
         let mut log = LogLoader::new(&self.storage, &self.path, self.dir(), &self.options).log;
         log.side_files = self.side_files.clone();
         log.defects = defects;
@@ -105,7 +127,8 @@ impl Log {
         let snapshot_end = snapshot.as_ref().and_then(|file| file.kind.snapshot_end());
         let first_offset = sources.first().map(|source| source.first_offset);
         log.first_applied_offset = snapshot_end.or(first_offset).unwrap_or_default();
-        log.join_index = Some(Arc::new(JoinIndex { sources, gaps, has_ordinal_offsets }));
+        log.join_index =
+            Some(Arc::new(JoinIndex { sources, gaps, has_ordinal_offsets, former, properties }));
 
         let mut limits = DecompressionLimits::new(&Storage::Disk, &self.options);
         let mut files = Vec::new();
@@ -175,6 +198,16 @@ impl Log {
         let gaps = self.bridged_gaps();
         let index = gaps.binary_search_by_key(&offset, |gap| gap.last_offset).ok()?;
         gaps.get(index).copied()
+    }
+
+    /// The log that the cluster had before it was restored, wiped or repaired.
+    pub(crate) fn former(&self) -> Option<&FormerLog> {
+        self.join_index.as_ref()?.former.as_ref()
+    }
+
+    /// The `server.properties` of the copies that it is joined from, oldest first.
+    pub(crate) fn dated_properties(&self) -> &[DatedProperties] {
+        self.join_index.as_ref().map_or(&[], |index| &index.properties)
     }
 
     /// Whether its offsets only put snapshots in order, and are not Kafka's.

@@ -5,6 +5,7 @@ mod deleted_files;
 mod errors;
 pub(super) mod joined;
 pub(super) mod loader;
+pub(super) mod reset;
 pub(super) mod snapshot_probe;
 mod snapshot_selection;
 

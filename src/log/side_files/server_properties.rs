@@ -3,6 +3,7 @@
 use super::MAX_FILE_SIZE;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_numbered_properties;
+use crate::log::Log;
 use crate::source::{Links, Storage};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, HashSet};
@@ -32,6 +33,22 @@ pub struct ServerProperties {
 }
 
 impl ServerProperties {
+    /// Where the file may be, relative to a log directory or to the directory above that.
+    pub(crate) const USUAL_PATHS: [&str; 3] =
+        [BUNDLED_SERVER_PROPERTIES, "server.properties", "config/server.properties"];
+
+    /// The readable file that was copied along with a log, unless it is another node's.
+    pub(crate) fn find_beside(log: &Log) -> Option<Self> {
+        let storage = log.storage();
+        let node_id = log.side_files().meta_properties.as_ref()?.node_id?;
+        let dirs = std::iter::successors(storage.parent(log.dir()?), |dir| storage.parent(dir));
+        dirs.take(2)
+            .flat_map(|dir| Self::USUAL_PATHS.map(|name| dir.join(name)))
+            .filter(|path| storage.is_file(path))
+            .filter_map(|path| Self::load(storage, &path).ok())
+            .find(|file| file.node_id() == Some(node_id.0))
+    }
+
     /// Reads and parses the file.
     ///
     /// # Errors

@@ -62,6 +62,12 @@ impl Authorizer {
         Decision { is_allowed: reason.is_allow(), reason }
     }
 
+    /// Whether nothing suggests that an authorizer is enabled. Kafka's default is none, and a
+    /// cluster that has one almost always has ACLs. Decisions still assume StandardAuthorizer.
+    pub(crate) fn is_probably_disabled(&self) -> bool {
+        !self.settings.knows_authorizer() && self.acls.iter().next().is_none()
+    }
+
     pub(crate) fn is_super_user(&self, principal: &Principal) -> bool {
         matches!(principal, Principal::Named(name) if self.settings.is_super_user(name))
     }

@@ -1,17 +1,21 @@
 //! Every ACL that a log has had, with the period in which it existed.
 
+use super::past_settings::PastSettings;
 use super::settings::AUTHORIZER_KEY;
 use super::{Acl, AclSet, Authorizer, Period};
 use crate::base::ids::{Offset, Uuid};
-use crate::image::{Broker, Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
-use crate::log::{Log, ServerProperties};
+use crate::image::{
+    Broker, Change, EventFilter, Image, Observer, RecordResolver, ReplayPass, State,
+};
+use crate::log::{FormerLog, Log, Reset, ServerProperties};
 use crate::model::nodes::EventTime;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Who had access, from as far back as the files go up to one state. Kafka does not record
-/// `super.users` and `allow.everyone.if.no.acl.found`, so their last values count throughout.
+/// `super.users` and `allow.everyone.if.no.acl.found`. Unless older copies have a
+/// `server.properties`, their last values count throughout.
 #[derive(Clone, Debug)]
 pub struct AccessHistory {
     /// The authorizer of the state.
@@ -20,6 +24,9 @@ pub struct AccessHistory {
     pub(crate) all_acls: AclSet,
     pub(super) all_denies: AclSet,
     pub(super) periods_without_authorizer: Vec<Period>,
+    pub(super) past_settings: PastSettings,
+    /// Who had access before the cluster was restored, wiped or repaired.
+    pub(super) former: Option<Box<(Reset, Self)>>,
 }
 
 impl AccessHistory {
@@ -38,7 +45,23 @@ impl AccessHistory {
         );
         pass.read_all();
         let (_, recorder) = pass.pause();
-        Self::from_recorder(recorder, authorizer, image)
+        let former = log.former().map(|it| Box::new((it.reset, Self::replay_former(it, files))));
+        Self { former, ..Self::from_recorder(recorder, authorizer, image) }
+    }
+
+    fn replay_former(former: &FormerLog, files: &[ServerProperties]) -> Self {
+        let mut own_files = BTreeMap::new();
+        for copy in former.log.dated_properties() {
+            own_files.insert(copy.file.node_id(), copy.file.clone());
+        }
+        let own_files = Vec::from_iter(own_files.into_values());
+
+        let state = State::read(Arc::clone(&former.log));
+        Self::replay(
+            &former.log,
+            state.image(),
+            if own_files.is_empty() { files } else { &own_files },
+        )
     }
 
     /// The ACLs of the state alone, with the times of their records. It reads no log.
@@ -58,7 +81,11 @@ impl AccessHistory {
         let acls = recorder.take_acls(&authorizer.acls, image);
         let denies = acls.iter().filter(|acl| !acl.is_allow()).cloned().collect();
 
+        let past_settings = PastSettings::new(recorder.log, image, &authorizer.settings);
         let mut periods = recorder.periods_without_authorizer;
+        if periods.is_empty() {
+            periods = past_settings.periods_where(|settings| !settings.has_authorizer());
+        }
         match periods.last_mut().filter(|last| last.is_current()) {
             Some(last) if authorizer.settings.has_authorizer() => last.until = Some(by_end(image)),
             None if !authorizer.settings.has_authorizer() => periods.push(Period::default()),
@@ -70,6 +97,8 @@ impl AccessHistory {
             all_acls: AclSet::new(acls, supports_ranges),
             all_denies: AclSet::new(denies, supports_ranges),
             periods_without_authorizer: periods,
+            past_settings,
+            former: None,
         }
     }
 }
@@ -207,5 +236,23 @@ impl AccessHistory {
     /// Whether any ACL, present or removed, is for this principal.
     pub(crate) fn has_acl_for(&self, principal: &super::Principal) -> bool {
         self.all_acls.with_principal(principal).next().is_some()
+            || self.former.as_ref().is_some_and(|former| former.1.has_acl_for(principal))
+    }
+
+    /// Whether any known value of `super.users` has this principal.
+    pub(crate) fn was_super_user(&self, name: &str) -> bool {
+        self.past_settings.iter().any(|settings| settings.is_super_user(name))
+    }
+
+    /// Whether older copies show what the settings were.
+    pub(crate) fn knows_past_settings(&self) -> bool {
+        self.past_settings.has_evidence
+    }
+
+    /// If the settings changed between the copies before and after the state, the authorizer with
+    /// the earlier ones. The files do not show which were in effect.
+    pub(crate) fn alternative_authorizer(&self) -> Option<Authorizer> {
+        let settings = self.past_settings.alternative()?.clone();
+        Some(Authorizer { acls: self.authorizer.acls.clone(), settings })
     }
 }

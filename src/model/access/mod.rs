@@ -9,6 +9,7 @@ mod acl_set;
 mod authorizer;
 mod history;
 mod hosts;
+mod past_settings;
 mod period;
 mod rights;
 mod scope;

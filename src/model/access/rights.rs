@@ -1,11 +1,13 @@
 //! Effective rights: what is left of each ALLOW after the DENYs, and for how long.
 
 use super::{AccessHistory, Acl, Authorizer, Period, Principal, Reason, Scope};
-use crate::base::sort::sort_by;
+use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::named;
 use crate::kafka::codes::AclOperation;
+use crate::log::Reset;
+use crate::model::nodes::EventTime;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Which rights to list. The default is all of them.
 #[derive(Clone, Debug, Default)]
@@ -83,39 +85,42 @@ impl AccessHistory {
             }
         }
 
+        sort_by_key(&mut rights, |right| right.period.start_offset());
+        if let Some((reset, former)) = self.former.as_deref() {
+            rights = join_at_reset(former.rights(filter), reset, rights);
+        }
+
+        // Offsets do not order the rights of different logs, so this keeps their order.
         sort_by(&mut rights, |a, b| {
-            let by_principal = a.scope.principal.cmp(&b.scope.principal);
-            let by_age = a.period.start_offset().cmp(&b.period.start_offset());
-            by_principal.then_with(|| a.scope.cmp(&b.scope)).then(by_age)
+            a.scope.principal.cmp(&b.scope.principal).then_with(|| a.scope.cmp(&b.scope))
         });
         rights
     }
 
     fn rights_from_settings(&self, filter: &AccessFilter) -> Vec<Right<'_>> {
-        let settings = &self.authorizer.settings;
+        let past = &self.past_settings;
         let mut rights = Vec::new();
         for period in &self.periods_without_authorizer {
             rights.push(filter.full_right(filter.scope.clone(), Reason::NoAuthorizer, *period));
         }
 
-        for user in &settings.super_users {
+        let mut users: BTreeSet<&str> =
+            past.iter().flat_map(|it| &it.super_users).map(String::as_str).collect();
+        // Whoever asks about a principal knows its name already, even if it is hidden.
+        if let Principal::Named(name) = &filter.scope.principal {
+            users.insert(name);
+        }
+        for user in users {
             let scope = Scope { principal: Principal::new(user), ..Scope::default() };
-            if let Some(scope) = scope.intersection(&filter.scope) {
-                rights.push(filter.full_right(scope, Reason::SuperUser, Period::default()));
+            let Some(scope) = scope.intersection(&filter.scope) else { continue };
+            for period in past.periods_where(|settings| settings.is_super_user(user)) {
+                rights.push(filter.full_right(scope.clone(), Reason::SuperUser, period));
             }
         }
 
-        // Whoever asks about a principal knows its name already.
-        if let Principal::Named(name) = &filter.scope.principal
-            && settings.hidden_super_users.contains(&**name)
-        {
-            let scope = filter.scope.clone();
-            rights.push(filter.full_right(scope, Reason::SuperUser, Period::default()));
-        }
-
-        if settings.allow_everyone_if_no_acl_found {
+        for open in past.periods_where(|settings| settings.allow_everyone_if_no_acl_found) {
             let acls = self.all_acls.for_resources(&filter.scope.resources);
-            for period in Period::default().without(acls.map(|acl| acl.period).collect()) {
+            for period in open.without(acls.map(|acl| acl.period).collect()) {
                 rights.push(filter.full_right(filter.scope.clone(), Reason::NoAclFound, period));
             }
         }
@@ -131,16 +136,19 @@ impl AccessHistory {
         rights: &mut Vec<Right<'a>>,
     ) {
         let mut denies = Vec::new();
+        let mut exempt_periods = Vec::new();
         if acl.is_allow() {
             denies.extend(self.all_denies.all_covering(scope));
-        } else if self.authorizer.is_super_user(&scope.principal) {
-            return;
+        } else if let Principal::Named(name) = &scope.principal {
+            exempt_periods = self.past_settings.periods_where(|it| it.is_super_user(name));
         }
 
         let mut by_period = BTreeMap::new();
         for operation in acl.operations().filter(|operation| filter.includes(*operation)) {
             let overriding = denies.iter().filter(|deny| deny.matches_operation(operation));
-            for period in acl.period.without(overriding.map(|deny| deny.period).collect()) {
+            let overriding =
+                overriding.map(|deny| deny.period).chain(exempt_periods.iter().copied());
+            for period in acl.period.without(overriding.collect()) {
                 let key = (period.start_offset(), period.end_offset());
                 let right = by_period.entry(key).or_insert_with(|| Right {
                     scope: scope.clone(),
@@ -153,6 +161,46 @@ impl AccessHistory {
         }
         rights.extend(by_period.into_values());
     }
+}
+
+/// The rights of a former log, followed by those of the log that replaced it. A reset ends the
+/// rights that only the first had, and begins those that only the second has.
+fn join_at_reset<'a>(
+    mut rights: Vec<Right<'a>>,
+    reset: &Reset,
+    later: Vec<Right<'a>>,
+) -> Vec<Right<'a>> {
+    let at_reset = EventTime {
+        offset: reset.first_offset,
+        time: reset.to,
+        is_exact: false,
+        after: Some(reset.from),
+    };
+    let identity = |right: &Right<'_>| {
+        let acl = if let Reason::Acl(acl) = right.reason { Some(acl.id) } else { None };
+        (right.scope.clone(), right.operations.clone(), acl)
+    };
+
+    let mut held_until_reset = BTreeMap::new();
+    for (index, right) in rights.iter_mut().enumerate().filter(|(_, it)| it.period.is_current()) {
+        right.period.until = Some(at_reset);
+        held_until_reset.insert(identity(right), index);
+    }
+
+    for mut right in later {
+        if right.period.end_offset() < reset.first_offset.0 {
+            continue;
+        }
+        if right.period.start_offset() < reset.first_offset.0 {
+            if let Some(index) = held_until_reset.remove(&identity(&right)) {
+                rights[index].period.until = right.period.until;
+                continue;
+            }
+            right.period.since = Some(at_reset);
+        }
+        rights.push(right);
+    }
+    rights
 }
 
 impl Authorizer {

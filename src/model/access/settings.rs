@@ -133,6 +133,11 @@ impl AuthorizerSettings {
         self.super_users.contains(name) || self.hidden_super_users.contains(name)
     }
 
+    /// Whether any file shows `authorizer.class.name`.
+    pub(crate) fn knows_authorizer(&self) -> bool {
+        !self.assumed.contains(&AUTHORIZER_KEY)
+    }
+
     /// Whether any file shows `super.users`.
     pub(crate) fn knows_super_users(&self) -> bool {
         !self.assumed.contains(&SUPER_USERS_KEY)

@@ -62,6 +62,9 @@ fn describe_rights(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<Strin
     if !authorizer.settings.has_authorizer() {
         return vec!["everything: no authorizer is enabled".to_owned()];
     }
+    if authorizer.is_probably_disabled() {
+        return vec!["probably everything: there are no ACLs".to_owned()];
+    }
     if authorizer.is_super_user(&principal) {
         return vec!["everything".to_owned()];
     }

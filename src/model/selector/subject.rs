@@ -59,11 +59,11 @@ pub(crate) struct ObjectKey {
     /// The id of a broker, controller or voter, or of the broker that reported a static config.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<i32>,
-    /// Of a config, or of the ACL of an event: TOPIC, BROKER, GROUP, ...
+    /// Of a config or an ACL: TOPIC, BROKER, GROUP, ...
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource_type: Option<String>,
     /// What a config belongs to (empty for the default), the entity of a quota, or the user of a
-    /// credential. In an event, also the resource name of an ACL.
+    /// credential.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resource: Option<String>,
     /// The key of a config or quota, a SCRAM mechanism, a feature's name, or the id of an ACL or

@@ -1,5 +1,6 @@
 //! Writers for streams: JSON, CSV, colored text, and the formats of `records`.
 
+pub(crate) mod caveats;
 pub(crate) mod color;
 pub(crate) mod csv;
 pub(crate) mod json;

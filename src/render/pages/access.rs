@@ -16,6 +16,9 @@ use std::collections::BTreeSet;
 pub(crate) const INCOMPLETE_ACLS_NOTE: &str =
     "Some records could not be read, so ACLs may be missing.";
 
+const PROBABLY_NO_AUTHORIZER: &str = "Probably no authorizer is enabled, so everyone \
+    may do everything: there are no ACLs, and Kafka has no authorizer by default.";
+
 /// Rights as the cells of a table, the head first. It has the column `until` if any right ended.
 pub(crate) fn rights_table(rights: &[Right<'_>]) -> Vec<Vec<String>> {
     /// Every row is padded to the longest name. This is more than any topic has.
@@ -124,10 +127,15 @@ pub(crate) fn describe_answer(
 
 /// The sentence above a list of rights. Without a period, they are those of the state.
 pub(crate) fn summarize_rights(
+    authorizer: &Authorizer,
     rights: &[Right<'_>],
     filter: &AccessFilter,
     period: Option<HistoryBounds>,
 ) -> String {
+    if rights.is_empty() && authorizer.is_probably_disabled() {
+        return PROBABLY_NO_AUTHORIZER.to_owned();
+    }
+
     let is_past = period.is_some();
     if !is_past && rights.iter().any(|right| right.reason == Reason::NoAuthorizer) {
         return "No authorizer is enabled: everyone may do everything, and ACLs are not enforced."
@@ -212,13 +220,18 @@ pub(crate) fn access_notes(
     notes.extend(missing_topic_note(image, &scope.resources));
     if let Principal::Named(name) = &scope.principal
         && !history.has_acl_for(&scope.principal)
+        && !history.was_super_user(name)
         && !find_users(image, authorizer).contains_key(name)
     {
         notes.push(format!("{name} has no credential, ACL or quota. Check its spelling and case."));
     }
     notes.extend(unmatched_host_note(authorizer, scope));
     notes.extend(cluster_permission_note(authorizer, filter));
-    notes.extend(authorizer.settings.describe_assumptions());
+    if authorizer.is_probably_disabled() {
+        notes.push("To confirm, pass a broker's file with --server-properties.".to_owned());
+    } else {
+        notes.extend(authorizer.settings.describe_assumptions());
+    }
     notes
 }
 

@@ -12,8 +12,8 @@ use crate::render::{Page, Row, Tone};
 /// The sign in front of a changed object, as in diff(1), and its color.
 pub(crate) fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
     match action {
-        Action::Added => ("+", Some(Tone::Added)),
-        Action::Removed => ("-", Some(Tone::Removed)),
+        Action::Added | Action::Reported => ("+", Some(Tone::Added)),
+        Action::Removed | Action::Unreported => ("-", Some(Tone::Removed)),
         Action::Changed => ("~", None),
         Action::IdChanged => ("=", Some(Tone::Dim)),
         Action::Recreated => ("!", Some(Tone::Error)),
@@ -69,7 +69,8 @@ pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
         | K::InDamagedBatch
         | K::Undecoded
         | K::MissingOffsets
-        | K::LogTruncated => Some(Tone::Error),
+        | K::LogTruncated
+        | K::LogReset => Some(Tone::Error),
         K::Aborted | K::InOpenTransaction | K::AppliedWithWarning => Some(Tone::Warning),
         _ => is_offline.then_some(Tone::Error),
     }

@@ -8,6 +8,11 @@ use itertools::Itertools as _;
 
 /// What Kafka would do with a node's files on startup.
 pub(super) fn start_rows(cluster: &Cluster, outcome: &Outcome, index: NodeIndex) -> Vec<Row> {
+    // The prediction is for Apache Kafka, which stops at the records of another distribution.
+    if cluster.nodes[index].state().image().features().distribution().is_some() {
+        return Vec::new();
+    }
+
     let mishaps = describe_mishaps(outcome, index);
     if !mishaps.is_empty() {
         return vec![Row::new("Startup", mishaps.iter().map(|text| to_sentence(text)).join(" "))];

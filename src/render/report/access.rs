@@ -20,7 +20,7 @@ pub(super) fn to_html(image: &Image, files: &[ServerProperties], bounds: History
 
     html! {
         h3 { "Permissions as of the last record" }
-        p { (text_to_html(&summarize_rights(&current, &filter, None))) }
+        p { (text_to_html(&summarize_rights(&history.authorizer, &current, &filter, None))) }
         @for note in access_notes(&history, image, &filter) {
             p.intro { (text_to_html(&note)) }
         }

@@ -91,19 +91,14 @@ impl PageBuilder<'_, '_> {
         }
 
         if current.is_empty() {
-            // Most such clusters have no authorizer, so "nobody has access" would be a bad guess.
-            let assumed = &self.derived.authorizer().settings.assumed;
-            if self.image().acls().is_empty() && assumed.contains(&"authorizer.class.name") {
-                body.note(
-                    "There are no ACLs. Unless an authorizer is enabled, everyone has access.",
-                );
-                return body;
-            }
-            if matches!(subject, Subject::User(_)) && filter.scope.principal == Principal::Everyone
+            let authorizer = self.derived.authorizer();
+            if matches!(subject, Subject::User(_))
+                && filter.scope.principal == Principal::Everyone
+                && !authorizer.is_probably_disabled()
             {
                 body.note("No ACL applies to everyone. Single users may have rights of their own.");
             } else {
-                body.note(summarize_rights(&[], &filter, None));
+                body.note(summarize_rights(authorizer, &[], &filter, None));
             }
         }
         // What is assumed of the whole cluster is said once, where all rights are listed.

@@ -59,7 +59,11 @@ fn load(
         rows.push(right_row(right, &notes, ctx));
     }
 
-    let empty = format!("{} {}", summarize_rights(&[], &filter, None), notes.join(" "));
+    let empty = format!(
+        "{} {}",
+        summarize_rights(&history.authorizer, &[], &filter, None),
+        notes.join(" ")
+    );
     let mut listing =
         Listing::new(rows, empty).with_summary(count_rights(&rights)).with_command_line("access");
     listing.command_line.extend(subject.map(Subject::to_string));

@@ -2,7 +2,7 @@
 
 use super::{id, log_with, rule};
 use crate::cli::{RunOutput, arg, items, kraftlens};
-use crate::support::builder::{T, cluster, remove_acl};
+use crate::support::builder::{T, cluster, config, remove_acl, topic};
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::Value;
 
@@ -101,5 +101,65 @@ fn counts_are_of_the_rows_shown() {
         let high = rows.iter().filter(|row| row.contains(" high ")).count();
         assert!(text.contains(&format!("\n{} changes", rows.len())), "{text}");
         assert!(text.contains(&format!("Risk: {high} high")), "{text}");
+    }
+}
+
+#[test]
+fn gates_judge_the_value_in_effect() {
+    let default = |key, value| config(4, "", key, value);
+    let base = [cluster(), vec![default("log.retention.bytes", Some("-1"))]].concat();
+    for (change, gate, expected) in [
+        (default("log.retention.ms", Some("60000")), "retention-shortened", 1),
+        // Kafka's default is 7 days, from log.retention.hours.
+        (default("log.retention.ms", Some("604800000")), "retention-shortened", 0),
+        (default("max.connections", Some("0")), "high", 1),
+        (default("max.connections", Some("5000")), "high", 0),
+        (config(2, "t", "min.insync.replicas", Some("4")), "high", 1),
+        (config(2, "t", "min.insync.replicas", Some("3")), "high", 0),
+    ] {
+        let output = diff(&base, &[change], &format!("--fail-on {gate}"));
+        assert_eq!(output.status, expected, "{gate}: {}{}", output.out, output.err);
+    }
+
+    let base = [cluster(), vec![default("log.retention.ms", Some("9000000000"))]].concat();
+    let deletion = [default("log.retention.ms", None)];
+    assert_eq!(diff(&base, &deletion, "--fail-on retention-shortened").status, 1);
+}
+
+#[test]
+fn recreated_topic_was_also_removed() {
+    let changes = [record("RemoveTopicRecord", 0).set("TopicId", T), topic("t", id(7))];
+    assert_eq!(diff(&cluster(), &changes, "--fail-on topic-removed").status, 1);
+}
+
+#[test]
+fn gate_on_masked_secrets_cannot_pass() {
+    let log = log_with(&cluster());
+    let out = tempfile::tempdir().unwrap();
+    let bundle = out.path().join("masked.tgz");
+    assert_eq!(kraftlens(["bundle", arg(log.path()), "--out", arg(&bundle)]).status, 0);
+
+    for (first, options, expected) in [
+        (&*bundle, "--fail-on scram-changed", 2),
+        (&*bundle, "--fail-on secret-changed", 2),
+        (&*bundle, "--fail-on medium --only topics", 0),
+        (&*bundle, "--fail-on high", 0),
+        (log.path(), "--fail-on scram-changed", 0),
+    ] {
+        let args = ["diff", arg(first), arg(log.path())].into_iter().chain(options.split(' '));
+        assert_eq!(kraftlens(args).status, expected, "{options}");
+    }
+}
+
+#[test]
+fn without_acls_and_settings_there_is_no_verdict() {
+    let question = ["User:bob", "topic:t", "--operation", "read", "-o", "json"];
+    for (acls, status, enforced) in
+        [(vec![], 2, "probably-not"), (vec![rule(1, "ALLOW User:alice READ t")], 1, "assumed")]
+    {
+        let log = log_with(&acls);
+        let output = kraftlens(["access", arg(log.path())].into_iter().chain(question));
+        let answer: Value = serde_json::from_str(&output.out).unwrap();
+        assert_eq!((output.status, answer["enforced"].as_str()), (status, Some(enforced)));
     }
 }

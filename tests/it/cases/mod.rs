@@ -4,6 +4,7 @@
 mod advice;
 mod damage;
 mod directories;
+mod distributions;
 mod migration;
 mod nodes;
 mod old_formats;

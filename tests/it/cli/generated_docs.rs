@@ -114,6 +114,7 @@ fn table_schema_is_current() {
     let mut page = format!(
         r#"{{
 "$schema": "https://json-schema.org/draft/2020-12/schema",
+"$id": "tables.json",
 "title": "kraftlens list with --format json",
 "description": "With --format jsonl each line is one of the rows or counts. A row has all fields, or those of --columns.",
 "type": "object",
@@ -124,7 +125,6 @@ fn table_schema_is_current() {
   "counts": {counts}
 }},
 "required": ["version", "kind"],
-"additionalProperties": false,
 "anyOf": [
   {{"properties": {{"kind": {{"const": "kinds"}}}}, "required": ["counts"]}},
 "#
@@ -147,7 +147,7 @@ fn table_schema_is_current() {
         let about = json!(kind.description());
         format!(
             "  \"{kind}\": {{\"description\": {about}, \"type\": \"object\", \
-             \"additionalProperties\": false, \"properties\": {{\n\
+             \"properties\": {{\n\
              {}\n  \
              }}}}",
             properties.join(",\n")

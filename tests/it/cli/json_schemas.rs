@@ -48,17 +48,24 @@ impl Schema {
             let path = project().join("docs/schema").join(file);
             serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
         });
-        Self::compile(file, document.pointer(pointer).expect(pointer))
+        assert_eq!(document["$id"], file, "references between the files need it");
+        Self::compile(file, document.pointer(pointer).expect(pointer), false)
     }
 
-    fn compile(file: &str, schema: &Value) -> Self {
-        let compile = |schema: &Value| Self::compile(file, schema);
+    /// A variant lists only the keys that it adds to those of the schema around it.
+    fn compile(file: &str, schema: &Value, is_variant: bool) -> Self {
+        let compile = |schema: &Value| Self::compile(file, schema, false);
+        let has_own_keys = schema.get("properties").is_some();
+        let compile_variant = |schema: &Value| Self::compile(file, schema, has_own_keys);
+        let is_complete = schema["type"] == "object"
+            && !is_variant
+            && ["anyOf", "oneOf"].iter().all(|key| schema.get(key).is_none());
         let mut rules = Vec::new();
         for (key, rule) in schema.as_object().unwrap() {
             let list = rule.as_array().map_or(std::slice::from_ref(rule), Vec::as_slice);
             let names = || list.iter().map(|name| name.as_str().unwrap().to_owned()).collect();
             rules.push(match key.as_str() {
-                "$schema" | "$defs" | "title" | "description" => continue,
+                "$schema" | "$id" | "$defs" | "title" | "description" => continue,
                 "$ref" => {
                     let (other, pointer) = rule.as_str().unwrap().split_once('#').unwrap();
                     Rule::Ref(
@@ -71,13 +78,15 @@ impl Schema {
                 "enum" => Rule::Enum(list.to_vec()),
                 "type" => Rule::Type(names()),
                 "allOf" => Rule::AllOf(list.iter().map(compile).collect()),
-                "anyOf" | "oneOf" => Rule::AnyOf(list.iter().map(compile).collect()),
+                "anyOf" | "oneOf" => Rule::AnyOf(list.iter().map(compile_variant).collect()),
                 "additionalProperties" if schema.get("properties").is_some() => continue,
                 "properties" | "additionalProperties" => {
                     let listed = schema["properties"].as_object().into_iter().flatten();
                     let others = match &schema["additionalProperties"] {
+                        Value::Bool(false) => panic!("{file} forbids the keys of later versions"),
+                        // Later versions may add keys, but this one must document all that it has.
+                        Value::Null if is_complete => ExtraKeys::Forbidden,
                         Value::Null | Value::Bool(true) => ExtraKeys::Allowed,
-                        Value::Bool(false) => ExtraKeys::Forbidden,
                         others => ExtraKeys::Fit(compile(others)),
                     };
                     Rule::Properties(
@@ -182,7 +191,7 @@ fn histories_fit_their_schema() {
             let lines: Vec<Value> =
                 lines.lines().map(|l| serde_json::from_str(l).unwrap()).collect();
             let (gaps, lines): (Vec<_>, Vec<_>) =
-                lines.into_iter().partition(|line| line["event"] == "gap");
+                lines.into_iter().partition(|line| line["gap"].is_object());
             assert_eq!(document["gaps"].as_array().unwrap().len(), gaps.len(), "{path}");
             assert_eq!(document["events"], Value::Array(lines), "{path} {object}");
         }

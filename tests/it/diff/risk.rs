@@ -113,6 +113,8 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         ),
         (vec![set("min.insync.replicas", "1")], &[R::MinIsrLowered]),
         (vec![set("min.insync.replicas", "3")], &[]),
+        (vec![set("min.insync.replicas", "4")], &[R::MinIsrAboveReplicas]),
+        (vec![broker_config("", "max.connections", "0")], &[R::ConnectionsRefused]),
         // Without the topic's own setting, Kafka's default applies.
         (vec![unset("min.insync.replicas")], &[R::MinIsrLowered]),
         (vec![broker_config("", "min.insync.replicas", "2"), unset("min.insync.replicas")], &[]),
@@ -136,7 +138,9 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![set("retention.ms", "-1"), set("local.retention.ms", "86400001")], &[]),
         (vec![set("local.retention.bytes", "86400000")], &[R::RetentionShortened]),
         (vec![set("retention.bytes", "5")], &[R::RetentionShortened]),
-        (vec![broker_config("", "log.retention.hours", "1")], &[R::RetentionShortened]),
+        (vec![broker_config("", "log.retention.ms", "3600000")], &[R::RetentionShortened]),
+        // Kafka cannot change this synonym dynamically, so brokers ignore it.
+        (vec![broker_config("", "log.retention.hours", "1")], &[]),
         (vec![set("cleanup.policy", "delete")], &[R::CleanupPolicyAdded]),
         (vec![set("cleanup.policy", "compact,delete")], &[R::CleanupPolicyAdded]),
         (vec![set("max.message.bytes", "1000")], &[R::MessageSizeLowered]),

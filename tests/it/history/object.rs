@@ -158,7 +158,7 @@ fn records_before_snapshot_are_reported() {
     let old = old.expect("a partition was created in the log");
     assert!(old["offset"].as_i64().unwrap() < 6489);
     let mut events = events_of(&dir, &[old["object"].as_str().unwrap()]);
-    assert_eq!(events.remove(0)["event"], "gap");
+    assert!(events.remove(0)["gap"].is_object());
     assert_eq!(events[0]["event"], "earlier");
     assert_eq!(events[0]["offset"], old["offset"]);
     let earlier = events.iter().take_while(|e| e["event"] == "earlier");

@@ -149,7 +149,7 @@ fn diagnosis_agrees_with_kafka() {
         let fault = if diagnosis.worst_severity().is_none()
             && diagnosis.no_problem_caveat().is_none()
             && !is_up
-            && !diagnosis.has_code(Code::CONFLUENT_SERVER)
+            && !diagnosis.has_code(Code::OTHER_DISTRIBUTION)
         {
             "healthy, but Kafka does not come up"
         } else if is_up && diagnosis.actionable_causes().any(refuses) {

@@ -3,9 +3,9 @@
 use super::AccessReview;
 use crate::base::ids::{Offset, Timestamp};
 use crate::evidence::CopyIdentity;
-use crate::history::Gap;
 use crate::image::State;
-use crate::model::access::{AccessHistory, Answer, AuthorizerSettings, Reason, Right};
+use crate::model::access::{AccessHistory, Answer, Authorizer, AuthorizerSettings, Reason, Right};
+use crate::render::formats::caveats::{CaveatColumns, Caveats};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -18,11 +18,16 @@ pub(super) struct DocumentHeader<'a> {
     state: CopyIdentity,
     summary: &'a str,
     /// `yes`, `no`, or `partly` if it depends on the address or the resource. Null without
-    /// `--operation`.
+    /// `--operation`, and if it is unknown.
     answer: Option<&'static str>,
     settings: &'a AuthorizerSettings,
-    /// What the files lack of the period. Rights that came and went in a gap are not listed.
-    gaps: &'a [Gap],
+    /// Whether ACLs are enforced. `assumed` if there are ACLs and no file shows the setting, and
+    /// `probably-not` if there are neither.
+    #[cfg_attr(test, schemars(extend("enum" = ["yes", "no", "assumed", "probably-not"])))]
+    enforced: &'static str,
+    /// Rights that came and went in a gap are not listed.
+    #[serde(flatten)]
+    caveats: Caveats<'a>,
 }
 
 #[derive(Serialize)]
@@ -44,7 +49,8 @@ impl<'a> DocumentHeader<'a> {
             summary: &review.summary,
             answer: review.answer.map(Answer::name),
             settings: &history.authorizer.settings,
-            gaps: &review.gaps,
+            enforced: describe_enforcement(&history.authorizer),
+            caveats: review.caveats(),
         }
     }
 }
@@ -132,21 +138,15 @@ impl<'a> RightRow<'a> {
     }
 }
 
-/// A gap in the formats that have only rows. A right may have come and gone in it.
-#[derive(Serialize)]
-struct GapRow {
-    through: &'static str,
-    /// The sentence, in the first column of CSV.
-    principal: String,
-    since: Option<Timestamp>,
-    until: Option<Timestamp>,
-    #[serde(flatten)]
-    gap: Gap,
-}
-
-impl From<Gap> for GapRow {
-    fn from(gap: Gap) -> Self {
-        Self { through: "gap", principal: gap.to_string(), since: gap.from, until: gap.to, gap }
+fn describe_enforcement(authorizer: &Authorizer) -> &'static str {
+    if authorizer.is_probably_disabled() {
+        "probably-not"
+    } else if !authorizer.settings.knows_authorizer() {
+        "assumed"
+    } else if authorizer.settings.has_authorizer() {
+        "yes"
+    } else {
+        "no"
     }
 }
 
@@ -157,11 +157,9 @@ pub(super) fn write(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let mut writer = RowWriter::begin(format, (header, "rights"), CSV_HEADER, out)?;
-    if format != RowFormat::Json {
-        for &gap in &review.gaps {
-            writer.write(&GapRow::from(gap), out)?;
-        }
-    }
+    let columns =
+        CaveatColumns { mark: "through", summary: "principal", period: Some(["since", "until"]) };
+    writer.write_caveats(review.caveats(), columns, out)?;
     for right in &review.rights {
         writer.write(&RightRow::new(right), out)?;
     }

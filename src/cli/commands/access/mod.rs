@@ -10,11 +10,13 @@ use crate::cli::args::period::NeededCopies;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::evidence::IncompleteState;
-use crate::history::{Coverage, Gap, HistoryBounds};
+use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::kafka::codes::AclOperation;
-use crate::log::{BaseSnapshot, Log, Moment};
+use crate::log::{BaseSnapshot, Log, Moment, ServerProperties};
+use crate::model::Kind;
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
 use crate::render::pages::access::{
@@ -24,6 +26,7 @@ use crate::render::{Page, Tone};
 use clap::{Args, ValueEnum};
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 /// Show who can do what, which ACL grants it, and since when
 ///
@@ -91,6 +94,7 @@ struct AccessReview<'a> {
     answer: Option<Answer>,
     rights: Vec<Right<'a>>,
     gaps: Vec<Gap>,
+    contradictions: Vec<Contradiction>,
     notes: Vec<String>,
 }
 
@@ -101,14 +105,14 @@ pub(crate) fn run(
 ) -> CommandResult {
     let filter = question::parse_filter(args)?;
     let bounds = args.bounds.resolve(&args.path, global)?;
-    let state = global.leak_if_exiting(global.read_state(&args.path)?);
+    let state = global.leak_if_exiting(global.read_unchecked_state(&args.path)?);
     let files = global.find_server_properties(&args.path);
     let global = &global.for_period(&args.path, bounds, |log| {
-        needed_copies(&AccessHistory::replay(log, state.image(), &files), &filter, bounds)
+        needed_copies(&replay(log, &state, &files), &filter, bounds)
     });
     let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
-    let coverage = Coverage::of_log(&log);
-    let history = global.leak_if_exiting(AccessHistory::replay(&log, state.image(), &files));
+    let coverage = Coverage::with_former_logs(&log);
+    let history = global.leak_if_exiting(replay(&log, &state, &files));
 
     let is_period = bounds.from.is_some() || bounds.to.is_some();
     let mut review = if is_period {
@@ -129,27 +133,42 @@ pub(crate) fn run(
     }
     review.notes.extend(access_notes(&history, state.image(), &filter));
 
+    let period = if is_period { bounds } else { HistoryBounds::of_state(global.at) };
+    let selects = |kind| matches!(kind, Kind::Acl | Kind::StaticConfig);
+    let source = if is_period { &*log } else { &**state.image().log() };
+    review.contradictions = global.find_contradictions(&args.path, source, period, &selects);
+    if !review.contradictions.is_empty() {
+        review.summary = format!("Unknown. In one version of the files: {}", review.summary);
+        review.answer = None;
+    }
+    global.warn_of_contradictions(&review.contradictions);
+
     if args.format != AccessFormat::Text {
         global.print_queued_messages(console.err);
     }
     let header = json::DocumentHeader::new(&review, &history, &state, &args.path);
     match args.format {
         AccessFormat::Text => console.show(&review.to_page(&state))?,
-        AccessFormat::Markdown => markdown::write_page(&review.to_page(&state), console.out)?,
+        AccessFormat::Markdown => {
+            let mut page = Page::default();
+            review.contradictions.iter().for_each(|it| page.line(it.to_string(), None));
+            page.append(review.to_page(&state));
+            markdown::write_page(&page, console.out)?;
+        }
         AccessFormat::Json => json::write(RowFormat::Json, &header, &review, console.out)?,
         AccessFormat::Jsonl => json::write(RowFormat::Jsonl, &header, &review, console.out)?,
         AccessFormat::Csv => json::write(RowFormat::Csv, &header, &review, console.out)?,
     }
     console.out.flush()?;
     if matches!(args.format, AccessFormat::Jsonl | AccessFormat::Csv) {
-        for caveat in review.caveats() {
+        for caveat in review.remarks() {
             global.queue_note(caveat);
         }
     }
 
     let mut outcome = Outcome::new(state.defects());
     outcome.has_failed = !coverage.covers_any(bounds) || gap_at_moment.is_some();
-    outcome.has_failed |= is_period && filter.operation.is_some() && review.answer.is_none();
+    outcome.has_failed |= filter.operation.is_some() && review.answer.is_none();
     if let Some(answer) = review.answer {
         // A record that was not read may be an ALLOW or a DENY, so neither answer is safe.
         let has_doubts = is_incomplete(&state) || !history.authorizer.describe_doubts().is_empty();
@@ -158,6 +177,15 @@ pub(crate) fn run(
         outcome.is_negative_verdict = answer == Answer::No && !outcome.has_failed;
     }
     Ok(outcome)
+}
+
+/// The history up to `state` or, if `log` leaves out the newest copies, up to the end of `log`.
+fn replay(log: &Arc<Log>, state: &State, files: &[ServerProperties]) -> AccessHistory {
+    let state_log = state.image().log();
+    if state_log.cutoff_offset().is_some() || log.path() == state_log.path() {
+        return AccessHistory::replay(log, state.image(), files);
+    }
+    AccessHistory::replay(log, State::read(Arc::clone(log)).image(), files)
 }
 
 /// A right is shown with its beginning and its end, which may be far outside the period.
@@ -189,7 +217,8 @@ fn gap_after_log(log: &Log, coverage: &Coverage, moment: Moment) -> Option<Gap> 
     }
 
     let gaps = coverage.gaps(HistoryBounds { from: None, to: Some(moment) });
-    gaps.into_iter().find(|gap| gap.first_offset.is_some() && gap.last_offset.is_none())
+    gaps.into_iter()
+        .find(|gap| gap.first_offset.is_some() && gap.last_offset.is_none() && gap.to.is_none())
 }
 
 fn is_incomplete(state: &State) -> bool {
@@ -200,11 +229,16 @@ impl<'a> AccessReview<'a> {
     fn for_state(history: &'a AccessHistory, filter: &AccessFilter, coverage: &Coverage) -> Self {
         let mut rights = history.rights(filter);
         rights.retain(|right| right.period.is_current());
-        let mut review = Self::new(summarize_rights(&rights, filter, None), rights, filter);
+        let summary = summarize_rights(&history.authorizer, &rights, filter, None);
+        let mut review = Self::new(summary, rights, filter);
 
         // A right may have been interrupted in a gap. Where the history begins shows in `since`.
         review.gaps = coverage.gaps(HistoryBounds::default());
         review.gaps.retain(|gap| gap.first_offset.is_some() || gap.from.is_some());
+
+        if history.authorizer.is_probably_disabled() {
+            return Self { answer: None, ..review };
+        }
 
         let scope = &filter.scope;
         if let Some(operation) = filter.operation
@@ -214,6 +248,16 @@ impl<'a> AccessReview<'a> {
             let answer = history.authorizer.answer(scope, operation);
             review.summary = describe_answer(&history.authorizer, scope, operation, answer);
             review.answer = Some(answer);
+        }
+
+        if let Some(other) = history.alternative_authorizer() {
+            let note = "The authorizer's settings differ between the copies before and after this \
+                time. This answer uses the later ones.";
+            review.notes.push(note.to_owned());
+            if filter.operation.is_some_and(|it| Some(other.answer(scope, it)) != review.answer) {
+                review.summary = format!("Unknown. With the later settings: {}", review.summary);
+                review.answer = None;
+            }
         }
         review
     }
@@ -227,24 +271,28 @@ impl<'a> AccessReview<'a> {
         let gaps = coverage.gaps(bounds);
         if !coverage.covers_any(bounds) {
             let summary = "Unknown: these files do not cover this period.".to_owned();
-            return Self { summary, answer: None, rights: Vec::new(), gaps, notes: Vec::new() };
+            return Self { answer: None, gaps, ..Self::new(summary, Vec::new(), filter) };
         }
 
         let mut rights = history.rights(filter);
         rights.retain(|right| bounds.may_overlap(right.period));
-        let mut summary = summarize_rights(&rights, filter, Some(bounds));
+        let mut summary = summarize_rights(&history.authorizer, &rights, filter, Some(bounds));
         if !gaps.is_empty() {
             summary += " The files cover only part of this period.";
         }
 
-        let note = "Assumed: super.users and allow.everyone.if.no.acl.found did not change.";
-        let mut review =
-            Self { gaps, notes: vec![note.to_owned()], ..Self::new(summary, rights, filter) };
+        let mut review = Self { gaps, ..Self::new(summary, rights, filter) };
+        if review.rights.is_empty() && history.authorizer.is_probably_disabled() {
+            return Self { answer: None, ..review };
+        }
+        if !history.knows_past_settings() {
+            let note = "Assumed: super.users and allow.everyone.if.no.acl.found did not change.";
+            review.notes.push(note.to_owned());
+        }
 
-        // Without a gap in the period, no right can have begun or ended in it unseen.
+        // A right that began or ended between two copies may have missed the period.
         let mut granted = review.rights.iter().filter(|right| right.reason.is_allow());
-        let is_sure =
-            review.gaps.is_empty() || granted.any(|right| bounds.surely_overlaps(right.period));
+        let is_sure = granted.any(|right| bounds.surely_overlaps(right.period));
         if review.answer == Some(Answer::Yes) && !is_sure {
             review.answer = None;
         }
@@ -258,10 +306,21 @@ impl<'a> AccessReview<'a> {
             Some(_) if rights.iter().any(|right| right.reason.is_allow()) => Some(Answer::Yes),
             Some(_) => Some(Answer::No),
         };
-        Self { summary, answer, rights, gaps: Vec::new(), notes: Vec::new() }
+        Self {
+            summary,
+            answer,
+            rights,
+            gaps: Vec::new(),
+            contradictions: Vec::new(),
+            notes: Vec::new(),
+        }
     }
 
-    fn caveats(&self) -> impl Iterator<Item = String> {
+    fn caveats(&self) -> Caveats<'_> {
+        Caveats { gaps: &self.gaps, contradictions: &self.contradictions }
+    }
+
+    fn remarks(&self) -> impl Iterator<Item = String> {
         self.gaps.iter().map(Gap::to_string).chain(self.notes.iter().cloned())
     }
 
@@ -274,7 +333,7 @@ impl<'a> AccessReview<'a> {
         }
 
         page.blank_line();
-        for caveat in self.caveats() {
+        for caveat in self.remarks() {
             page.line(caveat, None);
         }
         let end = state.image().provenance();

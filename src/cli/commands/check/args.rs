@@ -118,6 +118,20 @@ pub(crate) struct VerifyArgs {
 
     #[command(flatten)]
     pub(crate) max_age: MaxAgeArg,
+
+    #[command(flatten)]
+    pub(super) baseline: BaselineArgs,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct BaselineArgs {
+    /// Hide the problems listed in this file
+    #[arg(long, value_name = "FILE")]
+    baseline: Option<PathBuf>,
+
+    /// Save the reported problems for use with --baseline
+    #[arg(long, value_name = "FILE", conflicts_with = "baseline")]
+    write_baseline: Option<PathBuf>,
 }
 
 /// Show what is wrong, why, and how to fix it
@@ -154,13 +168,8 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
     ignore: Vec<String>,
 
-    /// Hide the problems listed in this file
-    #[arg(long, value_name = "FILE")]
-    baseline: Option<PathBuf>,
-
-    /// Save the reported problems for use with --baseline
-    #[arg(long, value_name = "FILE", conflicts_with = "baseline")]
-    write_baseline: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) baseline: BaselineArgs,
 
     /// Use this as the current time [default: time of the last record]
     #[arg(long, value_name = "TIME", value_parser = parse_now, hide = true)]
@@ -192,17 +201,11 @@ impl AuditArgs {
         };
         filter.only_codes = check(&self.only)?;
         filter.ignored_codes = check(&self.ignore)?;
-        filter.baseline =
-            self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
         rules.now = self.now;
-        rules.baseline = filter.baseline.clone();
         rules.overrides.active_controller_release = self.release;
         rules.overrides.static_voters =
             self.voters.clone().map(|Voters(ids)| (ids, VoterSource::CommandLine));
-        if self.write_baseline.is_some() {
-            rules.max_listed_objects = Baseline::MAX_OBJECTS_PER_PROBLEM;
-        }
-        Ok(())
+        self.baseline.apply_to(rules, filter)
     }
 
     pub(super) fn read_server_log(&self) -> Result<Option<ServerLog>, Failure> {
@@ -214,8 +217,24 @@ impl AuditArgs {
         }
         Ok(Some(explain::read_server_log(path)?))
     }
+}
 
-    pub(super) fn save_baseline(
+impl BaselineArgs {
+    pub(super) fn apply_to(
+        &self,
+        rules: &mut AuditOptions,
+        filter: &mut CauseFilter,
+    ) -> Result<(), Failure> {
+        filter.baseline =
+            self.baseline.as_deref().map(read_baseline).transpose()?.unwrap_or_default();
+        rules.baseline = filter.baseline.clone();
+        if self.write_baseline.is_some() {
+            rules.max_listed_objects = Baseline::MAX_OBJECTS_PER_PROBLEM;
+        }
+        Ok(())
+    }
+
+    pub(super) fn save(
         &self,
         report: &CheckReport<'_>,
         global: &GlobalArgs,
@@ -236,7 +255,7 @@ impl AuditArgs {
             )));
         }
 
-        let mut guard = output_guard(&self.check_args.paths, global);
+        let mut guard = output_guard(&report.request.check_args.paths, global);
         let clusters = report.clusters.iter().map(|assessment| &assessment.cluster);
         guard.protect_found(clusters, &report.read_errors);
         admit(&guard, path)?;

@@ -96,7 +96,7 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } =
+        let AssessedClusters { mut clusters, cluster_id_collisions, read_errors, .. } =
             assess_paths(&self.check_args.paths, &self.options, global)?;
         let recovery_plan = match clusters.first() {
             Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
@@ -105,6 +105,7 @@ impl<'a> CheckRequest<'a> {
         let mut receipts = Vec::new();
         if self.command == CheckCommand::Verify && global.at.is_none() {
             receipts = global.catalog(&self.check_args.paths).receipts(global.reveal);
+            add_findings_of_older_copies(&mut clusters, &self.check_args.paths, global);
         }
         Ok(CheckReport {
             request: self,
@@ -213,6 +214,24 @@ fn assess_paths_once(
         assessment.plan.replace_steps(Vec::new());
     }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
+}
+
+/// Reads all copies from earlier times, and adds their contradictions and resets to the diagnosis
+/// of the newest cluster with their id.
+pub(crate) fn add_findings_of_older_copies(
+    clusters: &mut [Assessment],
+    paths: &[PathBuf],
+    global: &GlobalArgs,
+) {
+    let catalog = global.catalog(paths);
+    for (id, findings) in catalog.compare_all_copies() {
+        let newest = clusters.iter_mut().max_by_key(|Assessment { cluster, .. }| {
+            (cluster.id() == id, cluster.best_node().state().image().provenance().time)
+        });
+        if let Some(assessment) = newest {
+            assessment.diagnosis.add_findings(&findings);
+        }
+    }
 }
 
 /// A node that runs has its metadata somewhere. Judged without that, it would seem to lose all its
@@ -465,7 +484,7 @@ pub(crate) fn audit(
     report.server_log =
         server_log.map(|log| ServerLogAnswer::new(log, &report.clusters, &lone_files, release));
     let report = global.leak_if_exiting(report);
-    args.save_baseline(&report, global)?;
+    args.baseline.save(&report, global)?;
     report.print(global, console)
 }
 
@@ -474,5 +493,10 @@ pub(crate) fn verify(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    CheckRequest::new(CheckCommand::Verify, &args.check_args).run(global, console)
+    let mut request = CheckRequest::new(CheckCommand::Verify, &args.check_args);
+    args.baseline.apply_to(&mut request.options.audit_options, &mut request.filter)?;
+
+    let report = global.leak_if_exiting(request.assess(global)?);
+    args.baseline.save(&report, global)?;
+    report.print(global, console)
 }

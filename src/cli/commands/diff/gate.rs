@@ -19,8 +19,20 @@ impl FailOn {
         match self {
             Self::Any => totals.changes > 0,
             Self::Never => false,
-            Self::Level(least) => totals.by_risk_level.keys().any(|level| *level <= least),
-            Self::Code(code) => totals.by_risk_code.contains_key(&code),
+            Self::Level(_) | Self::Code(_) => {
+                totals.by_risk_code.keys().any(|risk| self.is_about(*risk))
+            }
+        }
+    }
+
+    /// Whether it names this risk, or its level.
+    pub(super) fn is_about(self, risk: RiskCode) -> bool {
+        match self {
+            Self::Any | Self::Never => false,
+            Self::Level(least) => risk.level() <= least,
+            // A topic that was created again was also removed.
+            Self::Code(RiskCode::TopicRemoved) if risk == RiskCode::TopicRecreated => true,
+            Self::Code(code) => code == risk,
         }
     }
 

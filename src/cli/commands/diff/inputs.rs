@@ -6,19 +6,32 @@ use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::MomentSpec;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{are_different_clusters, damage_defects};
-use crate::history::{Coverage, Gap, HistoryBounds};
+use crate::diff::{Selection, are_different_clusters, damage_defects};
+use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
-use crate::log::Moment;
+use crate::log::{Moment, ServerProperties};
+use crate::render::formats::caveats::Caveats;
 use std::fmt;
 use std::path::Path;
 
 pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
     pub(super) state: State,
+    /// `None` for the end of the log.
+    at: Option<Moment>,
+    /// The files that were given, and the ones that were copied with this state.
+    pub(super) server_properties: Vec<ServerProperties>,
 }
 
-impl DiffInput<'_> {
+impl<'a> DiffInput<'a> {
+    fn new(path: &'a Path, state: State, global: &GlobalArgs) -> Self {
+        let mut copied = global.server_properties_in_series(path);
+        if copied.is_empty() {
+            copied.extend(ServerProperties::find_beside(state.image().log()));
+        }
+        Self { path, state, at: global.at, server_properties: global.with_given_properties(copied) }
+    }
+
     pub(super) fn is_damaged(&self) -> bool {
         damage_defects(&self.state).next().is_some()
     }
@@ -66,6 +79,8 @@ pub(super) struct DiffInputs<'a> {
     pub(super) compares_by_name: bool,
     /// The parts of the time from `--from` to `--to` that the logs do not cover.
     pub(super) coverage_gaps: Vec<Gap>,
+    /// What puts the selected part of either state in doubt.
+    pub(super) contradictions: Vec<Contradiction>,
 }
 
 impl<'a> DiffInputs<'a> {
@@ -73,6 +88,7 @@ impl<'a> DiffInputs<'a> {
     /// are compared like one.
     pub(super) fn load(
         args: &'a DiffArgs,
+        selection: &Selection,
         always_compares_by_id: bool,
         global: &GlobalArgs,
     ) -> Result<Self, Failure> {
@@ -93,10 +109,10 @@ impl<'a> DiffInputs<'a> {
         let from = resolve(args.from, first)?;
         let to = resolve(args.to, second)?.with_own_queues();
         let (before, after) = std::thread::scope(|scope| {
-            let after = scope.spawn(|| to.read_state(second));
+            let after = scope.spawn(|| to.read_unchecked_state(second));
             // The thread has already printed its panic.
             (
-                from.read_state(first),
+                from.read_unchecked_state(first),
                 after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
             )
         });
@@ -116,12 +132,12 @@ impl<'a> DiffInputs<'a> {
                         ..Gap::default()
                     });
                 }
-                global.with_moment(Some(Moment::Offset(start))).read_state(first)?
+                global.with_moment(Some(Moment::Offset(start))).read_unchecked_state(first)?
             }
             (before, _) => before?,
         };
-        let before = DiffInput { path: first, state: before };
-        let after = DiffInput { path: second, state: after? };
+        let before = DiffInput::new(first, before, &from);
+        let after = DiffInput::new(second, after?, &to);
         gaps.extend(before.gap_at_end(from.at, true));
         gaps.extend(after.gap_at_end(to.at, false));
         gaps.dedup();
@@ -133,7 +149,31 @@ impl<'a> DiffInputs<'a> {
             || (args.paths.len() == 2
                 && !always_compares_by_id
                 && are_different_clusters(before.state.image(), after.state.image()));
-        Ok(Self { before, after, compares_by_name, coverage_gaps: gaps })
+        let mut inputs = Self {
+            before,
+            after,
+            compares_by_name,
+            coverage_gaps: gaps,
+            contradictions: Vec::new(),
+        };
+        inputs.add_contradictions(selection, global);
+        Ok(inputs)
+    }
+
+    fn add_contradictions(&mut self, selection: &Selection, global: &GlobalArgs) {
+        for DiffInput { path, state, at, .. } in [&self.before, &self.after] {
+            let period = HistoryBounds::of_state(*at);
+            let selects = |kind| selection.can_select(kind);
+            for found in global.find_contradictions(path, state.image().log(), period, &selects) {
+                if !self.contradictions.contains(&found) {
+                    self.contradictions.push(found);
+                }
+            }
+        }
+    }
+
+    pub(super) fn caveats(&self) -> Caveats<'_> {
+        Caveats { gaps: &self.coverage_gaps, contradictions: &self.contradictions }
     }
 
     pub(super) fn is_damaged(&self) -> bool {
@@ -146,7 +186,7 @@ impl<'a> DiffInputs<'a> {
 
     /// Whether finding no change proves that there is none.
     pub(super) fn is_complete(&self) -> bool {
-        self.coverage_gaps.is_empty() && !self.is_damaged()
+        self.coverage_gaps.is_empty() && self.contradictions.is_empty() && !self.is_damaged()
     }
 
     /// A warning if the states are from different clusters, or in reverse order.

@@ -4,8 +4,9 @@ use super::DiffInputs;
 use crate::base::ids::{Offset, Position};
 use crate::diff::{self, Risk, damage_defects};
 use crate::evidence::CopyIdentity;
-use crate::history::Gap;
+use crate::history::EventSubject;
 use crate::model::{FieldChange, Kind, ObjectKey, Value};
+use crate::render::formats::caveats::{CaveatColumns, Caveats};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use serde::Serialize;
@@ -25,8 +26,9 @@ pub(super) struct DocumentHeader<'a> {
     masked: bool,
     /// Why the comparison is incomplete. If there is anything here, the exit status is 2.
     damage: Vec<Damage<'a>>,
-    /// What the logs do not cover of `--from` and `--to`. With any, the exit status is not 0.
-    gaps: &'a [Gap],
+    /// With a gap in `--from` or `--to`, the exit status is not 0.
+    #[serde(flatten)]
+    caveats: Caveats<'a>,
 }
 
 /// Damaged data, or records that are missing or not understood.
@@ -45,7 +47,7 @@ struct Damage<'a> {
 
 impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
-        let DiffInputs { before, after, compares_by_name, coverage_gaps: gaps } = inputs;
+        let DiffInputs { before, after, compares_by_name, .. } = inputs;
         let damage =
             [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
                 damage_defects(&input.state).map(move |defect| Damage {
@@ -69,7 +71,7 @@ impl<'a> DocumentHeader<'a> {
             by_name: *compares_by_name,
             masked: inputs.is_masked(),
             damage: damage.collect(),
-            gaps,
+            caveats: inputs.caveats(),
         }
     }
 }
@@ -80,7 +82,7 @@ impl<'a> DocumentHeader<'a> {
 #[serde(rename_all = "camelCase")]
 pub(super) struct Change<'a> {
     #[serde(flatten)]
-    key: ObjectKey,
+    key: EventSubject,
     /// Its path in the tree.
     path: String,
     #[cfg_attr(test, schemars(extend("enum" = diff::Action::ALL.map(diff::Action::name))))]
@@ -121,8 +123,16 @@ impl<'a> Change<'a> {
             code: code.name(),
             reason,
         };
+
+        // An ACL has the same keys here as in `list` and `history`.
+        let record = match (difference.after_record, difference.before_record) {
+            _ if difference.kind() != Kind::Acl => None,
+            (Some(record), _) => after.records().read(record),
+            (None, record) => record.and_then(|record| before.records().read(record)),
+        };
+        let key = ObjectKey::new(&difference.id, difference.topic_name.as_deref());
         Self {
-            key: ObjectKey::new(&difference.id, difference.topic_name.as_deref()),
+            key: EventSubject::new(key, record.as_ref()),
             path: difference.path(),
             action: difference.action.name(),
             former_path: difference.former_id.as_ref().map(|former| former.path(None)),
@@ -138,21 +148,8 @@ impl<'a> Change<'a> {
     }
 }
 
-/// A gap in the formats that have only rows.
-#[derive(Serialize)]
-pub(super) struct GapRow {
-    action: &'static str,
-    /// The sentence, in the column that CSV has for it.
-    object: String,
-    #[serde(flatten)]
-    gap: Gap,
-}
-
-impl From<&Gap> for GapRow {
-    fn from(gap: &Gap) -> Self {
-        Self { action: "gap", object: gap.to_string(), gap: *gap }
-    }
-}
+pub(super) const CAVEAT_COLUMNS: CaveatColumns =
+    CaveatColumns { mark: "action", summary: "object", period: None };
 
 pub(super) const CSV_HEADER: &str = "action,risk,riskCode,kind,object,topic,partition,node,\
                                      resourceType,resource,name,field,before,after";

@@ -2,7 +2,6 @@
 
 use super::text::{self, RowCounts};
 use super::{DiffArgs, DiffInputs};
-use crate::base::text::to_sentence;
 use crate::diff::{Comparison, RiskCode, RiskLevel, SummaryRow, Totals};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};
@@ -46,8 +45,8 @@ fn introduction(inputs: &DiffInputs<'_>) -> Page {
     if let Some(caveat) = inputs.comparison_caveat() {
         page.line(caveat, None);
     }
-    for gap in &inputs.coverage_gaps {
-        page.line(to_sentence(&gap.to_string()), None);
+    for sentence in inputs.caveats().sentences() {
+        page.line(sentence, None);
     }
     if inputs.is_damaged() {
         page.line("The comparison is incomplete: an input is damaged, or partly unreadable.", None);

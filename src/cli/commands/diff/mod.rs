@@ -116,7 +116,7 @@ pub(crate) fn run(
         return Err(usage_error(format!("--fail-on {code} would never fail: it is ignored")));
     }
     let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
-    let inputs = global.leak_if_exiting(DiffInputs::load(args, is_exact, global)?);
+    let inputs = global.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, global)?);
     let before = &inputs.before.state;
     let after = &inputs.after.state;
     let selection = Selection {
@@ -125,12 +125,22 @@ pub(crate) fn run(
         ..selection
     };
     global.print_queued_messages(console.err);
+    global.warn_of_contradictions(&inputs.contradictions);
     // Damage may be why an object is absent, and is the more important thing to report.
     if !inputs.is_damaged() {
-        args.selection.check_terms_can_differ(&selection, [before.image(), after.image()])?;
+        let has_files =
+            [&inputs.before, &inputs.after].iter().all(|it| !it.server_properties.is_empty());
+        args.selection.check_terms_can_differ(
+            &selection,
+            [before.image(), after.image()],
+            has_files,
+        )?;
     }
     let comparison = Comparison::new(before, after, &selection)
-        .with_server_properties(&global.server_properties)
+        .with_server_properties_of_each(
+            &inputs.before.server_properties,
+            &inputs.after.server_properties,
+        )
         .ignoring_risks(&ignored_risks);
     let comparison =
         if global.include_damaged { comparison.include_hidden_by_damage() } else { comparison };
@@ -154,9 +164,12 @@ pub(crate) fn run(
                 && totals.changes > 0
                 && args.fail_on.iter().any(|gate| gate.is_about_risks())
         };
+    let hidden_risks = comparison.risks_hidden_by_masking();
+    let is_gate_blind =
+        args.fail_on.iter().any(|gate| hidden_risks.iter().any(|risk| gate.is_about(*risk)));
     outcome.has_failed = inputs.is_damaged()
         || is_doubtful
-        || (!inputs.is_complete() && !outcome.is_negative_verdict);
+        || ((is_gate_blind || !inputs.is_complete()) && !outcome.is_negative_verdict);
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
     let wants_caveat = is_doubtful || !(is_listed || global.quiet || args.by_name);
@@ -174,7 +187,7 @@ pub(crate) fn run(
             "the comparison is incomplete: an input is damaged, or partly unreadable".to_owned(),
         );
     }
-    if inputs.is_masked() && !global.quiet {
+    if inputs.is_masked() && (is_gate_blind || !global.quiet) {
         global.queue_note("secrets were not compared: an input is masked".to_owned());
     }
     if totals.hidden_by_damage > 0 {
@@ -228,11 +241,8 @@ fn print(
                 "",
                 console.out,
             )?;
-            if format == RowFormat::Jsonl {
-                for gap in &inputs.coverage_gaps {
-                    rows.write(&json::GapRow::from(gap), console.out)?;
-                }
-            }
+            let caveats = inputs.caveats();
+            rows.write_caveats(caveats, json::CAVEAT_COLUMNS, console.out)?;
             let totals = for_each_change(&mut |change| {
                 rows.write(&json::Change::new(inputs, &change, reveal), console.out)
             })?;
@@ -241,9 +251,7 @@ fn print(
         }
         DiffFormat::Csv => {
             let csv = CsvWriter::new(json::CSV_HEADER, console.out)?;
-            for gap in &inputs.coverage_gaps {
-                csv.write_row(&json::GapRow::from(gap), console.out)?;
-            }
+            inputs.caveats().write_csv(&csv, json::CAVEAT_COLUMNS, console.out)?;
             for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))
         }
         DiffFormat::Markdown => markdown::write(args, inputs, comparison, reveal, console.out),

@@ -1,19 +1,23 @@
 //! The history of the whole cluster.
 
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
-use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_before_following, gaps_page, markdown};
+use super::{
+    DayHeadings, HistoryArgs, HistoryFormat, check_contradictions, gaps_before_following,
+    gaps_page, markdown,
+};
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{
-    ClusterEvent, ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, HistoryRecorder,
-    ObjectHistory,
+    ClusterEvent, ClusterHistory, Contradiction, Coverage, Gap, HistoryBounds, HistoryOptions,
+    HistoryRecorder, ObjectHistory,
 };
 use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::Selector;
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone};
@@ -28,6 +32,7 @@ pub(super) fn run(
 ) -> CommandResult {
     let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let bounds = options.bounds;
+    let contradictions = check_contradictions(args, &options, &log, global);
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
@@ -43,7 +48,7 @@ pub(super) fn run(
     }
 
     let history = recorder.finish();
-    print(args, &log, &history, bounds, console)?;
+    print(args, &log, &history, bounds, &contradictions, console)?;
 
     let is_covered = history.coverage.covers_any(bounds);
     if !is_covered {
@@ -65,9 +70,11 @@ fn print(
     log: &Log,
     history: &ClusterHistory,
     bounds: HistoryBounds,
+    contradictions: &[Contradiction],
     console: &mut Console<'_>,
 ) -> io::Result<()> {
     let gaps = history.coverage.gaps(bounds);
+    let caveats = Caveats { gaps: &gaps, contradictions };
     let mut intervals = history
         .intervals
         .iter()
@@ -78,22 +85,30 @@ fn print(
             console.show(&build_page(args, log, history, &gaps))
         }
         None => {
-            markdown::begin(args, bounds, &gaps, console.out)?;
+            markdown::begin(args, bounds, caveats, console.out)?;
             if args.intervals {
                 markdown::write_intervals(history, args.verbose, console.out)
             } else {
                 markdown::write_events(&history.events, args.verbose, console.out)
             }
         }
-        Some(format @ (RowFormat::Csv | RowFormat::Jsonl)) if args.intervals => {
-            let mut writer = begin_rows(format, log, &[], IntervalRow::CSV_HEADER, console.out)?;
+        Some(RowFormat::Jsonl) if args.intervals => {
+            let mut writer = begin_rows(RowFormat::Jsonl, log, caveats, "", console.out)?;
+            intervals.try_for_each(|row| writer.write(&row, console.out))
+        }
+        Some(RowFormat::Csv) if args.intervals => {
+            let header = IntervalRow::CSV_HEADER;
+            let mut writer =
+                begin_rows(RowFormat::Csv, log, Caveats::default(), header, console.out)?;
+            let only_contradictions = Caveats { gaps: &[], contradictions };
+            writer.write_caveats(only_contradictions, IntervalRow::CAVEAT_COLUMNS, console.out)?;
             for gap in &gaps {
                 writer.write(&IntervalRow::from_gap(gap), console.out)?;
             }
             intervals.try_for_each(|row| writer.write(&row, console.out))
         }
         Some(format) => {
-            let mut writer = begin_rows(format, log, &gaps, EventRow::CSV_HEADER, console.out)?;
+            let mut writer = begin_rows(format, log, caveats, EventRow::CSV_HEADER, console.out)?;
             for row in event_rows(&history.events, &mut 0) {
                 writer.write(&row, console.out)?;
             }
@@ -107,6 +122,7 @@ pub(super) fn is_mentioned_in_log(selector: &Selector, log: &Arc<Log>) -> bool {
     let history = ObjectHistory::new(log, selector.clone(), HistoryBounds::default(), |_| {})
         .skip_unselected_partitions();
     history.read(log, &()).is_some_and(|(_, history)| history.seen_event_count() > 0)
+        || log.former().is_some_and(|former| is_mentioned_in_log(selector, &former.log))
 }
 
 /// Keeps printing events as the node writes them.
@@ -122,7 +138,8 @@ pub(super) fn follow(
     let mut writer = None;
     match args.format.row_format() {
         Some(format) => {
-            writer = Some(begin_rows(format, log, &gaps, EventRow::CSV_HEADER, console.out)?)
+            let caveats = Caveats { gaps: &gaps, contradictions: &[] };
+            writer = Some(begin_rows(format, log, caveats, EventRow::CSV_HEADER, console.out)?)
         }
         None => console.show(&gaps_page(&gaps))?,
     }

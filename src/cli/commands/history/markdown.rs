@@ -1,11 +1,10 @@
 //! A history as a Markdown table. It is handed on without stderr, so it names its own limits.
 
-use super::{HistoryArgs, gaps_page};
+use super::HistoryArgs;
 use crate::base::text::HumanTime;
-use crate::history::{
-    ClusterEvent, ClusterHistory, Gap, HistoryBounds, ObjectEvent, ObjectEventKind,
-};
+use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, ObjectEvent, ObjectEventKind};
 use crate::log::Moment;
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row, event_summary};
 use std::io::{self, Write};
@@ -14,7 +13,7 @@ use std::io::{self, Write};
 pub(super) fn begin(
     args: &HistoryArgs,
     bounds: HistoryBounds,
-    gaps: &[Gap],
+    caveats: Caveats<'_>,
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let mut rows = vec![Row::new("Source", args.path.display().to_string())];
@@ -33,7 +32,9 @@ pub(super) fn begin(
 
     let mut page = Page::default();
     page.rows(rows);
-    page.append(gaps_page(gaps));
+    for sentence in caveats.sentences() {
+        page.line(sentence, None);
+    }
     page.line("Kafka records what changed and when, but not who asked for it.", None);
     write_page(&page, out)?;
 

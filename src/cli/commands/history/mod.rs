@@ -14,7 +14,9 @@ use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::SelectionTerm;
-use crate::history::{ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, IntervalKind};
+use crate::history::{
+    ClusterHistory, Contradiction, Coverage, Gap, HistoryBounds, HistoryOptions, IntervalKind,
+};
 use crate::log::Log;
 use crate::model::Selector;
 use crate::render::formats::rows::RowFormat;
@@ -116,6 +118,7 @@ pub(crate) fn run(
         selection,
         reveals_secrets: global.reveal,
         server_properties: global.find_server_properties(&args.path),
+        includes_former_logs: true,
     };
     let global = &global.for_period(&args.path, bounds, |log| needed_copies(args, &options, log));
     global.print_queued_messages(console.err);
@@ -161,6 +164,22 @@ fn needed_copies(args: &HistoryArgs, options: &HistoryOptions, log: &Arc<Log>) -
         needed.later |= is_leader && is_elected_in_period && interval.is_ongoing;
     }
     needed
+}
+
+/// Finds the contradictions that the answer depends on, and warns of them.
+fn check_contradictions(
+    args: &HistoryArgs,
+    options: &HistoryOptions,
+    log: &Log,
+    global: &GlobalArgs,
+) -> Vec<Contradiction> {
+    let selects = |kind| {
+        options.selection.can_select(kind)
+            && args.object.as_ref().is_none_or(|object| object.can_match(kind))
+    };
+    let found = global.find_contradictions(&args.path, log, options.bounds, &selects);
+    global.warn_of_contradictions(&found);
+    found
 }
 
 /// A followed log will still grow, so what is after its end is no gap.

@@ -1,17 +1,23 @@
 //! The history of an object, record by record.
 
 use super::rows::{ChangeRow, DocumentFooter, begin_rows};
-use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_before_following, gaps_page, markdown};
+use super::{
+    DayHeadings, HistoryArgs, HistoryFormat, check_contradictions, gaps_before_following,
+    gaps_page, markdown,
+};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Escaped, HumanTime, Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::{Colorizer, Console};
-use crate::history::{Coverage, Gap, HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory};
+use crate::history::{
+    Coverage, HistoryBounds, HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory,
+};
 use crate::image::LiveUpdate;
-use crate::log::{BaseSnapshot, FileKind, Log};
+use crate::log::{BaseSnapshot, FileKind, FormerLog, Log};
 use crate::model::{Id, Kind, Selector, Value, suggest_selectors};
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::RowWriter;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone, UNKNOWN_DELETER_NOTE, event_summary, event_tone};
@@ -33,12 +39,16 @@ pub(super) fn run(
     let is_text = args.format == HistoryFormat::Text;
     let mut out =
         io::BufWriter::with_capacity(if is_text { 16 << 20 } else { 0 }, &mut *console.out);
-    let coverage = Coverage::of_log(&log);
-    printer.begin(&log, &coverage.gaps(options.bounds), &mut out)?;
+    let coverage = Coverage::with_former_logs(&log);
+    let contradictions = check_contradictions(args, options, &log, global);
+    let gaps = coverage.gaps(options.bounds);
+    printer.begin(&log, Caveats { gaps: &gaps, contradictions: &contradictions }, &mut out)?;
+    let former_event_count = printer.print_former_logs(object, &log, options.bounds, &mut out)?;
     let write_error = std::cell::OnceCell::new();
     let history =
         ObjectHistory::new(&log, object.clone(), options.bounds, |event: &ObjectEvent<'_>| {
             if write_error.get().is_none()
+                && is_after_reset(event, &log)
                 && let Err(error) = printer.print_if_selected(event, &mut out)
             {
                 drop(write_error.set(error));
@@ -48,7 +58,7 @@ pub(super) fn run(
     let Some((state, history)) = history.read(&log, &write_error) else {
         return write_error.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
-    let is_unknown = history.seen_event_count() == 0;
+    let is_unknown = history.seen_event_count() + former_event_count == 0;
     let hints = if is_unknown {
         suggest_selectors(object, state.image(), history.topic_names())
     } else {
@@ -107,6 +117,11 @@ pub(super) fn run(
     Ok(outcome)
 }
 
+/// A restored log repeats the beginning of the former one, whose events are shown instead.
+fn is_after_reset(event: &ObjectEvent<'_>, log: &Log) -> bool {
+    log.former().is_none_or(|former| event.offset >= former.reset.first_offset)
+}
+
 /// Shows changes as they are made.
 pub(super) fn follow(
     args: &HistoryArgs,
@@ -118,7 +133,11 @@ pub(super) fn follow(
     let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     let gaps = gaps_before_following(following.live_state.log(), options.bounds);
-    printer.begin(following.live_state.log(), &gaps, console.out)?;
+    printer.begin(
+        following.live_state.log(),
+        Caveats { gaps: &gaps, contradictions: &[] },
+        console.out,
+    )?;
     let mut update = None;
     let mut event_count = 0;
     loop {
@@ -246,15 +265,48 @@ impl<'a> EventPrinter<'a> {
         }
     }
 
-    fn begin(&mut self, log: &Log, gaps: &[Gap], out: &mut dyn Write) -> io::Result<()> {
+    fn begin(&mut self, log: &Log, caveats: Caveats<'_>, out: &mut dyn Write) -> io::Result<()> {
         if let Some(format) = self.args.format.row_format() {
-            self.row_writer = Some(begin_rows(format, log, gaps, ChangeRow::CSV_HEADER, out)?);
+            self.row_writer = Some(begin_rows(format, log, caveats, ChangeRow::CSV_HEADER, out)?);
             Ok(())
         } else if self.args.format == HistoryFormat::Markdown {
-            markdown::begin(self.args, self.options.bounds, gaps, out)
+            markdown::begin(self.args, self.options.bounds, caveats, out)
         } else {
-            self.paint.write_page(&gaps_page(gaps), self.width, out)
+            self.paint.write_page(&gaps_page(caveats.gaps), self.width, out)
         }
+    }
+
+    /// Prints the events in the logs that the cluster had before `log`, each followed by its reset.
+    /// Returns how many events they have, within the bounds or not.
+    fn print_former_logs(
+        &mut self,
+        object: &Selector,
+        log: &Log,
+        bounds: HistoryBounds,
+        out: &mut dyn Write,
+    ) -> io::Result<u64> {
+        let Some(FormerLog { reset, log }) = log.former() else { return Ok(0) };
+        let Some(bounds) = bounds.before_reset(reset) else { return Ok(0) };
+        let mut count = self.print_former_logs(object, log, bounds, out)?;
+
+        let reveals_secrets = self.options.reveals_secrets;
+        let mut written = Ok(());
+        let history = ObjectHistory::new(log, object.clone(), bounds, |event: &ObjectEvent<'_>| {
+            if written.is_ok() && is_after_reset(event, log) {
+                written = self.print_if_selected(event, out);
+            }
+        });
+        let read = history.reveal_secrets(reveals_secrets).read(log, &());
+        count += read.map_or(0, |(_, history)| history.seen_event_count());
+        written?;
+
+        if bounds.to.is_none() {
+            let kind = ObjectEventKind::LogReset;
+            let mut event = ObjectEvent::about_log(kind, reset.first_offset, reset.to_string());
+            event.time = Some(reset.to);
+            self.write(&event, out)?;
+        }
+        Ok(count)
     }
 
     fn print_if_selected(

@@ -10,6 +10,7 @@ use crate::history::{
 };
 use crate::log::Log;
 use crate::model::{FieldType as T, Value};
+use crate::render::formats::caveats::{CaveatColumns, Caveats};
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
@@ -17,26 +18,14 @@ use std::io::{self, Write};
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct DocumentHeader {
+struct DocumentHeader<'a> {
     path: String,
     /// The snapshot that the history starts from; null if it starts with the log.
     snapshot: Option<Snapshot>,
     /// The first offset that is replayed.
     from: Offset,
-    /// What the files do not cover of the period that was asked for.
-    gaps: Vec<Gap>,
-}
-
-/// A gap in the formats that have only rows.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-struct GapRow {
-    /// Always `gap`.
-    event: &'static str,
     #[serde(flatten)]
-    gap: Gap,
-    /// For people; the wording may change.
-    summary: String,
+    caveats: Caveats<'a>,
 }
 
 #[derive(Serialize)]
@@ -137,6 +126,9 @@ impl<'a> EventRow<'a> {
         ("operation", T::Text, |row, to| {
             to.put(row.object.as_ref().and_then(|it| it.operation.as_deref()))
         }),
+        ("resourceName", T::Text, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.resource_name.as_deref()))
+        }),
         ("patternType", T::Text, |row, to| {
             to.put(row.object.as_ref().and_then(|it| it.pattern_type.as_deref()))
         }),
@@ -167,13 +159,18 @@ impl<'a> EventRow<'a> {
 
     pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,\
         durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,\
-        parent,principal,permissionType,operation,resourceType,resource,patternType,host,\
-        clientId,name,notBefore";
+        parent,principal,permissionType,operation,resourceType,resourceName,patternType,host,\
+        clientId,resource,name,notBefore";
 }
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and
 /// have no row.
 pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
+    let logs = events.chunk_by(|_, next| !next.is_reset());
+    logs.flat_map(|events| event_rows_of_one_log(events, next_id)).collect()
+}
+
+fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
     let mut rows = Vec::new();
     let mut pending = Vec::from_iter(events.iter().rev().map(|event| (event, None)));
     while let Some((event, mut parent)) = pending.pop() {
@@ -268,6 +265,9 @@ impl IntervalRow {
     pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,\
         beganEarlier,ongoing,cause,causeObject,summary,startOffset,endOffset,topics,notBefore";
 
+    pub(super) const CAVEAT_COLUMNS: CaveatColumns =
+        CaveatColumns { mark: "interval", summary: "summary", period: Some(["start", "end"]) };
+
     pub(crate) fn from_gap(gap: &Gap) -> Self {
         Self {
             interval: "gap",
@@ -344,8 +344,8 @@ pub(super) struct ChangeRow<'a> {
 impl<'a> ChangeRow<'a> {
     pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,record,\
         originEpoch,originLeader,before,after,\
-        principal,permissionType,operation,resourceType,resource,patternType,host,\
-        clientId,name,notBefore";
+        principal,permissionType,operation,resourceType,resourceName,patternType,host,\
+        clientId,resource,name,notBefore";
 
     pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
         let setting =
@@ -371,11 +371,11 @@ impl<'a> ChangeRow<'a> {
     }
 }
 
-/// Writes the head of a JSON document, or the header of a CSV file, and the gaps.
+/// Writes the head of a JSON document, or the header of a CSV file, and the caveats.
 pub(super) fn begin_rows(
     format: RowFormat,
     log: &Log,
-    gaps: &[Gap],
+    caveats: Caveats<'_>,
     csv_header: &'static str,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
@@ -389,15 +389,12 @@ pub(super) fn begin_rows(
         path: log.path().to_string_lossy().into_owned(),
         snapshot,
         from: log.first_applied_offset(),
-        gaps: gaps.to_vec(),
+        caveats,
     };
     let mut writer = RowWriter::begin(format, (&head, "events"), csv_header, out)?;
 
-    if format != RowFormat::Json {
-        for &gap in gaps {
-            writer.write(&GapRow { event: "gap", gap, summary: gap.to_string() }, out)?;
-        }
-    }
+    let columns = CaveatColumns { mark: "event", summary: "summary", period: None };
+    writer.write_caveats(caveats, columns, out)?;
     Ok(writer)
 }
 
@@ -411,9 +408,10 @@ fn the_schema_matches_the_types() {
     enum Item<'a> {
         Cluster(EventRow<'a>),
         Object(ChangeRow<'a>),
-        Gap(GapRow),
     }
     use crate::cli::json_schemas::check_streamed_schema;
 
-    check_streamed_schema::<DocumentHeader, Item<'static>, DocumentFooter>("history", "events");
+    check_streamed_schema::<DocumentHeader<'static>, Item<'static>, DocumentFooter>(
+        "history", "events",
+    );
 }

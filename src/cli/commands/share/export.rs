@@ -199,6 +199,7 @@ fn export_cluster(
     let options = HistoryOptions {
         reveals_secrets: global.reveal,
         server_properties: configs.clone(),
+        includes_former_logs: true,
         ..HistoryOptions::default()
     };
     let progress = TerminalProgress::new("reading the history", &global.interrupted);

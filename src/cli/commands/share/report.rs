@@ -5,6 +5,7 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::commands::check::add_findings_of_older_copies;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
@@ -58,7 +59,9 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
+    let mut assessed = assess_redacting_crcs(&args.paths, global)?;
+    add_findings_of_older_copies(&mut assessed.clusters, &args.paths, global);
+    let assessed = global.leak_if_exiting(assessed);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed_if(true)) };
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
@@ -72,6 +75,7 @@ pub(crate) fn run(
             server_properties: server_properties.clone(),
             bounds: history_bounds,
             reveals_secrets: global.reveal,
+            includes_former_logs: true,
             ..HistoryOptions::default()
         };
         let histories_by_lineage = replay_histories(cluster, &options, global)?;

@@ -18,9 +18,6 @@ pub(crate) const RULE: Rule = rule!("unknown-controller-tag",
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    if image.features().confluent_feature().is_some() {
-        return;
-    }
     for controller in image.cluster().controllers().values() {
         let Some(record) = image.records().controller_record(controller.registration) else {
             continue;

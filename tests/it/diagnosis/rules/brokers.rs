@@ -58,7 +58,7 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![stop(3), without_3(0)],
         },
         Example {
-            rule: "confluent-server",
+            rule: "other-distribution",
             violating: vec![feature("confluent.metadata.version", 1)],
             expected: &["feature confluent.metadata.version: 0"],
             near_miss: vec![feature("group.version", 1)],

@@ -1,5 +1,6 @@
 //! Copies of one cluster from different times.
 
+mod irregular;
 mod laws;
 mod random_copies;
 
@@ -244,7 +245,7 @@ fn no_format_and_no_gate_passes_over_a_gap() {
     let question = "access --from 2026-01-02T23:59:00Z --to 2026-01-03T23:59:00Z -o";
     let lines = text(&dir, &format!("{question} jsonl"));
     let first: Value = serde_json::from_str(lines.lines().next().unwrap()).unwrap();
-    assert!(first["through"] == "gap" && is_time(&first["from"], "2026-01-02T23:59"), "{first}");
+    assert!(is_time(&first["gap"]["from"], "2026-01-02T23:59"), "{first}");
     assert!(text(&dir, &format!("{question} csv")).contains(",gap,"));
 
     // Nothing shows what a topic had when it was deleted.
@@ -305,10 +306,14 @@ fn another_cluster_and_a_fork_are_named_and_not_merged() {
     fs::write(nights.segment("clone", 3), batch).unwrap();
 
     let output = run(&nights.dir, "history -o csv");
-    assert_eq!(output.out, expected);
+    let (doubts, events): (Vec<_>, Vec<_>) =
+        output.out.lines().partition(|line| line.contains(",contradiction,"));
+    assert_eq!(events, Vec::from_iter(expected.lines()));
+    assert_eq!((output.status, doubts.len()), (2, 1));
     assert!(has_facts(&output.err, &["stranger", "other"]), "{}", output.err);
     assert!(has_facts(&output.err, &["clone", &nights.days[1].end.to_string()]), "{}", output.err);
-    assert!(!text(&nights.dir, "list acls --at 2026-01-03T02:00:00Z").contains("mallory"));
+    assert_eq!(run(&nights.dir, "list acls --at 2026-01-03T02:00:00Z").status, 2);
+    assert!(!text(&nights.dir, "list acls --at 2026-01-06T02:00:00Z").contains("mallory"));
 }
 
 /// The old copy ends with two grants of epoch 1. The new one has epoch 2 at their offsets, and
@@ -357,10 +362,12 @@ fn overwritten_records_are_not_history() {
 }
 
 #[test]
-fn a_disk_that_was_rolled_back_is_no_series() {
+fn a_disk_that_was_rolled_back_has_both_histories() {
     let path = case("copies/node-reset-to-old-image");
     assert_eq!(codes(&ask(&path, "audit")["clusters"][0]), [Code::RolledBackVoter.as_str()]);
-    assert_eq!(run(&path, "history").status, 2);
+    let history = ask(&path, "history");
+    let mut resets = items(&history["events"]).iter().filter(|it| it["event"] == "log-rolled-back");
+    assert_eq!(resets.next().unwrap()["offset"], 40);
 }
 
 #[test]

@@ -1,0 +1,142 @@
+//! What the comparison of copies has turned up. Copies are compared whenever they are read, so a
+//! command learns what contradicts the files that its answer is from.
+
+use super::lineage::{Lineage, Relation};
+use super::{Catalog, LogCopy, Series, lock};
+use crate::evidence::divergence::altered::find_end;
+use crate::history::{Contradiction, ContradictionKind};
+use crate::log::{Log, MomentRange, Reset};
+use serde::Serialize;
+use std::sync::Arc;
+
+/// What is irregular about the copies of one cluster.
+#[derive(Clone, Debug, Default, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Findings {
+    /// Where the files give two versions of the same time, oldest first.
+    pub contradictions: Vec<Contradiction>,
+    /// When the cluster was restored, wiped or repaired, oldest first.
+    pub resets: Vec<Reset>,
+}
+
+impl Findings {
+    fn add(&mut self, new: Contradiction) {
+        if !self.contradictions.iter().any(|known| known.is_same_as(&new)) {
+            let index = self.contradictions.partition_point(|known| known.from <= new.from);
+            self.contradictions.insert(index, new);
+        }
+    }
+
+    fn add_reset(&mut self, new: Reset) {
+        if self.resets.iter().all(|known| known.to != new.to) {
+            self.resets.insert(self.resets.partition_point(|known| known.to < new.to), new);
+        }
+    }
+}
+
+impl Catalog {
+    /// What contradicts the files that were read for `log`.
+    ///
+    /// The nodes of a quorum are compared only if `is_about_past`: for the present, choosing a copy
+    /// has already shown that they lead to the same state.
+    pub(crate) fn contradictions(&self, log: &Log, is_about_past: bool) -> Vec<Contradiction> {
+        let Some(series) = self.series.iter().find(|series| series.contains(log.path())) else {
+            return Vec::new();
+        };
+        if !series.repeats_a_node() {
+            if is_about_past && series.copies.len() > 1 {
+                series.compare_nodes();
+            }
+        } else if !is_about_past {
+            series.check_snapshots(log);
+        }
+        lock(&series.findings).contradictions.clone()
+    }
+
+    /// Compares all copies of each cluster that is here at several times, unless that was done.
+    /// Each result has the cluster's id.
+    pub(crate) fn compare_all_copies(&self) -> Vec<(Option<&str>, Findings)> {
+        let mut all = Vec::new();
+        for series in self.series.iter().filter(|series| series.repeats_a_node()) {
+            let mut history = lock(&series.complete_history);
+            if history.is_none() {
+                let joined = series.join(series.newest_intact_index(), MomentRange::default());
+                *history = joined.ok().map(Arc::new);
+            }
+            all.push((series.cluster_id(), series.findings_for_receipt()));
+        }
+        all
+    }
+}
+
+impl Series {
+    /// Judges the next older copy, and keeps what is irregular about it.
+    pub(super) fn compare(
+        &self,
+        lineage: &mut Lineage,
+        copy: &LogCopy,
+        log: &Arc<Log>,
+    ) -> Relation {
+        let relation = lineage.add(log, &copy.period);
+        match &relation {
+            Relation::Altered(found) => lock(&self.findings).add((**found).clone()),
+            // A fork within a quorum is for the diagnosis, which knows the voters.
+            Relation::Forked(found) if self.repeats_a_node() => {
+                lock(&self.findings).add((**found).clone());
+            }
+            Relation::Former(reset) if self.repeats_a_node() => {
+                lock(&self.findings).add_reset(*reset);
+            }
+            _ => {}
+        }
+        relation
+    }
+
+    pub(super) fn check_snapshots(&self, log: &Log) {
+        let found = lock(&self.snapshot_check).check(log);
+        for mut contradiction in found {
+            end_if_resolved(&mut contradiction, log);
+            lock(&self.findings).add(contradiction);
+        }
+    }
+
+    /// Notes where the clock of a joined log goes back, and which contradictions end in it.
+    pub(super) fn review_joined_log(&self, log: &Log) {
+        let mut findings = lock(&self.findings);
+        for contradiction in &mut findings.contradictions {
+            end_if_resolved(contradiction, log);
+        }
+        for step in Contradiction::find_clock_steps(log) {
+            findings.add(step);
+        }
+    }
+
+    /// Clocks of different leaders never agree exactly, and that says nothing against the files.
+    pub(super) fn findings_for_receipt(&self) -> Findings {
+        let mut findings = lock(&self.findings).clone();
+        findings.contradictions.retain(|it| it.kind != ContradictionKind::Clock);
+        findings
+    }
+
+    fn compare_nodes(&self) {
+        self.compared_nodes.get_or_init(|| {
+            let mut lineage = Lineage::default();
+            for copy in &self.copies {
+                if let Ok(log) = self.reader.open(&copy.path).map(Arc::new) {
+                    self.compare(&mut lineage, copy, &log);
+                    self.check_snapshots(&log);
+                }
+            }
+        });
+    }
+}
+
+/// Records that differ are not ended this way: the later record may be one of them.
+fn end_if_resolved(contradiction: &mut Contradiction, log: &Log) {
+    if contradiction.kind == ContradictionKind::Snapshot
+        && contradiction.to.is_none()
+        && let Some(end) = find_end(contradiction, log)
+    {
+        contradiction.end_at(end);
+    }
+}

@@ -1,0 +1,178 @@
+//! Compares the snapshots of each copy with its log, and with the same snapshots in other copies.
+//!
+//! Most snapshots are in several copies, so a replay is needed only for a pair of snapshots whose
+//! records have not been seen before.
+
+use super::join::{is_intact_snapshot, is_no_op};
+use crate::base::ids::{Offset, Timestamp};
+use crate::diff::Difference;
+use crate::evidence::divergence::altered::version_of;
+use crate::evidence::snapshots_and_epochs::find_unexplained_differences;
+use crate::history::{Contradiction, ContradictionKind, PointInTime, Version};
+use crate::image::State;
+use crate::log::{BatchSource, FileKind, JoinedBatch, JoinedParts, Log, LogFile};
+use crate::source::RecordRef;
+use itertools::Itertools as _;
+use std::collections::HashSet;
+use std::hash::BuildHasher as _;
+use std::path::Path;
+use std::sync::Arc;
+
+/// What has been compared so far.
+#[derive(Debug, Default)]
+pub(super) struct SnapshotCheck {
+    /// Seeded at random, so that nobody can prepare two snapshots with the same fingerprint.
+    hasher: foldhash::quality::RandomState,
+    /// The fingerprints of two states that were compared. `None` is the empty state.
+    compared: HashSet<(Option<u64>, u64)>,
+    /// Those of the copy that was checked last.
+    recent: Vec<Snapshot>,
+}
+
+#[derive(Debug)]
+struct Snapshot {
+    file: LogFile,
+    /// Its last record.
+    last: PointInTime,
+    /// Of its end and its records, in any order: nodes write them in different orders.
+    fingerprint: u64,
+}
+
+impl SnapshotCheck {
+    pub(super) fn check(&mut self, log: &Log) -> Vec<Contradiction> {
+        // A folder of snapshots has nothing to compare them with.
+        if log.dir().is_some() && log.segments().is_empty() {
+            return Vec::new();
+        }
+        let snapshots = log.snapshot_paths().filter_map(|path| self.open(log, path));
+        let snapshots = snapshots.sorted_by_key(|it| it.last.offset).collect_vec();
+
+        let mut found = Vec::new();
+        let mut base: Option<&Snapshot> = None;
+        for snapshot in &snapshots {
+            let pair = (base.map(|it| it.fingerprint), snapshot.fingerprint);
+            if !self.compared.contains(&pair)
+                && let Some(batches) = batches_between(log, base, snapshot)
+            {
+                self.compared.insert(pair);
+                found.extend(compare(&replay(log, base, batches), snapshot, log));
+            }
+
+            // A snapshot id can recur after a restore, but not with the same time.
+            if let Some(twin) = self.recent.iter().find(|it| it.last == snapshot.last)
+                && twin.fingerprint != snapshot.fingerprint
+                && self.compared.insert((Some(twin.fingerprint), snapshot.fingerprint))
+            {
+                found.extend(compare(&replay(log, Some(twin), Vec::new()), snapshot, log));
+            }
+            base = Some(snapshot);
+        }
+        self.recent = snapshots;
+        found
+    }
+
+    /// `None` for a damaged snapshot, which is reported as such.
+    fn open(&self, log: &Log, path: &Path) -> Option<Snapshot> {
+        let end = FileKind::from_finished_snapshot_path(path)?.snapshot_end()?;
+        let opened;
+        let mut log = log;
+        if log.snapshot().is_none_or(|file| *file.path != *path) {
+            opened = Log::open(path, log.options()).ok()?;
+            log = &opened;
+        }
+        if end == Offset(0) || !is_intact_snapshot(log) {
+            return None;
+        }
+
+        let file = log.snapshot()?;
+        let mut fingerprint = self.hasher.hash_one(end.0);
+        for batch in log.file_batches(file).filter(|batch| !batch.header.is_control()) {
+            for record in batch.records() {
+                fingerprint = fingerprint.wrapping_add(self.hasher.hash_one(record.ok()?.value));
+            }
+        }
+        let last = PointInTime { offset: end.plus(-1), time: file.last_contained_time? };
+        Some(Snapshot { file: file.clone(), last, fingerprint })
+    }
+}
+
+/// The batches that lead from `base`, or from offset 0, to a snapshot, without the NoOpRecords.
+/// `None` unless the log has all of them.
+fn batches_between(log: &Log, base: Option<&Snapshot>, to: &Snapshot) -> Option<Vec<JoinedBatch>> {
+    let mut next = base.map_or(Offset(0), |it| it.last.offset.plus(1));
+    let mut index = log.trusted_batch_at(next)?.index;
+    let mut batches = Vec::new();
+    while next <= to.last.offset {
+        let batch = log.batch(index)?;
+        if !batch.may_be_applied() || batch.header.base_offset != next {
+            return None;
+        }
+        if !is_no_op(&batch) {
+            batches.push(JoinedBatch {
+                file: Arc::clone(&batch.file.path),
+                source: BatchSource { position: batch.position(), first_offset: next },
+                last_offset: batch.header.last_offset(),
+                time: batch.header.max_timestamp,
+                bytes: batch.bytes().into(),
+            });
+        }
+        next = batch.header.next_offset();
+        index += 1;
+    }
+    (next == to.last.offset.plus(1)).then_some(batches)
+}
+
+fn replay(log: &Log, base: Option<&Snapshot>, batches: Vec<JoinedBatch>) -> State {
+    let snapshot = base.map(|it| it.file.clone());
+    State::read(Arc::new(log.join(JoinedParts { snapshot, batches, ..JoinedParts::default() })))
+}
+
+fn compare(expected: &State, snapshot: &Snapshot, log: &Log) -> Option<Contradiction> {
+    let loaded = replay(log, Some(snapshot), Vec::new());
+    let is_incomplete = |state: &State| {
+        state.defects().has_damage_errors() || state.newer_kafka_records().count > 0
+    };
+    if is_incomplete(expected) || is_incomplete(&loaded) {
+        return None;
+    }
+
+    let differences = find_unexplained_differences(expected, &loaded);
+    let first = differences.first()?;
+    let start = differences.iter().map(|it| start_of_doubt(it, expected)).min()?;
+    let versions = [
+        describe(first, first.after_record, &loaded),
+        describe(first, first.before_record, expected),
+    ];
+    Some(Contradiction {
+        kind: ContradictionKind::Snapshot,
+        from: start.time,
+        to: None,
+        first_offset: start.offset,
+        last_offset: None,
+        versions,
+        found_at: snapshot.last.offset,
+        objects: differences.into_iter().map(|difference| difference.id).collect(),
+    })
+}
+
+/// The record that last set the object or, if there is none, the start of the replay.
+fn start_of_doubt(difference: &Difference, expected: &State) -> PointInTime {
+    let log = expected.image().log();
+    if let Some(origin) = difference.before_record.and_then(|record| log.origin(record)) {
+        return PointInTime { offset: origin.offset, time: origin.time };
+    }
+
+    let snapshot_time = log.snapshot().and_then(|file| file.last_contained_time);
+    let first_time = log.applicable_batches().next().map(|batch| batch.header.max_timestamp);
+    let time = snapshot_time.or(first_time).unwrap_or(Timestamp(0));
+    PointInTime { offset: log.first_applied_offset(), time }
+}
+
+fn describe(difference: &Difference, record: Option<RecordRef>, state: &State) -> Version {
+    let log = state.image().log();
+    if let Some(version) = record.and_then(|record| version_of(log, record)) {
+        return version;
+    }
+    let file = log.files().last().map_or(log.path(), |file| &*file.path).display().to_string();
+    Version { file, content: format!("no {}", difference.object_description()) }
+}

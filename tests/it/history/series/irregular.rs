@@ -1,0 +1,294 @@
+//! Random trails with a restore, a wipe, a forgery or a wrong clock, against what really happened.
+
+use super::{ask, run};
+use crate::cli::{arg, codes, items};
+use crate::support::builder::{acl, batch_bytes, feature, remove_acl, snapshot};
+use crate::support::large::nights::time;
+use crate::support::random_history::random::Random;
+use crate::support::sweep;
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use kraftlens::internal::base::text::Rfc3339;
+use kraftlens::internal::log::writer::{segment_name, snapshot_name};
+use kraftlens::internal::record::{RecordBuilder, record};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::fs;
+use std::ops::Range;
+use std::path::Path;
+
+const DAYS: u32 = 8;
+const HOUR_MS: i64 = 3_600_000;
+
+fn seeds() -> Range<u64> {
+    sweep::quick_or_full(0..3, 0..60)
+}
+
+/// On day N, user N may read from 11:00 on, and user 100 + N from 12:00 to 12:10.
+fn visitor(day: u32) -> u32 {
+    100 + day
+}
+
+fn id(user: u32) -> Uuid {
+    Uuid([user.try_into().unwrap(); 16])
+}
+
+fn grant(id: Uuid, user: u32) -> RecordBuilder {
+    acl(id, ("t", 3), (&format!("User:{user}"), "*"), 3, 3)
+}
+
+/// A batch of one record.
+#[derive(Clone)]
+struct Entry {
+    day: u32,
+    epoch: Epoch,
+    stamp: Timestamp,
+    record: RecordBuilder,
+    /// Who may read after it.
+    readers: BTreeSet<u32>,
+}
+
+#[derive(Default)]
+struct Cluster {
+    /// An index is an offset.
+    log: Vec<Entry>,
+    /// The kind and the principal of each change that ever took effect.
+    changes: Vec<Value>,
+}
+
+impl Cluster {
+    fn append(&mut self, day: u32, minute: u32, record: RecordBuilder) -> &mut Entry {
+        let last = self.log.last();
+        let epoch = last.map_or(Epoch(1), |it| it.epoch);
+        let readers = last.map(|it| it.readers.clone()).unwrap_or_default();
+        self.log.push(Entry { day, epoch, stamp: time(day, minute), record, readers });
+        self.log.last_mut().unwrap()
+    }
+
+    fn live(&mut self, day: u32, random: &mut Random) {
+        if self.log.is_empty() {
+            self.append(day, 0, feature("metadata.version", 14));
+        }
+        self.append(day, 0, record("NoOpRecord", 0)).epoch.0 += 1;
+        for minute in 0..random.below(4) {
+            self.append(day, 1 + minute as u32, record("NoOpRecord", 0));
+        }
+
+        for (minute, user) in [(660, day), (720, visitor(day))] {
+            self.append(day, minute, grant(id(user), user)).readers.insert(user);
+            self.changes.push(json!(["acl-added", format!("User:{user}")]));
+        }
+        self.append(day, 730, remove_acl(id(visitor(day)))).readers.remove(&visitor(day));
+        self.changes.push(json!(["acl-removed", format!("User:{}", visitor(day))]));
+        self.append(day, 1439, record("NoOpRecord", 0));
+    }
+
+    /// Lives through all days. `each_night` gets the log, and may change it before it is copied.
+    fn live_and_copy(seed: u64, dir: &Path, mut each_night: impl FnMut(u32, &mut Vec<Entry>)) {
+        let mut random = Random::new(seed);
+        let mut cluster = Self::default();
+        for day in 1..=DAYS {
+            cluster.live(day, &mut random);
+            let mut log = cluster.log.clone();
+            each_night(day, &mut log);
+            write_copy(dir, &log);
+        }
+    }
+}
+
+/// Writes the records of the last two days, and the last three snapshots. Each ends a day.
+fn write_copy(parent: &Path, log: &[Entry]) {
+    let today = log.last().unwrap().day;
+    let dir = parent.join(format!("day-{today}"));
+    let metadata = dir.join("__cluster_metadata-0");
+    fs::create_dir_all(&metadata).unwrap();
+    let identity = "version=1\ncluster.id=YW4tYXVkaXQtdHJhaWwtMQ\nnode.id=1\n";
+    fs::write(dir.join("meta.properties"), identity).unwrap();
+
+    let first = log.iter().position(|it| it.day + 2 > today).unwrap();
+    let mut segment = Vec::new();
+    for (offset, entry) in (0..).zip(log).skip(first) {
+        let records = std::slice::from_ref(&entry.record);
+        segment.extend(batch_bytes(Offset(offset), entry.epoch, entry.stamp, records));
+    }
+    fs::write(metadata.join(segment_name(Offset(first as i64))), segment).unwrap();
+
+    let ends =
+        (1..=log.len()).filter(|&end| log.get(end).is_none_or(|it| it.day > log[end - 1].day));
+    for end in ends.rev().take(3) {
+        let Entry { epoch, stamp, readers, .. } = &log[end - 1];
+        let mut records = vec![feature("metadata.version", 14)];
+        records.extend(readers.iter().map(|user| grant(id(*user), *user)));
+        let bytes = snapshot(*epoch, *stamp, *stamp, &records).finish();
+        fs::write(metadata.join(snapshot_name(Offset(end as i64), *epoch)), bytes).unwrap();
+    }
+}
+
+/// The status of the question whether a user may read, and the kinds of its contradictions.
+fn may_read(dir: &Path, user: &str, when: &str) -> (i32, Vec<String>) {
+    let line = format!("access User:{user} topic:t --operation read {when} -o json");
+    let output = run(dir, &line);
+    let answer: Value = serde_json::from_str(&output.out).expect(&output.err);
+    let kinds =
+        items(&answer["contradictions"]).iter().map(|it| it["kind"].as_str().unwrap().to_owned());
+    (output.status, kinds.collect())
+}
+
+fn at(day: u32, minute: u32) -> String {
+    format!("--at {}", Rfc3339(time(day, minute)))
+}
+
+fn during(day: u32) -> String {
+    format!("--from {} --to {}", Rfc3339(time(day, 700)), Rfc3339(time(day, 740)))
+}
+
+fn verify_codes(dir: &Path) -> BTreeSet<String> {
+    let answer = ask(dir, "verify");
+    let all = items(&answer["clusters"]).iter().flat_map(codes);
+    all.map(|code| code.to_string()).collect()
+}
+
+#[test]
+fn what_was_committed_before_a_reset_did_happen() {
+    for seed in seeds() {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = &temp.path().join("copies");
+        let mut random = Random::new(seed);
+        let reset_day = random.within(5, DAYS.into()) as u32;
+        let last_kept_day = [reset_day - 2, reset_day - 4, 0][seed as usize % 3];
+
+        let mut cluster = Cluster::default();
+        for day in 1..=DAYS {
+            if day == reset_day {
+                cluster.log.retain(|entry| entry.day <= last_kept_day);
+                let name = if last_kept_day == 0 { "log-started-over" } else { "log-rolled-back" };
+                cluster.changes.push(json!([name, null]));
+            }
+            cluster.live(day, &mut random);
+            write_copy(dir, &cluster.log);
+        }
+
+        let history = ask(dir, "history --only acls");
+        let events =
+            items(&history["events"]).iter().map(|it| json!([it["event"], it["principal"]]));
+        assert_eq!(Vec::from_iter(events), cluster.changes, "seed {seed}");
+        assert_eq!([&history["gaps"], &history["contradictions"]], [&json!([]); 2], "seed {seed}");
+
+        let lost = reset_day - 1;
+        for (user, when, status) in [
+            (visitor(lost), at(lost, 725), 0),
+            (visitor(lost), during(lost), 0),
+            (visitor(lost), at(lost, 735), 1),
+            (lost, at(lost, 1000), 0),
+            (lost, at(reset_day, 1000), 1),
+            (lost, during(reset_day), 1),
+        ] {
+            let answer = may_read(dir, &user.to_string(), &when);
+            assert_eq!(answer, (status, vec![]), "seed {seed}: {user} {when}");
+        }
+
+        let baseline = temp.path().join("baseline.json");
+        assert!(verify_codes(dir).contains("log-reset"), "seed {seed}");
+        assert_eq!(run(dir, &format!("verify --write-baseline {}", arg(&baseline))).status, 1);
+        assert_eq!(run(dir, &format!("verify --baseline {}", arg(&baseline))).status, 0);
+    }
+}
+
+#[test]
+fn a_forgery_puts_its_own_period_in_doubt_and_no_other() {
+    for seed in seeds() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut random = Random::new(seed);
+        let day = random.within(3, (DAYS - 1).into()) as u32;
+        let forged_copy = day + random.below(2) as u32;
+        let (kind, user) =
+            if seed % 3 == 2 { ("snapshot", day) } else { ("records", visitor(day)) };
+
+        Cluster::live_and_copy(seed, dir.path(), |night, log| {
+            if night != forged_copy {
+                return;
+            }
+            let visit = log.iter().position(|it| it.stamp == time(day, 720)).unwrap();
+            match seed % 3 {
+                0 => log[visit].record = grant(id(user), 99),
+                1 => log[visit].stamp = time(day, 729),
+                _ => _ = log[visit + 2].readers.remove(&user),
+            }
+        });
+
+        let dir = dir.path();
+        assert!(verify_codes(dir).contains("contradiction"), "seed {seed}");
+        for when in [at(day, 725), during(day)] {
+            let (status, kinds) = may_read(dir, &user.to_string(), &when);
+            assert!(status == 2 && kinds.iter().any(|it| it == kind), "seed {seed}: {kinds:?}");
+        }
+        assert_eq!(run(dir, &format!("list acls {}", at(day, 725))).status, 2, "seed {seed}");
+        assert_eq!(run(dir, "history --only acls").status, 2, "seed {seed}");
+
+        assert_eq!(run(dir, "history --only topics").status, 0, "seed {seed}");
+        assert_eq!(may_read(dir, &visitor(1).to_string(), &during(1)), (0, vec![]), "seed {seed}");
+        if kind == "records" {
+            assert_eq!(may_read(dir, &user.to_string(), &at(day, 800)), (1, vec![]), "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn times_that_occur_twice_are_in_doubt() {
+    for seed in seeds() {
+        let dir = tempfile::tempdir().unwrap();
+        let day = Random::new(seed).within(3, DAYS.into()) as u32;
+        let hours_behind = 2 + seed as i64 % 9;
+
+        Cluster::live_and_copy(seed, dir.path(), |_, log| {
+            let visit = time(day, 720)..=time(day, 730);
+            for entry in log.iter_mut().filter(|it| visit.contains(&it.stamp)) {
+                entry.stamp.0 -= hours_behind * HOUR_MS;
+            }
+        });
+
+        let dir = dir.path();
+        let user = day.to_string();
+        assert_eq!(
+            may_read(dir, &user, &at(day, 650)),
+            (2, vec!["clock".to_owned()]),
+            "seed {seed}"
+        );
+        assert_eq!(may_read(dir, &user, &at(day, 800)), (0, vec![]), "seed {seed}");
+        assert_eq!(may_read(dir, &user, &at(day - 1, 650)), (1, vec![]), "seed {seed}");
+        assert!(!verify_codes(dir).contains("contradiction"), "seed {seed}");
+    }
+}
+
+#[test]
+fn each_server_properties_counts_for_its_own_time() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    Cluster::live_and_copy(0, dir, |_, _| {});
+    for day in 1..=DAYS {
+        let user = if (3..=5).contains(&day) { "eve" } else { "root" };
+        let text = format!(
+            "node.id=1\nsuper.users=User:{user}\nauthorizer.class.name=\
+             org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"
+        );
+        fs::write(dir.join(format!("day-{day}/server.properties")), text).unwrap();
+    }
+
+    // The file changed at an unknown time of the days 3 and 6.
+    for (day, status) in [(2, 1), (3, 2), (4, 0), (5, 0), (6, 2), (7, 1)] {
+        for when in [at(day, 725), during(day)] {
+            assert_eq!(may_read(dir, "eve", &when), (status, vec![]), "{when}");
+        }
+    }
+
+    let history = ask(dir, "history --only static-configs");
+    let values = items(&history["events"]).iter().map(|event| &event["after"]);
+    assert_eq!(Vec::from_iter(values), ["User:eve", "User:root"]);
+
+    let gate = |day| {
+        format!(
+            "diff --from {} --only static-configs --fail-on authorization-changed",
+            Rfc3339(time(day, 725))
+        )
+    };
+    assert_eq!([4, 7].map(|day| run(dir, &gate(day)).status), [1, 0]);
+}
