@@ -4,9 +4,10 @@
 use super::lineage::{Lineage, Relation};
 use super::{Catalog, LogCopy, Series, lock};
 use crate::evidence::divergence::altered::find_end;
-use crate::history::{Contradiction, ContradictionKind};
-use crate::log::{Log, MomentRange, Reset};
+use crate::history::{Contradiction, ContradictionKind, Version};
+use crate::log::{Log, MomentRange, Reset, ResetKind};
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// What is irregular about the copies of one cluster.
@@ -121,13 +122,42 @@ impl Series {
     fn compare_nodes(&self) {
         self.compared_nodes.get_or_init(|| {
             let mut lineage = Lineage::default();
+            let mut newest = None;
             for copy in &self.copies {
-                if let Ok(log) = self.reader.open(&copy.path).map(Arc::new) {
-                    self.compare(&mut lineage, copy, &log);
-                    self.check_snapshots(&log);
+                let Ok(log) = self.reader.open(&copy.path).map(Arc::new) else { continue };
+                let newest = *newest.get_or_insert(copy);
+                if let Relation::Former(reset) = self.compare(&mut lineage, copy, &log)
+                    && reset.kind != ResetKind::Repaired
+                {
+                    lock(&self.findings).add(describe_reset_in_quorum(reset, copy, newest));
                 }
+                self.check_snapshots(&log);
             }
         });
+    }
+}
+
+/// One copy of each node does not show whether the cluster was reset, or only one of its nodes. So
+/// it is unknown which log was in effect after the `former` one ends.
+fn describe_reset_in_quorum(reset: Reset, former: &LogCopy, newest: &LogCopy) -> Contradiction {
+    let first_offset = reset.former_last_offset.plus(1);
+    let rewritten = Version {
+        file: newest.path.display().to_string(),
+        content: format!("a later log that uses offset {} again", reset.first_offset),
+    };
+    let original = Version {
+        file: former.path.display().to_string(),
+        content: format!("a log up to offset {}", reset.former_last_offset),
+    };
+    Contradiction {
+        kind: ContradictionKind::Records,
+        from: reset.from,
+        to: None,
+        first_offset,
+        last_offset: None,
+        versions: [rewritten, original],
+        found_at: first_offset,
+        objects: BTreeSet::new(),
     }
 }
 

@@ -194,6 +194,28 @@ fn what_was_committed_before_a_reset_did_happen() {
 }
 
 #[test]
+fn a_reset_between_single_copies_of_each_node_is_in_doubt() {
+    for (is_wiped, status) in [(true, 2), (false, 0)] {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path();
+        let mut random = Random::new(0);
+        let mut cluster = Cluster::default();
+        for day in 1..=3 {
+            if is_wiped && day == 3 {
+                cluster.log.clear();
+            }
+            cluster.live(day, &mut random);
+            write_copy(dir, &cluster.log);
+            let identity = format!("version=1\ncluster.id=YW4tYXVkaXQtdHJhaWwtMQ\nnode.id={day}\n");
+            fs::write(dir.join(format!("day-{day}/meta.properties")), identity).unwrap();
+        }
+
+        let output = run(dir, &format!("diff --from {} --fail-on never", Rfc3339(time(2, 1380))));
+        assert_eq!(output.status, status, "{}", output.err);
+    }
+}
+
+#[test]
 fn a_forgery_puts_its_own_period_in_doubt_and_no_other() {
     for seed in seeds() {
         let dir = tempfile::tempdir().unwrap();
