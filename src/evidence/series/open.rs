@@ -2,7 +2,7 @@
 
 use super::join::JoinedHistory;
 use super::period::StatePoint;
-use super::{Catalog, Series, lock};
+use super::{Catalog, LogCopy, Series, lock};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Offset;
 use crate::history::Gap;
@@ -123,6 +123,43 @@ impl Series {
             later.iter().rev().take_while(|it| !it.period.ends_long_after(&first.period));
         let logs = same_night.filter_map(|copy| self.reader.open(&copy.path).ok());
         logs.filter_map(|log| ServerProperties::find_beside(&log)).collect()
+    }
+
+    /// The nearest `server.properties` before a moment, and the nearest after it. Either may have
+    /// been in effect. `None` is the end of the newest copy.
+    pub(crate) fn server_properties_around(
+        &self,
+        at: Option<Moment>,
+    ) -> [Vec<ServerProperties>; 2] {
+        let earlier =
+            self.copies.iter().filter(|copy| at.is_none_or(|at| !copy.period.end().is_after(at)));
+        let oldest_first = self.copies.iter().rev();
+        let later =
+            oldest_first.filter(|copy| at.is_some_and(|at| !copy.period.end().is_before(at)));
+        [self.first_server_properties(earlier), self.first_server_properties(later)]
+    }
+
+    /// The files of the first night that has any.
+    fn first_server_properties<'a>(
+        &self,
+        copies: impl Iterator<Item = &'a LogCopy>,
+    ) -> Vec<ServerProperties> {
+        let mut files = Vec::new();
+        let mut first: Option<&LogCopy> = None;
+        for copy in copies {
+            if let Some(LogCopy { period, .. }) = first
+                && (period.ends_long_after(&copy.period) || copy.period.ends_long_after(period))
+            {
+                break;
+            }
+
+            let Ok(log) = self.reader.open(&copy.path) else { continue };
+            if let Some(file) = ServerProperties::find_beside(&log) {
+                first = first.or(Some(copy));
+                files.push(file);
+            }
+        }
+        files
     }
 
     fn cut(&self, history: &JoinedHistory, at: Option<Moment>) -> Result<Log> {

@@ -32,6 +32,20 @@ impl<'a> DiffInput<'a> {
         Self { path, state, at: global.at, server_properties: global.with_given_properties(copied) }
     }
 
+    /// The sets of files that may have been in effect in this state. A series shows them
+    /// only for the end of each copy that has one.
+    pub(super) fn possible_server_properties(
+        &self,
+        global: &GlobalArgs,
+    ) -> Vec<Vec<ServerProperties>> {
+        let catalog = global.catalog(&[self.path.to_owned()]);
+        let Some(series) = catalog.main_series().filter(|series| series.repeats_a_node()) else {
+            return vec![self.server_properties.clone()];
+        };
+        let around = series.server_properties_around(self.at);
+        around.into_iter().map(|files| global.with_given_properties(files)).collect()
+    }
+
     pub(super) fn is_damaged(&self) -> bool {
         damage_defects(&self.state).next().is_some()
     }

@@ -14,7 +14,11 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::diff::{AssessedDifference, Comparison, Selection, SelectionTerm, Totals};
+use crate::diff::{
+    AssessedDifference, Comparison, RiskCode, Selection, SelectionTerm, Totals,
+    server_properties_differences,
+};
+use crate::model::Kind;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use clap::{ArgAction, Args, ValueEnum};
@@ -171,6 +175,11 @@ pub(crate) fn run(
         || is_doubtful
         || ((is_gate_blind || !inputs.is_complete()) && !outcome.is_negative_verdict);
 
+    if !outcome.is_negative_verdict && !outcome.has_failed {
+        outcome.has_failed =
+            check_undated_config_changes(args, &inputs, &selection, &ignored_risks, global)?;
+    }
+
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
     let wants_caveat = is_doubtful || !(is_listed || global.quiet || args.by_name);
     if wants_caveat && let Some(caveat) = inputs.comparison_caveat() {
@@ -197,6 +206,47 @@ pub(crate) fn run(
         ));
     }
     Ok(outcome)
+}
+
+/// Returns whether a change of a `server.properties` that may be in the period would fail the gate,
+/// and adds a note if so. Copies show only that it happened between two of them.
+fn check_undated_config_changes(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    selection: &Selection,
+    ignored_risks: &[RiskCode],
+    global: &GlobalArgs,
+) -> io::Result<bool> {
+    let DiffInputs { before, after, .. } = inputs;
+    let has_files = !before.server_properties.is_empty() || !after.server_properties.is_empty();
+    if !has_files || !selection.can_select(Kind::StaticConfig) {
+        return Ok(false);
+    }
+
+    let possible_after = after.possible_server_properties(global);
+    for old_files in before.possible_server_properties(global) {
+        for new_files in &possible_after {
+            let may_differ = old_files.iter().any(|old| {
+                let mut of_node = new_files.iter().filter(|new| new.node_id() == old.node_id());
+                of_node.any(|new| !server_properties_differences(old, new).is_empty())
+            });
+            if !may_differ {
+                continue;
+            }
+
+            let comparison = Comparison::new(&before.state, &after.state, selection)
+                .with_server_properties_of_each(&old_files, new_files)
+                .ignoring_risks(ignored_risks);
+            let totals = comparison.run::<io::Error>(&mut |_| Ok(()))?;
+            if args.fail_on.iter().any(|gate| gate.is_met(&totals)) {
+                let note = "a server.properties changed between two copies, possibly in this \
+                    period; see `kraftlens history PATH --only static-configs`";
+                global.queue_note(note.to_owned());
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
 }
 
 fn print(

@@ -313,4 +313,17 @@ fn each_server_properties_counts_for_its_own_time() {
         )
     };
     assert_eq!([4, 7].map(|day| run(dir, &gate(day)).status), [1, 0]);
+
+    // The change of day 6 may have come after noon.
+    assert_eq!(run(dir, &gate(6)).status, 2);
+    let other_gate = gate(6).replace("authorization-changed", "topic-removed");
+    assert_eq!(run(dir, &other_gate).status, 0);
+
+    // Copies without the file do not hide a change that older ones show.
+    for day in 6..=DAYS {
+        fs::remove_file(dir.join(format!("day-{day}/server.properties"))).unwrap();
+    }
+    let statuses =
+        [2, 4].map(|day| run(dir, &gate(day).replace("--only static-configs ", "")).status);
+    assert_eq!(statuses, [2, 0]);
 }
