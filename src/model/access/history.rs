@@ -3,7 +3,7 @@
 use super::past_settings::PastSettings;
 use super::settings::AUTHORIZER_KEY;
 use super::{Acl, AclSet, Authorizer, Period};
-use crate::base::ids::{Offset, Uuid};
+use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::image::{
     Broker, Change, EventFilter, Image, Observer, RecordResolver, ReplayPass, State,
 };
@@ -25,6 +25,8 @@ pub struct AccessHistory {
     pub(super) all_denies: AclSet,
     pub(super) periods_without_authorizer: Vec<Period>,
     pub(super) past_settings: PastSettings,
+    /// If the state has no `server.properties`, the time of the last copy whose file was used.
+    pub(crate) settings_assumed_since: Option<Timestamp>,
     /// Who had access before the cluster was restored, wiped or repaired.
     pub(super) former: Option<Box<(Reset, Self)>>,
 }
@@ -37,7 +39,19 @@ impl AccessHistory {
 
     /// Replays `log` as far as `image` goes. A running node may have written more since.
     pub(crate) fn replay(log: &Arc<Log>, image: &Image, files: &[ServerProperties]) -> Self {
-        let authorizer = Authorizer::new(image, files);
+        // A missing file is no evidence of a change, so the last known ones still count.
+        let mut last_known = BTreeMap::new();
+        let mut settings_assumed_since = None;
+        if files.is_empty() {
+            let end = image.provenance().offset;
+            for copy in log.dated_properties().iter().take_while(|copy| copy.offset <= end) {
+                last_known.insert(copy.file.node_id(), copy.file.clone());
+                settings_assumed_since = Some(copy.time);
+            }
+        }
+        let last_known = Vec::from_iter(last_known.into_values());
+
+        let authorizer = Authorizer::new(image, if files.is_empty() { &last_known } else { files });
         let supports_ranges = authorizer.acls.supports_ranges;
         let mut pass = ReplayPass::new(
             log,
@@ -46,7 +60,7 @@ impl AccessHistory {
         pass.read_all();
         let (_, recorder) = pass.pause();
         let former = log.former().map(|it| Box::new((it.reset, Self::replay_former(it, files))));
-        Self { former, ..Self::from_recorder(recorder, authorizer, image) }
+        Self { settings_assumed_since, former, ..Self::from_recorder(recorder, authorizer, image) }
     }
 
     fn replay_former(former: &FormerLog, files: &[ServerProperties]) -> Self {
@@ -98,6 +112,7 @@ impl AccessHistory {
             all_denies: AclSet::new(denies, supports_ranges),
             periods_without_authorizer: periods,
             past_settings,
+            settings_assumed_since: None,
             former: None,
         }
     }

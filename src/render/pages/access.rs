@@ -227,6 +227,13 @@ pub(crate) fn access_notes(
     }
     notes.extend(unmatched_host_note(authorizer, scope));
     notes.extend(cluster_permission_note(authorizer, filter));
+    if let Some(time) = history.settings_assumed_since {
+        notes.push(format!(
+            "Assumed: the authorizer's settings have not changed since {}, the time of the last \
+             copy with a server.properties.",
+            HumanTime(time)
+        ));
+    }
     if authorizer.is_probably_disabled() {
         notes.push("To confirm, pass a broker's file with --server-properties.".to_owned());
     } else {

@@ -255,6 +255,28 @@ fn a_forgery_puts_its_own_period_in_doubt_and_no_other() {
 }
 
 #[test]
+fn a_missing_server_properties_ends_no_right() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    Cluster::live_and_copy(0, dir, |_, _| {});
+    let write = |day: u32, user: &str| {
+        let text = format!(
+            "node.id=1\nsuper.users=User:{user}\nauthorizer.class.name=\
+             org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"
+        );
+        fs::write(dir.join(format!("day-{day}/server.properties")), text).unwrap();
+    };
+    let question = format!("access User:eve topic:t --from {}", Rfc3339(time(2, 0)));
+
+    for (day, user, has_ended) in [(3, "eve", false), (DAYS, "root", true)] {
+        write(day, user);
+        let answer = ask(dir, &question);
+        let ends = items(&answer["rights"]).iter().map(|right| !right["until"].is_null());
+        assert_eq!(Vec::from_iter(ends), [has_ended], "{answer}");
+    }
+}
+
+#[test]
 fn times_that_occur_twice_are_in_doubt() {
     for seed in seeds() {
         let dir = tempfile::tempdir().unwrap();
