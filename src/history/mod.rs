@@ -90,7 +90,11 @@ impl HistoryBounds {
         let up_to_end = Self { from: None, ..self };
         let from_start = Self { to: None, ..self };
         let has_begun = period.since.is_none_or(|it| up_to_end.contains(it.offset, Some(it.time)));
+        let earliest_end = period.until.and_then(|until| until.after);
+        let may_be_empty =
+            period.since.zip(earliest_end).is_some_and(|(since, end)| end < since.time);
         has_begun
+            && !may_be_empty
             && period.until.is_none_or(|until| match until.after {
                 Some(after) => from_start.contains(Offset(-1), Some(after)),
                 None => from_start.contains(until.offset, Some(until.time)),
@@ -107,5 +111,24 @@ impl HistoryBounds {
     pub(crate) fn overlaps(self, start: PointInTime, end: PointInTime) -> bool {
         Self { from: None, ..self }.contains(start.offset, Some(start.time))
             && Self { to: None, ..self }.contains(end.offset, Some(end.time))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{HistoryBounds, Offset, Period, Timestamp};
+    use crate::model::nodes::EventTime;
+
+    #[test]
+    fn a_right_that_may_have_ended_before_it_began_is_not_certain() {
+        let since =
+            EventTime { offset: Offset(5), time: Timestamp(50), is_exact: true, after: None };
+        for (earliest_end, is_certain) in [(49, false), (50, true)] {
+            let after = Some(Timestamp(earliest_end));
+            let until =
+                EventTime { offset: Offset(9), time: Timestamp(90), is_exact: false, after };
+            let period = Period { since: Some(since), until: Some(until) };
+            assert_eq!(HistoryBounds::default().surely_overlaps(period), is_certain);
+        }
     }
 }
