@@ -139,8 +139,12 @@ impl AccessHistory {
         let mut exempt_periods = Vec::new();
         if acl.is_allow() {
             denies.extend(self.all_denies.all_covering(scope));
-        } else if let Principal::Named(name) = &scope.principal {
-            exempt_periods = self.past_settings.periods_where(|it| it.is_super_user(name));
+        } else {
+            exempt_periods.extend_from_slice(&self.periods_without_authorizer);
+            if let Principal::Named(name) = &scope.principal {
+                exempt_periods
+                    .extend(self.past_settings.periods_where(|it| it.is_super_user(name)));
+            }
         }
 
         let mut by_period = BTreeMap::new();

@@ -304,6 +304,26 @@ fn times_that_occur_twice_are_in_doubt() {
 }
 
 #[test]
+fn a_deny_has_no_effect_without_an_authorizer() {
+    for class in ["", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"] {
+        let dir = tempfile::tempdir().unwrap();
+        let dir = dir.path();
+        Cluster::live_and_copy(0, dir, |_, log| {
+            for entry in log.iter_mut().filter(|it| it.stamp == time(2, 720)) {
+                entry.record = acl(id(visitor(2)), ("t", 3), ("User:eve", "*"), 2, 2);
+            }
+        });
+        for day in 1..=DAYS {
+            let text = format!("node.id=1\nauthorizer.class.name={class}\n");
+            fs::write(dir.join(format!("day-{day}/server.properties")), text).unwrap();
+        }
+
+        let output = run(dir, &format!("access User:eve topic:t {}", at(2, 725)));
+        assert_eq!(output.out.contains("denied:"), !class.is_empty(), "{}", output.out);
+    }
+}
+
+#[test]
 fn each_server_properties_counts_for_its_own_time() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
