@@ -28,6 +28,7 @@ fn best_match_names_its_kind_and_enter_opens_it() {
         ("User:billing", "user User:billing", "billing"),
         ("user:billing", "user User:billing", "billing"),
         ("billing", "user User:billing", "billing"),
+        ("User:bill", "user User:billing", "billing"),
         ("user bill", "user User:billing", "billing"),
         ("kafka-2.shop", "host kafka-2.shop", "broker 2"),
         ("zone-b", "rack zone-b", "rack zone-b"),
@@ -46,6 +47,7 @@ fn best_match_names_its_kind_and_enter_opens_it() {
         keys(&mut model, "<Esc>");
     }
     assert!(matches(&mut model, "zone-q").is_empty());
+    assert!(matches(&mut model, "User:billings")[0].starts_with("page User:billings"));
 }
 
 #[test]

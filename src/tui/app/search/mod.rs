@@ -201,11 +201,16 @@ impl PromptSearch {
     /// Results that arrive late do not move the selection to another object.
     fn set_results(&mut self, mut results: Vec<Suggestion>) {
         if let Some(LineMeaning { noun, about, is_reserved }) = self.line_meaning {
-            let exact_count = results.iter().take_while(|result| result.is_exact).count();
+            // `User:bill` is a valid page, but more likely the start of `User:billing`.
+            let is_qualified = self.line.contains(':');
+            let better = results.iter().take_while(|result| {
+                result.is_exact || (is_qualified && result.name.starts_with(&self.line))
+            });
+            let better_count = better.count();
             let name = self.line.clone();
             let row =
                 Suggestion { noun, name, about: about.to_owned(), target: None, is_exact: false };
-            results.insert(if is_reserved { 0 } else { exact_count }, row);
+            results.insert(if is_reserved { 0 } else { better_count }, row);
         }
 
         let mut line = None;
