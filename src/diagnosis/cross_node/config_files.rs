@@ -13,10 +13,11 @@ use crate::kafka::configs::NEWEST_SAMPLED_RELEASE;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
-use crate::log::{Log, ServerProperties};
+use crate::log::{Log, STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// For a node that uses SASL, and has no login in its `server.properties`.
@@ -59,6 +60,7 @@ impl ConfigFilesAudit {
         if let Some(problem) = check_distinct_ids(files) {
             problems.push(problem);
         } else {
+            problems.extend(check_same_voters(files));
             problems.extend(check_config_mismatch(&state, &options));
         }
         sort_by_key(&mut problems, |problem| Reverse(problem.severity));
@@ -84,6 +86,30 @@ fn check_distinct_ids(files: &[ServerProperties]) -> Option<Problem> {
 
     let summary = format!("node.id is {id} in {paths}");
     let fix = Fix::new("give each node its own node.id, and check one cluster at a time");
+    let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
+    Some(problem.severity(Severity::Warning).fix(fix))
+}
+
+/// Only the IDs are compared, because a host may have several names. A warning, since a dynamic
+/// quorum ignores the list.
+fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
+    let mut paths_by_voters: BTreeMap<BTreeSet<i32>, Vec<String>> = BTreeMap::new();
+    for file in files {
+        let voters: BTreeSet<i32> = file.static_voters().unwrap_or_default().into_iter().collect();
+        if !voters.is_empty() {
+            paths_by_voters.entry(voters).or_default().push(file.path.display().to_string());
+        }
+    }
+    if paths_by_voters.len() < 2 {
+        return None;
+    }
+
+    let lists = paths_by_voters
+        .iter()
+        .map(|(voters, paths)| format!("{} in {}", voters.iter().join(","), join_and(paths)))
+        .join(", but ");
+    let summary = format!("{STATIC_VOTERS_KEY} has the IDs {lists}");
+    let fix = Fix::new("list the same voters on every node, and check one cluster at a time");
     let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
     Some(problem.severity(Severity::Warning).fix(fix))
 }

@@ -3,7 +3,7 @@
 //! The log is evidence too: it shows which user Kafka runs as, and that its release rejects a
 //! setting. And a cause that was not found is ruled out only if a check has looked for it.
 
-use super::catalog::{KnownMessage, MessageKind};
+use super::catalog::MessageKind;
 use super::confirmation::{is_about_setting, may_be_node};
 use super::server_log::LoggedFailure;
 use crate::base::error::Location;
@@ -13,8 +13,10 @@ use crate::diagnosis::rules::static_configs::server_properties::oldest_release;
 use crate::diagnosis::rules::{RULES_NEEDING_STATIC_CONFIGS, find_rule};
 use crate::evidence::log_dirs::{METADATA_TOPIC, WrongOwner};
 use crate::evidence::{Cluster, Node};
-use crate::kafka::configs::checks::{Certainty, OLDEST_CHECKED_RELEASE, Settings};
-use crate::kafka::configs::{SAMPLED_RELEASES, Scope, Type, exact_definition};
+use crate::kafka::configs::checks::{Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
+use crate::kafka::configs::{
+    NEWEST_SAMPLED_RELEASE, SAMPLED_RELEASES, Scope, Type, exact_definition,
+};
 use crate::kafka::releases::Release;
 use crate::log::{ServerProperties, file_name};
 use crate::source::FilePermissions;
@@ -37,19 +39,18 @@ pub(crate) enum CauseAnswer {
 /// A logged failure, and the files that may be those of the node that logged it.
 pub(crate) struct LogWitness<'a> {
     failure: &'a LoggedFailure,
-    message: &'static KnownMessage,
     nodes: Vec<(&'a Cluster, &'a Node)>,
     /// Each with the oldest release that may have read it.
     files: Vec<(&'a ServerProperties, Release)>,
 }
 
 impl<'a> LogWitness<'a> {
-    /// `lone_files` were given without a log directory. `None` for an unknown message.
+    /// `lone_files` were given without a log directory.
     pub(crate) fn new(
         failure: &'a LoggedFailure,
         clusters: impl Iterator<Item = &'a Cluster>,
         lone_files: &'a [ServerProperties],
-    ) -> Option<Self> {
+    ) -> Self {
         let mut nodes = Vec::new();
         let mut files = Vec::new();
         for cluster in clusters {
@@ -66,7 +67,7 @@ impl<'a> LogWitness<'a> {
                 files.push((file, OLDEST_CHECKED_RELEASE));
             }
         }
-        Some(Self { failure, message: failure.message?, nodes, files })
+        Self { failure, nodes, files }
     }
 
     /// A mistake for which `release` logs this message. Without a release, any that the node may
@@ -75,15 +76,14 @@ impl<'a> LogWitness<'a> {
         for &(file, oldest) in &self.files {
             let releases = match release {
                 Some(release) => vec![release],
+                // A setting's name is too little to conclude that the node runs an older release.
+                None if self.failure.message.is_none() => vec![NEWEST_SAMPLED_RELEASE.max(oldest)],
                 None => SAMPLED_RELEASES.into_iter().map(|it| it.max(oldest)).rev().collect(),
             };
             let settings = Settings::from_file(file);
             let mut mistakes = releases.into_iter().flat_map(|it| settings.find_mistakes(it));
-            let found = mistakes.find(|mistake| {
-                mistake.certainty > Certainty::Doubtful
-                    && self.message.checks.contains(&mistake.check)
-                    && is_about_setting(self.message, &self.failure.subjects, &mistake.key)
-            });
+            let found =
+                mistakes.find(|it| it.certainty > Certainty::Doubtful && self.is_explained_by(it));
 
             if let Some(mistake) = found {
                 let location = Location::file(&*file.path);
@@ -94,10 +94,24 @@ impl<'a> LogWitness<'a> {
         None
     }
 
+    /// A message that is not in the catalog must reject a setting, and name it.
+    fn is_explained_by(&self, mistake: &Mistake) -> bool {
+        if let Some(message) = self.failure.message {
+            return message.checks.contains(&mistake.check)
+                && is_about_setting(message, &self.failure.subjects, &mistake.key);
+        }
+
+        let text = &self.failure.text;
+        let is_rejection =
+            text.contains("ConfigException") || text.contains("IllegalArgumentException");
+        let mut words = text.split(|c: char| !c.is_alphanumeric() && !"._-".contains(c));
+        is_rejection && words.any(|word| word.trim_end_matches('.') == mistake.key)
+    }
+
     /// A log directory that the message names, and that Kafka's user may not write to. The owner of
     /// an empty directory is no problem by itself, because nothing in it shows who that user is.
     pub(crate) fn find_unwritable_dir(&self, (uid, gid): (u32, u32)) -> Option<Problem> {
-        if uid == 0 || !self.message.codes().any(|code| code == Code::WrongOwner) {
+        if uid == 0 || !self.failure.message?.codes().any(|code| code == Code::WrongOwner) {
             return None;
         }
         let logged = Path::new(self.failure.subjects.path.as_ref()?);
@@ -126,12 +140,13 @@ impl<'a> LogWitness<'a> {
 
     /// The answer for each possible cause of the message. `shown` is the problem that explains it.
     pub(crate) fn answers(&self, shown: &[Code]) -> Vec<CauseAnswer> {
+        let Some(message) = self.failure.message else { return Vec::new() };
         let answer = |code| match code {
             Some(code) if shown.contains(&code) => CauseAnswer::Shown,
             Some(code) if self.was_checked(code) => CauseAnswer::RuledOut,
             _ => CauseAnswer::NotChecked,
         };
-        self.message.causes.iter().map(|cause| answer(cause.code)).collect()
+        message.causes.iter().map(|cause| answer(cause.code)).collect()
     }
 
     fn was_checked(&self, code: Code) -> bool {
@@ -143,24 +158,26 @@ impl<'a> LogWitness<'a> {
     }
 
     fn were_settings_checked(&self) -> bool {
+        let Some(message) = self.failure.message else { return false };
         // Nothing is known about the classes on the node's class path.
         let is_key_checked = match &self.failure.subjects.config {
             Some(key) => {
                 exact_definition(Scope::Broker, key).is_some_and(|it| it.kind != Type::Class)
             }
-            None => !self.message.settings.is_empty(),
+            None => !message.settings.is_empty(),
         };
         let is_known =
             |file: &ServerProperties| file.is_complete() && hidden_keys(file).next().is_none();
         is_key_checked
-            && !self.message.checks.is_empty()
+            && !message.checks.is_empty()
             && self.files.len() >= self.nodes.len().max(1)
             && self.files.iter().all(|(file, _)| is_known(file))
     }
 
     fn was_checked_on(&self, cluster: &Cluster, node: &Node, code: Code) -> bool {
         use MessageKind::{Peer, Refusal, Waiting};
-        let involves_others = matches!(self.message.kind, Peer | Refusal | Waiting);
+        let involves_others =
+            self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Refusal | Waiting));
         if involves_others && !cluster.absent_voters().is_empty() {
             return false;
         }

@@ -107,8 +107,15 @@ fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) ->
         .take(3)
         .map(default_to_current_dir);
     let mut nearby = parents.flat_map(|parent| [parent.to_owned(), parent.join(METADATA_DIR)]);
+    let is_config = path.extension().is_some_and(|extension| extension == "properties")
+        && !path.ends_with("meta.properties");
     match nearby.find(|dir| dir != path && contains_metadata(storage, dir)) {
         Some(dir) => format!("open the metadata directory {}", dir.display()),
+        None if is_config => {
+            "pass a log directory as the path, and this file with --server-properties. To check \
+             the file by itself, run `kraftlens audit FILE --release RELEASE`"
+                .to_owned()
+        }
         None => format!(
             "open a metadata directory ({METADATA_DIR}), or one of its segments (.log) or snapshots"
         ),

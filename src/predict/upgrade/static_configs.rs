@@ -5,7 +5,7 @@ use super::node::{BlockingNode, RegisteredNode};
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
-use crate::kafka::configs::checks::{Certainty, Settings};
+use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
@@ -76,6 +76,14 @@ impl ConfigProblem {
         if is_secret {
             self.value = REDACTED.to_owned();
         }
+    }
+}
+
+/// The key and the value are shown with it, so for an invalid value the rule is enough.
+fn describe_refusal(mistake: &Mistake) -> String {
+    match mistake.value_rule() {
+        Some(rule) => rule.to_owned(),
+        None => format!("{}; {}", mistake.fault, mistake.fix),
     }
 }
 
@@ -172,7 +180,7 @@ impl StaticConfigCheck {
                     &mistake.key,
                     value.unwrap_or_default(),
                 );
-                let reason = Some(format!("{}; {}", mistake.fault, mistake.fix));
+                let reason = Some(describe_refusal(&mistake));
                 self.refused.push(ConfigProblem { line: mistake.line, reason, ..problem });
             }
         }

@@ -51,6 +51,10 @@ fn invalid_value_is_not_quoted_and_stays_invalid_in_a_bundle() {
         text + "\nlog.cleaner.min.cleanable.ratio=0.5f\ncompression.type=${env:CODEC}\n"
     });
     drill.edit(CONFIG, |text| text + "ssl.client.auth=${file:/my dir/a:b}\n");
+    drill.edit(CONFIG, |text| {
+        text + "config.providers=env,file\nconfig.providers.env.class=a.Env\n\
+                config.providers.file.class=a.File\n"
+    });
     assert!(codes_also_in_bundle(&broker).is_empty());
     drill.edit(CONFIG, |text| text + "sasl.enabled.mechanisms=hunter2,\n");
     assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);

@@ -111,11 +111,90 @@ fn files_alone_are_checked_against_each_other() {
         ("node.id=4", None),
         ("node.id=1", Some("server-properties")),
         ("controller.quorum.voters=1@ctl-1.example:9095", Some("server-properties")),
+        ("controller.quorum.voters=7@other.example:9093", Some("config-mismatch")),
+        ("controller.quorum.voters=1@alias.example:9093", None),
         ("broker.heartbeat.interval.ms=20000", Some("config-mismatch")),
     ] {
         let broker = write(temp.path(), "broker.properties", &edited("broker", change));
         let answer = run_json(&["audit", arg(&controller), arg(&broker)]);
         assert_eq!(answer["configFiles"]["problems"][0]["code"].as_str(), expected, "{change}");
+    }
+}
+
+/// The check and the certainty of each mistake in a broker's file, for Kafka 4.4.
+fn mistakes_with(changes: &str) -> Vec<(Check, Certainty)> {
+    let text = edited("broker", changes);
+    let file = ServerProperties::parse(Path::new("server.properties"), text.as_bytes()).unwrap();
+    let mistakes = Settings::from_file(&file).find_mistakes("4.4".parse().unwrap());
+    mistakes.iter().map(|it| (it.check, it.certainty)).collect()
+}
+
+#[test]
+fn a_variable_needs_a_provider_with_a_class() {
+    let declared = "config.providers=env | config.providers.env.class=a.Env";
+    assert!(mistakes_with(&format!("{declared} | num.io.threads=${{env:N}}")).is_empty());
+    for changes in [
+        "num.io.threads=${env:N}",
+        "num.io.threads=${env:N} | config.providers=env",
+        &format!("{declared} | num.io.threads=${{file:N}}"),
+    ] {
+        assert_eq!(mistakes_with(changes), [(Check::Variable, Certainty::Doubtful)], "{changes}");
+    }
+
+    let excerpt = ServerProperties::parse(Path::new("a"), b"num.io.threads=${env:N}").unwrap();
+    assert!(Settings::from_file(&excerpt).find_mistakes("4.4".parse().unwrap()).is_empty());
+}
+
+#[test]
+fn a_jaas_value_that_is_no_word_needs_quotes() {
+    let sasl = "listener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT | \
+                inter.broker.listener.name=PLAINTEXT | sasl.enabled.mechanisms=PLAIN | \
+                sasl.mechanism.inter.broker.protocol=PLAIN | \
+                listener.name.plaintext.plain.sasl.jaas.config=a.Module required";
+    for value in ["1st", "a@b"] {
+        let found = mistakes_with(&format!("{sasl} password={value};"));
+        assert_eq!(found, [(Check::Jaas, Certainty::Doubtful)], "{value}");
+    }
+    for value in ["a-1_b.c", "\"1=2@;\"", "'=1'"] {
+        assert!(mistakes_with(&format!("{sasl} password={value};")).is_empty(), "{value}");
+    }
+}
+
+#[test]
+fn the_codec_of_the_offsets_topic_must_exist() {
+    let found = mistakes_with("offsets.topic.compression.codec=9");
+    assert_eq!(found, [(Check::Limit, Certainty::Certain)]);
+    assert!(mistakes_with("offsets.topic.compression.codec=4").is_empty());
+}
+
+#[test]
+fn a_file_that_cannot_be_read_is_named_with_the_reason() {
+    let temp = tempfile::tempdir().unwrap();
+    let good = write(temp.path(), "good.properties", &edited("broker", r"log.dirs=C:\\users"));
+    let bad = write(temp.path(), "bad.properties", &edited("broker", r"log.dirs=C:\users"));
+    let missing = temp.path().join("missing.properties");
+    assert_eq!(kraftlens(["audit", arg(&good)]).status, 0);
+
+    for (other, expected) in [(&bad, "line 1,"), (&missing, "missing.properties")] {
+        let run = kraftlens(["audit", arg(&good), arg(other)]);
+        assert_eq!(run.status, 2);
+        assert!(run.err.contains(expected) && !run.err.contains("good.properties"), "{}", run.err);
+    }
+    assert!(kraftlens(["preflight", arg(&good), "4.4"]).err.contains("--server-properties"));
+}
+
+#[test]
+fn an_unknown_rejection_is_explained_by_a_mistake_in_the_setting_that_it_names() {
+    let temp = tempfile::tempdir().unwrap();
+    let file = write(temp.path(), "server.properties", &edited("broker", "log.retention.ms=0"));
+    for (message, expected) in [
+        ("IllegalArgumentException: log.retention.ms must be unlimited", Some("server-properties")),
+        ("IllegalArgumentException: log.roll.ms must be unlimited", None),
+        ("IllegalStateException: log.retention.ms must be unlimited", None),
+    ] {
+        let log = write(temp.path(), "server.log", &format!("java.lang.{message}\n"));
+        let answer = run_json(&["audit", arg(&file), "--server-log", arg(&log)]);
+        assert_eq!(answer["serverLog"]["cause"]["problem"]["code"].as_str(), expected, "{message}");
     }
 }
 

@@ -83,7 +83,7 @@ fn unusual_settings_that_work_raise_no_alarm() {
         &["broker.heartbeat.interval.ms=4000", "super.users=User:CN=a,O=b;User:ANONYMOUS"],
         &["log.dirs", "log.dir=node-1/data", "\u{feff}# a=b"],
         &["node.id", "broker.id=1"],
-        &["node.id=${env:ID}"],
+        &["node.id=${env:ID}", "config.providers=env", "config.providers.env.class=a.Env"],
         &["process.roles", "zookeeper.connect=zk:2181"],
     ];
     for changes in sweep::one_in(4, rows) {

@@ -406,7 +406,8 @@ fn values_from_config_providers_are_not_judged() {
     for (roles, is_wrong) in [("broker", true), ("${env:ROLES}", false)] {
         let drill = Drill::new("segments-lost");
         drill.edit("controller-2/server.properties", |text| {
-            format!("{text}\nprocess.roles={roles}\n")
+            let provider = "config.providers=env\nconfig.providers.env.class=a.Env";
+            format!("{text}\n{provider}\nprocess.roles={roles}\n")
         });
         let answer = crate::cli::only_cluster(&["audit", crate::cli::arg(drill.root())]);
         assert_eq!(crate::cli::codes(&answer).contains(&"server-properties"), is_wrong, "{roles}");

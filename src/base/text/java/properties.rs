@@ -29,36 +29,42 @@ pub(crate) fn parse_numbered_properties(
             let (_, next) = lines.next().unwrap_or_default();
             line.push_str(next.trim_start());
         }
-        let (key, rest) = unescape_until(&line, |c| c == '=' || c == ':' || c.is_whitespace())?;
+        let (key, rest) = unescape_until(&line, |c| c == '=' || c == ':' || c.is_whitespace())
+            .ok_or_else(|| describe_bad_escape(number))?;
         let rest = rest.trim_start();
         let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start();
-        let (value, _) = unescape_until(rest, |_| false)?;
+        let (value, _) =
+            unescape_until(rest, |_| false).ok_or_else(|| describe_bad_escape(number))?;
         entries.insert(key, (number, value));
     }
     Ok(entries)
 }
 
-/// Unescapes up to the first unescaped terminator.
-fn unescape_until(
-    text: &str,
-    is_terminator: impl Fn(char) -> bool,
-) -> Result<(String, &str), String> {
+/// It has no backslash, which would be escaped when it is printed.
+fn describe_bad_escape(line: usize) -> String {
+    format!(
+        "Kafka refuses line {line}, which has a malformed Unicode escape; double each backslash, \
+         or use forward slashes in a path"
+    )
+}
+
+/// Unescapes up to the first unescaped terminator. `None` if a Unicode escape is malformed.
+fn unescape_until(text: &str, is_terminator: impl Fn(char) -> bool) -> Option<(String, &str)> {
     if !text.contains('\\') {
         let (plain, rest) = text.split_at(text.find(is_terminator).unwrap_or(text.len()));
-        return Ok((plain.to_owned(), rest));
+        return Some((plain.to_owned(), rest));
     }
     let mut out = Vec::new();
     let mut chars = text.chars();
     loop {
         let rest = chars.as_str();
         match chars.next() {
-            None => return Ok((String::from_utf16_lossy(&out), "")),
-            Some(c) if is_terminator(c) => return Ok((String::from_utf16_lossy(&out), rest)),
+            None => return Some((String::from_utf16_lossy(&out), "")),
+            Some(c) if is_terminator(c) => return Some((String::from_utf16_lossy(&out), rest)),
             Some('\\') => match chars.next() {
                 Some('u') => {
-                    let (hex, after) =
-                        chars.as_str().split_at_checked(4).ok_or("a cut \\u escape")?;
-                    let unit = u16::from_str_radix(hex, 16).map_err(|_| "a bad \\u escape")?;
+                    let (hex, after) = chars.as_str().split_at_checked(4)?;
+                    let unit = u16::from_str_radix(hex, 16).ok()?;
                     out.push(unit);
                     chars = after.chars();
                 }

@@ -1,5 +1,6 @@
 //! `audit` of `server.properties` files by themselves.
 
+use crate::base::error::Result;
 use crate::base::problem::Severity;
 use crate::base::text::{counted, join_and};
 use crate::diagnosis::config_files::ConfigFilesAudit;
@@ -11,16 +12,39 @@ use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
 /// Reads the paths if all of them are the configuration of a node.
-pub(super) fn read_all(paths: &[PathBuf]) -> Option<Vec<ServerProperties>> {
-    paths.iter().map(|path| read(path)).collect()
+///
+/// # Errors
+/// When a `.properties` file cannot be read, or a path beside such files does not exist.
+pub(super) fn read_all(paths: &[PathBuf]) -> Result<Option<Vec<ServerProperties>>> {
+    let (missing, present): (Vec<&PathBuf>, Vec<&PathBuf>) =
+        paths.iter().partition(|path| Storage::Disk.is_missing(path));
+    if present.is_empty() && !missing.is_empty() {
+        return Ok(None);
+    }
+
+    let mut files = Vec::new();
+    for path in present {
+        let Some(file) = read(path)? else { return Ok(None) };
+        files.push(file);
+    }
+    // The others are what they should be, so the error must be about this path alone.
+    for path in missing {
+        files.push(ServerProperties::read_from_disk(path)?);
+    }
+    Ok(Some(files))
 }
 
-fn read(path: &Path) -> Option<ServerProperties> {
+fn read(path: &Path) -> Result<Option<ServerProperties>> {
     // A pipe can be read only once.
     if !Storage::Disk.is_file(path) {
-        return None;
+        return Ok(None);
     }
-    let file = ServerProperties::read_from_disk(path).ok()?;
+    let is_named = path.extension().is_some_and(|extension| extension == "properties");
+    let file = match ServerProperties::read_from_disk(path) {
+        Ok(file) => file,
+        Err(error) if is_named => return Err(error),
+        Err(_) => return Ok(None),
+    };
 
     // Nearly every text parses as properties, and meta.properties has the node's ID too.
     let mut known_count = 0;
@@ -28,9 +52,8 @@ fn read(path: &Path) -> Option<ServerProperties> {
         let is_id = matches!(key, "node.id" | "broker.id");
         known_count += usize::from(!is_id && definition(ConfigResourceType::BROKER, key).is_some());
     }
-    let is_named = path.extension().is_some_and(|extension| extension == "properties");
     let is_config = known_count * 2 > file.entries().count() || (is_named && known_count > 0);
-    is_config.then(|| file.into_complete())
+    Ok(is_config.then(|| file.into_complete()))
 }
 
 pub(super) fn add_to_page(audit: &ConfigFilesAudit, page: &mut Page) {

@@ -472,7 +472,7 @@ pub(crate) fn audit(
     let server_log = args.read_server_log()?;
 
     let mut lone_files = Vec::new();
-    let mut report = match config_files::read_all(&args.check_args.paths) {
+    let mut report = match config_files::read_all(&args.check_args.paths)? {
         Some(files) => {
             lone_files = files;
             lone_files.extend(global.server_properties.iter().cloned());

@@ -93,7 +93,7 @@ impl ServerLogAnswer {
     ) {
         let Some(failure) = self.failures.first() else { return };
         let clusters = clusters.iter().map(|assessment| &assessment.cluster);
-        let Some(witness) = LogWitness::new(failure, clusters, lone_files) else { return };
+        let witness = LogWitness::new(failure, clusters, lone_files);
 
         if self.cause.is_none()
             && let Some(problem) = witness

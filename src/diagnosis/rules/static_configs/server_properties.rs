@@ -124,7 +124,7 @@ fn report(file: &ServerProperties, all: Vec<Misconfiguration>, violations: &mut 
     }
     let name = file_name(&file.path);
     let keys = join_and(all.iter().map(|it| &it.key).unique());
-    violations.set_summary(format!("{name} has {} mistakes, in {keys}", all.len()));
+    violations.set_summary(format!("{name} has {} mistakes in {keys}", all.len()));
 
     for Misconfiguration { key, detail, fix, .. } in all {
         let place = match file.line(&key) {

@@ -63,8 +63,13 @@ const BOUNDED: &[(&str, &str)] = &[
     ("group.share", "record.lock.duration.ms"),
 ];
 
-/// The minimums that are not part of a config's definition.
-const MINIMUMS: &[(&str, i64)] = &[("log.roll.ms", 1), ("log.roll.jitter.ms", 0)];
+/// The minimums and maximums that are not part of a config's definition.
+const RANGES: &[(&str, i64, i64)] = &[
+    ("log.roll.ms", 1, i64::MAX),
+    ("log.roll.jitter.ms", 0, i64::MAX),
+    // Kafka: CompressionType.forId.
+    ("offsets.topic.compression.codec", 0, 4),
+];
 
 impl<'a> Limit<'a> {
     const fn new(lower: &'a str, upper: &'a str) -> Self {
@@ -106,12 +111,14 @@ pub(super) fn check(checker: &mut Checker<'_>, roles: Roles) {
         check_limit(checker, Limit::new(&format!("{prefix}.min.{name}"), &key));
         check_limit(checker, Limit::new(&key, &format!("{prefix}.max.{name}")));
     }
-    for &(key, min) in MINIMUMS {
-        if let Some(value) = checker.number(key)
-            && value < min
-        {
+    for &(key, min, max) in RANGES {
+        let Some(value) = checker.number(key) else { continue };
+        if value < min {
             let fault = format!("{key} is {value}, but must be {min} or more");
             checker.refuse(Check::Limit, key, fault, format!("raise {key}, or remove it"));
+        } else if value > max {
+            let fault = format!("{key} is {value}, but must be {max} or less");
+            checker.refuse(Check::Limit, key, fault, format!("lower {key}, or remove it"));
         }
     }
     check_retention(checker);

@@ -32,6 +32,9 @@ const ADVERTISED: &str = "advertised.listeners";
 const CONTROLLER_NAMES: &str = "controller.listener.names";
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 
+/// What stands between the key and the rule in the fault of an invalid value.
+const INVALID_VALUE: &str = " has an invalid value: ";
+
 named! {
     /// What a mistake violates.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -100,6 +103,14 @@ pub struct Mistake {
     pub fault: String,
     /// What to write instead, as an instruction.
     pub fix: String,
+}
+
+impl Mistake {
+    /// For an invalid value, the rule that it breaks, such as "it must be 1 or more".
+    pub(crate) fn value_rule(&self) -> Option<&str> {
+        let (_, rule) = self.fault.split_once(INVALID_VALUE)?;
+        Some(rule)
+    }
 }
 
 /// The static configs of one node.

@@ -17,6 +17,18 @@ static JAAS_ENTRY: LazyLock<Regex> = LazyLock::new(|| {
         .expect("the pattern is a valid constant")
 });
 
+/// A string in double or single quotes.
+static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"\x22(\\.|[^\x22\\])*\x22|'(\\.|[^'\\])*'")
+        .expect("the pattern is a valid constant")
+});
+
+/// An option whose value begins like a number, or has a character that ends a word.
+// Kafka: JaasConfig reads the entry with a StreamTokenizer.
+static VALUE_THAT_IS_NO_WORD: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"=\s*([0-9.\-]|[\w.$*\-]*[^\w.$*\s\-])").expect("the pattern is a valid constant")
+});
+
 /// What the whole file says about logins.
 #[derive(Clone, Copy)]
 struct Logins {
@@ -110,9 +122,8 @@ fn check_login(
 
     if checker.is_set(&key) {
         let Some(entry) = checker.get(&key) else { return };
-        if shown == mechanism && !entry.contains("/*") && !JAAS_ENTRY.is_match(entry) {
-            let fix = format!("write {key} as MODULE required OPTION=\"VALUE\" ...;");
-            checker.refuse(Check::Jaas, &key, format!("{key} is not a valid JAAS entry"), fix);
+        if shown == mechanism && !entry.contains("/*") {
+            check_jaas_entry(checker, &key, entry);
         }
     } else if mechanism == KERBEROS && !logins.has_service_name {
         let fault = format!("{usage}, but {SERVICE_NAME} is not set");
@@ -128,5 +139,22 @@ fn check_login(
         checker.report(Certainty::Doubtful, Check::Jaas, &key, fault, fix);
     } else {
         checker.needs_jaas_file = true;
+    }
+}
+
+fn check_jaas_entry(checker: &mut Checker<'_>, key: &str, entry: &str) {
+    if !JAAS_ENTRY.is_match(entry) {
+        let fix =
+            format!("write {key} as MODULE required OPTION=\"VALUE\", with a final semicolon");
+        checker.refuse(Check::Jaas, key, format!("{key} is not a valid JAAS entry"), fix);
+        return;
+    }
+
+    let unquoted = QUOTED.replace_all(entry, " quoted ");
+    let options = unquoted.split(';').next().unwrap_or_default();
+    if VALUE_THAT_IS_NO_WORD.is_match(options) {
+        let fault = format!("{key} has an unquoted value that Kafka may not be able to parse");
+        let fix = format!("put each value in {key} in double quotes");
+        checker.report(Certainty::Doubtful, Check::Jaas, key, fault, fix);
     }
 }

@@ -1,11 +1,13 @@
 //! Each value by itself: its type, its range, and the class that it names.
 
-use super::{Certainty, Check, Checker, ROLES};
+use super::{Certainty, Check, Checker, INVALID_VALUE, ROLES};
+use crate::base::sort::sort_by_key;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::valid_values::static_value_error;
 use crate::kafka::configs::{ConfigKey, Scope, Type, definition, exact_definition};
 use crate::kafka::secrets::REDACTED;
 
+const PROVIDERS: &str = "config.providers";
 const AUTHORIZER: &str = "authorizer.class.name";
 const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
@@ -14,20 +16,15 @@ pub(super) fn check(checker: &mut Checker<'_>) {
         check_byte_order_mark(checker, key);
         if let Some(known) = definition(ConfigResourceType::BROKER, key)
             && known.kind != Type::Password
-            && has_unexpanded_variable(value)
         {
-            let fault = format!("{key} has a variable that Kafka does not expand");
-            let fix = format!(
-                "replace the variable in {key} with its value, unless a script does so before \
-                 startup"
-            );
-            checker.report(Certainty::Doubtful, Check::Variable, key, fault, fix);
+            check_variables(checker, key, value);
         }
         if let Some(known) = exact_definition(Scope::Broker, key) {
             check_value(checker, key, known);
         }
     }
     check_authorizer(checker);
+    sort_by_key(&mut checker.mistakes, |mistake| mistake.line);
 }
 
 /// Checks the value of `key`, which may have a listener's prefix.
@@ -52,7 +49,7 @@ pub(super) fn check_value(checker: &mut Checker<'_>, key: &str, known: &ConfigKe
         }
         _ => format!("correct {key}"),
     };
-    checker.refuse(check, key, format!("{key} has an invalid value: {reason}"), fix);
+    checker.refuse(check, key, format!("{key}{INVALID_VALUE}{reason}"), fix);
     checker.unusable_keys.insert(key.to_owned());
 }
 
@@ -68,9 +65,32 @@ fn lacks_class_name(checker: &Checker<'_>, key: &str, known: &ConfigKey) -> bool
 }
 
 // Kafka: ConfigTransformer replaces only ${PROVIDER:KEY} and ${PROVIDER:PATH:KEY}.
-fn has_unexpanded_variable(value: &str) -> bool {
-    let mut names = value.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
-    names.any(|name| !name.contains(':') && name != REDACTED)
+fn check_variables(checker: &mut Checker<'_>, key: &str, value: &str) {
+    let names = value.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+    for name in names.filter(|name| !name.contains(REDACTED)) {
+        let fix = match name.split_once(':') {
+            Some((provider, _)) if may_have_provider(checker, provider) => continue,
+            Some(_) => format!(
+                "list the provider that {key} uses in {PROVIDERS} and set {PROVIDERS}.NAME.class, \
+                 unless a script replaces the variable before startup"
+            ),
+            None => format!(
+                "replace the variable in {key} with its value, unless a script does so before \
+                 startup"
+            ),
+        };
+        let fault = format!("{key} has a variable that Kafka does not expand");
+        checker.report(Certainty::Doubtful, Check::Variable, key, fault, fix);
+        return;
+    }
+}
+
+// Kafka: AbstractConfig.instantiateConfigProviders skips a provider that has no class.
+fn may_have_provider(checker: &Checker<'_>, provider: &str) -> bool {
+    // An excerpt may leave the providers out, and a bundle may mask them.
+    let Some(listed) = checker.get(PROVIDERS) else { return !checker.is_unset(PROVIDERS) };
+    let has_class = !checker.is_unset(&format!("{PROVIDERS}.{provider}.class"));
+    has_class && listed.split(',').any(|name| name.trim() == provider)
 }
 
 // Java: Properties.load takes the mark as a part of the first key. Before a comment it does no
