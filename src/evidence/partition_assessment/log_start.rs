@@ -120,6 +120,10 @@ impl ReplicaCopy<'_> {
         if !is_open || self.summary.former_start.is_some() {
             return false;
         }
+        // Without retention, only the cleaner can have renamed them.
+        if !configs.contains("cleanup.policy", "delete") {
+            return false;
+        }
         if self.summary.deleted_from.is_some_and(|deleted| deleted <= start) {
             return true;
         }
