@@ -177,22 +177,27 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
             .extend(fork.reasons.iter().map(|reason| ("because".to_owned(), to_sentence(reason))));
 
         if fork.kind != ForkKind::UncommittedTail {
-            for (nodes, rest) in [(&winning, &other), (&other, &winning)] {
-                let objects = list_admin_changes(
-                    &cluster.nodes[nodes[0]],
-                    fork.offset,
-                    Some(cluster.nodes[rest[0]].state()),
-                );
-                if let Some(objects) = objects {
-                    let names = cluster.node_names(nodes);
-                    let text = format!("The log of {names} has changes to {objects}.");
-                    problem.labeled_facts.push((format!("changed on {names}"), text));
-                }
-            }
+            problem.labeled_facts.extend(describe_changes_of_side(cluster, fork, &winning, &other));
+            problem.labeled_facts.extend(describe_changes_of_side(cluster, fork, &other, &winning));
         }
         Some(quorum_cause(cluster, &other, problem))
     };
     cluster.forks.iter().filter_map(report).collect()
+}
+
+/// The objects that only one side of a fork has changed, as a labeled fact.
+fn describe_changes_of_side(
+    cluster: &Cluster,
+    fork: &Fork,
+    side: &[NodeIndex],
+    other_side: &[NodeIndex],
+) -> Option<(String, String)> {
+    let other_state = cluster.nodes[other_side[0]].state();
+    let objects = list_admin_changes(&cluster.nodes[side[0]], fork.offset, Some(other_state))?;
+
+    let names = cluster.node_names(side);
+    let text = format!("The log of {names} has changes to {objects}.");
+    Some((format!("changed on {names}"), text))
 }
 
 // Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its

@@ -139,11 +139,12 @@ impl ServerProperties {
             &["listeners"],
             &["log.dirs", "log.dir"],
         ];
+        const ALL_BUT_ONE: usize = NEEDED.len() - 1;
         let has_any = |keys: &[&str]| keys.iter().any(|key| self.get(key).is_some());
         let count = NEEDED.into_iter().filter(|keys| has_any(keys)).count();
 
         // An excerpt tends to identify the node and its quorum, and to leave out the listeners.
-        let min_count = if self.get("listeners").is_some() { 3 } else { NEEDED.len() - 1 };
+        let min_count = if self.get("listeners").is_some() { 3 } else { ALL_BUT_ONE };
         self.is_known_complete || count >= min_count
     }
 

@@ -57,7 +57,8 @@ fn check_id(checker: &mut Checker<'_>) {
             checker.refuse(Check::NodeId, NODE_ID, "node.id is negative", fix);
         }
         (None, broker) if checker.is_unset(NODE_ID) => {
-            if checker.is_unset(BROKER_ID) || broker.is_some_and(|id| id < 0) {
+            let lacks_broker_id = checker.is_unset(BROKER_ID) || broker.is_some_and(|id| id < 0);
+            if lacks_broker_id {
                 let fix = "set node.id, unless the start script passes it with --override";
                 checker.refuse(Check::NodeId, NODE_ID, "node.id is not set", fix);
             }
