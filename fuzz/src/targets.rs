@@ -382,7 +382,7 @@ pub fn report_export(data: &[u8]) {
     const TAGS: &str = "\
         !DOCTYPE html head meta title style body article header footer nav section a b p h1 h2 h3 \
         h4 div span strong code pre dl dt dd ul li table thead tbody tr th td figure figcaption \
-        svg g line rect text";
+        details summary time svg g line rect text";
     let Some((shape, rest)) = choice(data) else {
         return;
     };

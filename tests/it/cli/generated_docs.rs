@@ -105,11 +105,10 @@ fn field_reference_is_current() {
 fn table_schema_is_current() {
     let counts = json!({
         "description": "With --count-by: a value under the name of the field, \
-            and how many rows have \
-             it.",
+            and how many rows have it.",
         "type": "array",
         "items": {"type": "object", "properties": {"count": {"type": "integer"}},
-            "required": ["count"]},
+            "required": ["count"], "additionalProperties": true},
     });
     let mut page = format!(
         r#"{{

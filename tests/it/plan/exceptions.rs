@@ -25,7 +25,13 @@ fn histories_with_equal_states_are_no_split_brain() {
             let answer = assess_path(drill.root());
             let context = describe(&answer);
             assert_eq!(answer.diagnosis.has_code(Code::SplitBrain), is_split, "{context}");
-            assert_eq!(answer.diagnosis.has_code(Code::HarmlessFork), !is_split, "{context}");
+            if !is_split {
+                // Raft only replaces the end of a log, so logs that agree again were altered.
+                let has_code = |code| answer.diagnosis.has_code(code);
+                assert_eq!(has_code(Code::Contradiction), has_common_end, "{context}");
+            }
+            let is_harmless = !is_split && !has_common_end;
+            assert_eq!(answer.diagnosis.has_code(Code::HarmlessFork), is_harmless, "{context}");
             assert_eq!(answer.plan.safety == Safety::DoNotStart, is_split, "{context}");
         }
     }
