@@ -224,8 +224,8 @@ fn access_events_have_their_subject_as_fields() {
     let csv = kraftlens(["history", DEMO, "--from", "09:10", "-o", "csv"]).out;
     for fields in [
         "User:billing,ALLOW,WRITE,TOPIC,invoices.v2,LITERAL,*,",
-        "User:returns,,,,returns,,,,SCRAM-SHA-512",
-        "User:analytics,,,,user=analytics,,,,consumer_byte_rate",
+        "User:returns,,,,,,,,returns,SCRAM-SHA-512",
+        "User:analytics,,,,,,,,user=analytics,consumer_byte_rate",
     ] {
         assert!(csv.contains(fields), "{fields}: {csv}");
     }
