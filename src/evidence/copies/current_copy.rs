@@ -106,6 +106,12 @@ impl Cluster {
     /// A node that was restored from a backup is bundled after its last registration.
     fn has_registered_since_bundled(&self, node: &Node) -> bool {
         let (Some(bundled_at), Some(id)) = (node.bundled_at, node.id()) else { return false };
+
+        // What an earlier bundle or the same one has is not newer, whatever the clocks say.
+        if self.best_node().bundled_at.is_some_and(|best| best <= bundled_at) {
+            return false;
+        }
+
         let image = self.best_node().state().image();
         let log = image.log();
         let (_, end) = node.log_end();
