@@ -107,7 +107,8 @@ impl<'a> PageBuilder<'_, 'a> {
             let health = self.health(topic, partition);
             let state = capitalize(&health.describe(&self.lagging_brokers(partition)));
             page.line(format!("{} {state}.", health.symbol()), health.tone());
-            page.line(format!("Broker {} is the leader{since}.", partition.leader()), None);
+            let is = if since.is_empty() { "is" } else { "has been" };
+            page.line(format!("Broker {} {is} the leader{since}.", partition.leader()), None);
         }
         if partition.is_recovering() {
             page.line("! It is recovering from an unclean leader election.", Tone::Warning);
