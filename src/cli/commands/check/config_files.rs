@@ -40,6 +40,10 @@ fn read(path: &Path) -> Result<Option<ServerProperties>> {
         return Ok(None);
     }
     let is_named = path.extension().is_some_and(|extension| extension == "properties");
+    if !is_named && !is_text(path) {
+        return Ok(None);
+    }
+
     let file = match ServerProperties::read_from_disk(path) {
         Ok(file) => file,
         Err(error) if is_named => return Err(error),
@@ -54,6 +58,11 @@ fn read(path: &Path) -> Result<Option<ServerProperties>> {
     }
     let is_config = known_count * 2 > file.entries().count() || (is_named && known_count > 0);
     Ok(is_config.then(|| file.into_complete()))
+}
+
+/// Segments, snapshots and archives have zero bytes. Parsing one as text would only waste time.
+fn is_text(path: &Path) -> bool {
+    ServerProperties::read_bytes(&Storage::Disk, path).is_ok_and(|bytes| !bytes.contains(&0))
 }
 
 pub(super) fn add_to_page(audit: &ConfigFilesAudit, page: &mut Page) {
