@@ -299,13 +299,15 @@ fn check_names_lost_messages(disaster: &Disaster, answer: &Answer) -> Verdict {
     if total == 0 {
         return Ok(());
     }
+    // Without any .log file the copy is probably incomplete, so a count would claim too much.
+    if headline.contains("no .log files") && headline.contains("any topic") {
+        return Ok(());
+    }
     require!(message_count(headline) >= total, "{total} messages are lost: {headline}");
 
     // Where the metadata is damaged too, entire topics may be the larger loss.
     let mut strayed = answer.list("/start/loss/replicas");
-    if headline.contains("any topic")
-        || strayed.any(|replica| headline.contains(text(&replica["topic"])))
-    {
+    if strayed.any(|replica| headline.contains(text(&replica["topic"]))) {
         return Ok(());
     }
     let named = disaster.partitions().filter(|partition| headline.contains(partition));
