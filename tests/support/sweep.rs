@@ -32,14 +32,15 @@ pub(crate) fn quick_or_full<T>(quick: T, full: T) -> T {
 
 /// One of every `n` consecutive cases, or all of them in a full run.
 pub(crate) fn one_in<T>(n: usize, cases: impl IntoIterator<Item = T>) -> Vec<T> {
+    if is_full() { cases.into_iter().collect() } else { sample(n, cases) }
+}
+
+/// One of every `n` consecutive cases, always the same ones.
+pub(crate) fn sample<T>(n: usize, cases: impl IntoIterator<Item = T>) -> Vec<T> {
     /// 2^32 divided by the golden ratio. Its multiples are evenly spread and have no short period.
     const GOLDEN_RATIO: u32 = 0x9e37_79b9;
 
     let mut cases = cases.into_iter();
-    if is_full() {
-        return cases.collect();
-    }
-
     let mut sample = Vec::new();
     let mut fraction = 0_u32;
     loop {
