@@ -92,10 +92,7 @@ fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) ->
         let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote(&name) };
         return format!("pipe it through a decompressor: {tool} -dc {file} | kraftlens info -");
     }
-    if storage
-        .archive()
-        .is_some_and(|archive| archive.member_paths().nth(MAX_SEARCHED_FILES).is_some())
-    {
+    if storage.archive().is_some_and(|archive| archive.member_count() > MAX_SEARCHED_FILES) {
         return format!(
             "name a metadata directory ({METADATA_DIR}) in the archive, a segment (.log) or a \
              snapshot"

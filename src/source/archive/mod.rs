@@ -335,6 +335,10 @@ impl Archive {
         self.members.keys().map(|name| self.path.join(name))
     }
 
+    pub(crate) fn member_count(&self) -> usize {
+        self.members.len()
+    }
+
     fn report_damage(&mut self, damage: ArchiveDamage) {
         let location =
             Location::file(Arc::clone(&self.path)).with_position(Position(damage.position));

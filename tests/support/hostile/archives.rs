@@ -136,7 +136,8 @@ pub(super) fn all() -> Vec<HostileFile> {
             gzip.finish().unwrap()
         }),
         HostileFile::new("zip-of-one-content", "backup.zip", || {
-            zip_with_shared_content(&batch().repeat(200_000))
+            // Beside so many members, a larger content would be refused without being unpacked.
+            zip_with_shared_content(&batch().repeat(150_000))
         }),
         HostileFile::new("zip-of-one-small-content", "backup.zip", || {
             zip_with_shared_content(&batch())
