@@ -16,17 +16,37 @@ jobs:
   checks:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [lint, test, builds, sweeps, exhaustive, kafka, counts]
     steps:
       - uses: actions/checkout@v4
       # The instruction counts and clippy's lints hold for this compiler.
       - run: rustup default "$(cat .ci/toolchain)"
-      # The runner has Java, Maven and a C++ compiler, so with valgrind no check is left out.
-      - run: sudo apt-get update && sudo apt-get install --yes valgrind
-      - uses: taiki-e/install-action@v2
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.stage }}
+      - if: matrix.stage == 'counts'
+        run: sudo apt-get update && sudo apt-get install --yes valgrind
+      - if: matrix.stage == 'lint'
+        uses: taiki-e/install-action@v2
         with:
           tool: cargo-deny@0.19.0
-      - run: .ci/run
+      - run: .ci/run "${{ matrix.stage }}"
+
+  macos:
+    if: github.event_name != 'schedule'
+    runs-on: macos-15
+    timeout-minutes: 60
+    # A failure here does not hold back the release for Linux.
+    continue-on-error: true
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup default "$(cat .ci/toolchain)"
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo test
 
   advisories:
     runs-on: ubuntu-24.04

@@ -29,7 +29,10 @@ jobs:
 
   build:
     needs: version
+    # A failure on macOS does not hold back the release for Linux.
+    continue-on-error: ${{ endsWith(matrix.target, 'darwin') }}
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { target: x86_64-unknown-linux-musl, machine: ubuntu-24.04 }
