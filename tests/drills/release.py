@@ -1,21 +1,31 @@
 #!/usr/bin/env -S python3 -B
 """A recovery drill on the software of any Kafka release. See README.md beside this file.
 
-release.py KRAFTLENS RELEASE DISASTER DIR
+release.py KRAFTLENS RELEASE DISASTER DIR [--secured]
 
 Three real processes run in DIR, which must not exist, and librdkafka is their client. Prints one
 JSON line, and exits with 0 if every acknowledged message is back and new writes succeed.
+With --secured the cluster has TLS, SCRAM and ACLs.
 """
 
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import time
 from pathlib import Path
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, TopicPartition
+import security
+from confluent_kafka import (
+    OFFSET_BEGINNING,
+    Consumer,
+    KafkaError,
+    KafkaException,
+    Producer,
+    TopicPartition,
+)
 from confluent_kafka.admin import AdminClient, NewTopic
 
 PROJECT = Path(__file__).resolve().parents[2]
@@ -31,6 +41,7 @@ UNCOMMITTED = b"never committed"
 # Seconds. Only a cluster that fails uses them up.
 PATIENCE = 400
 DISASTERS = {
+    "none": "the nodes were killed, and are started again without a repair",
     "majority-lost": "two of three nodes lost __cluster_metadata-0",
     "metadata-lost": "all nodes lost it",
     "topic-deleted": "orders was deleted, and the nodes were killed within the minute",
@@ -38,6 +49,7 @@ DISASTERS = {
 SETTINGS = """\
 process.roles=broker,controller
 controller.listener.names=CONTROLLER
+inter.broker.listener.name=BROKER
 controller.quorum.voters=1@localhost:9301,2@localhost:9302,3@localhost:9303
 controller.quorum.fetch.timeout.ms=8000
 broker.session.timeout.ms=18000
@@ -53,43 +65,82 @@ log.cleaner.dedupe.buffer.size=2097152
 num.io.threads=2
 num.network.threads=1
 """
+PLAINTEXT_SETTINGS = "listener.security.protocol.map=BROKER:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
 
 
 class Cluster:
     """Three nodes in the current directory."""
 
-    def __init__(self, jars, log):
+    def __init__(self, jars, log, is_secured):
         self.jars = jars
         self.log = log
-        self.processes = []
+        self.is_secured = is_secured
+        self.processes = {}
+
+    def client(self, user):
+        """The settings of a client. The user matters only if the cluster is secured."""
+        if self.is_secured:
+            return CLIENT | security.client_settings(user)
+        return CLIENT
 
     def java(self, *args):
         options = ["-Xmx400m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
         command = ["java", *options, "-cp", f"{self.jars}/*", *args]
         return subprocess.Popen(command, stdout=self.log, stderr=self.log)
 
+    def run_tool(self, tool, *args):
+        status = self.java(tool, *args).wait()
+        assert status == 0, f"{tool} failed; see drill.log"
+
     def format(self):
+        settings = SETTINGS + PLAINTEXT_SETTINGS
+        options = []
+        if self.is_secured:
+            security.create_certificate()
+            settings = SETTINGS + security.server_settings()
+            options = security.format_options()
+
         for node in NODES:
-            config = Path(f"node-{node}/server.properties")
+            config = config_path(node)
             config.parent.mkdir()
             config.write_text(
                 f"node.id={node}\nlog.dirs={config.parent.absolute()}/data\n"
-                f"listeners=PLAINTEXT://localhost:{9100 + node},"
-                f"CONTROLLER://localhost:{9300 + node}\n{SETTINGS}"
+                f"listeners=BROKER://localhost:{9100 + node},"
+                f"CONTROLLER://localhost:{9300 + node}\n{settings}"
             )
-            args = ["format", "-t", "cmVsZWFzZS1kcmlsbC0wMQ", "-c", config]
-            assert self.java("kafka.tools.StorageTool", *args).wait() == 0, "formatting failed"
+            args = ["format", "-t", "cmVsZWFzZS1kcmlsbC0wMQ", "-c", config, *options]
+            self.run_tool("kafka.tools.StorageTool", *args)
+
+    def launch(self, nodes):
+        for node in nodes:
+            self.processes[node] = self.java("kafka.Kafka", config_path(node))
 
     def start(self):
-        for node in NODES:
-            self.processes.append(self.java("kafka.Kafka", f"node-{node}/server.properties"))
-        return wait_until(is_in_sync)
+        self.launch(NODES)
+        return wait_until(self.is_in_sync)
+
+    def restart(self, node):
+        self.processes[node].terminate()
+        self.processes[node].wait(PATIENCE)
+        self.launch([node])
+        return wait_until(self.is_in_sync)
 
     def kill(self):
-        while self.processes:
-            process = self.processes.pop()
+        for process in self.processes.values():
             process.kill()
             process.wait()
+
+    def is_in_sync(self):
+        metadata = AdminClient(self.client("admin")).list_topics(timeout=10)
+        for topic in metadata.topics.values():
+            for partition in topic.partitions.values():
+                if partition.leader < 0 or len(partition.isrs) < len(partition.replicas):
+                    return False
+        return len(metadata.brokers) == len(NODES)
+
+
+def config_path(node):
+    return Path(f"node-{node}/server.properties")
 
 
 def wait_until(is_ready):
@@ -104,20 +155,11 @@ def wait_until(is_ready):
     return False
 
 
-def is_in_sync():
-    cluster = AdminClient(CLIENT).list_topics(timeout=10)
-    for topic in cluster.topics.values():
-        for partition in topic.partitions.values():
-            if partition.leader < 0 or len(partition.isrs) < len(partition.replicas):
-                return False
-    return len(cluster.brokers) == len(NODES)
-
-
 def identify(message):
     return message.topic(), message.partition(), message.offset(), message.value()
 
 
-def produce(label):
+def produce(client, label):
     """Writes five messages to every partition, and returns the acknowledged ones."""
     acknowledged = set()
 
@@ -125,7 +167,7 @@ def produce(label):
         if not error:
             acknowledged.add(identify(message))
 
-    producer = Producer(CLIENT | {"enable.idempotence": True})
+    producer = Producer(client | {"enable.idempotence": True})
     for topic, number in PARTITIONS:
         for index in range(5):
             producer.produce(topic, f"{label}{index}", partition=number, on_delivery=on_delivery)
@@ -133,9 +175,9 @@ def produce(label):
     return acknowledged
 
 
-def consume(wanted):
+def consume(client, wanted):
     options = {"isolation.level": "read_committed", "enable.auto.commit": False}
-    consumer = Consumer(CLIENT | options | {"group.id": "reader"})
+    consumer = Consumer(client | options | {"group.id": "reader"})
     consumer.assign([TopicPartition(*partition, OFFSET_BEGINNING) for partition in PARTITIONS])
 
     found = set()
@@ -146,13 +188,13 @@ def consume(wanted):
     return found
 
 
-def fill(admin, group, ledger):
+def fill(cluster, admin, group, ledger):
     """Returns the acknowledged messages, and leaves a transaction open."""
     topics = [NewTopic(name, count, len(NODES)) for name, count in TOPICS.items()]
     for created in admin.create_topics(topics, request_timeout=PATIENCE).values():
         created.result()
-    wait_until(is_in_sync)
-    acknowledged = produce("old")
+    wait_until(cluster.is_in_sync)
+    acknowledged = produce(cluster.client("shop"), "old")
 
     offsets = [TopicPartition("payments", 0, GROUP_OFFSET)]
     wait_until(lambda: group.commit(offsets=offsets, asynchronous=False))
@@ -175,6 +217,8 @@ def strike(cluster, admin, release, disaster):
         return ["--undelete", "orders"]
 
     cluster.kill()
+    if disaster == "none":
+        return []
     for node in NODES[1:]:
         shutil.rmtree(f"node-{node}/data/__cluster_metadata-0")
     if disaster == "majority-lost":
@@ -184,21 +228,57 @@ def strike(cluster, admin, release, disaster):
 
 
 def repair(binary, options, log):
-    def run(*args):
-        return subprocess.run([binary, *args], stdout=log, stderr=log).returncode
+    """Returns what `recover` printed, or None if it or `apply` refused."""
+    command = [binary, "recover", ".", "--out", "repair.plan", *options]
+    recover = subprocess.run(command, stdout=subprocess.PIPE, stderr=log, text=True)
+    print(recover.stdout, file=log, flush=True)
+    if recover.returncode not in (0, 1):
+        return None
 
-    if run("recover", ".", "--out", "repair.plan", *options) > 1:
-        return False
     for node in NODES:
-        if run("apply", "repair.plan", "--yes", "--node", str(node), f"node-{node}/data") != 0:
-            return False
-    return True
+        command = [binary, "apply", "repair.plan", "--yes", "--node", str(node)]
+        applied = subprocess.run([*command, f"node-{node}/data"], stdout=log, stderr=log)
+        if applied.returncode != 0:
+            return None
+    return recover.stdout
 
 
-def judge(old):
-    new = produce("new")
-    found = consume(old | new)
-    group = Consumer(CLIENT | {"group.id": "billing"})
+def is_listening(address):
+    host, port = address.split(":")
+    with socket.socket() as connection:
+        return connection.connect_ex((host, int(port))) == 0
+
+
+def start_without_users(cluster, advice):
+    """Starts a secured cluster in which nobody can log in, not even the brokers."""
+    config = config_path(1)
+    settings = config.read_text()
+    config.write_text(security.with_temporary_listener(settings))
+    cluster.launch(NODES)
+    if not wait_until(lambda: is_listening(security.TEMPORARY_ADDRESS)):
+        return False
+
+    security.restore_access(cluster, advice)
+    if not wait_until(cluster.is_in_sync):
+        return False
+    admin = AdminClient(cluster.client("admin"))
+    security.allow_shop(admin)
+
+    config.write_text(settings)
+    return cluster.restart(1)
+
+
+def is_guest_denied(cluster):
+    metadata = AdminClient(cluster.client("guest")).list_topics("orders", timeout=PATIENCE)
+    error = metadata.topics["orders"].error
+    return error is not None and error.code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
+
+
+def judge(cluster, old):
+    client = cluster.client("shop")
+    new = produce(client, "new")
+    found = consume(client, old | new)
+    group = Consumer(client | {"group.id": "billing"})
     [committed] = group.committed([TopicPartition("payments", 0)], PATIENCE)
 
     shows_uncommitted = any(value == UNCOMMITTED for *_, value in found)
@@ -218,17 +298,37 @@ def judge(old):
 def drill(cluster, binary, release, disaster):
     cluster.format()
     assert cluster.start(), "the new cluster did not start"
-    admin = AdminClient(CLIENT)
-    group = Consumer(CLIENT | {"group.id": "billing"})
-    ledger = Producer(CLIENT | {"transactional.id": "ledger", "transaction.timeout.ms": 40000})
-    old = fill(admin, group, ledger)
+    admin = AdminClient(cluster.client("admin"))
+    if cluster.is_secured:
+        security.allow_brokers(admin)
+        security.allow_shop(admin)
+
+    client = cluster.client("shop")
+    group = Consumer(client | {"group.id": "billing"})
+    ledger = Producer(client | {"transactional.id": "ledger", "transaction.timeout.ms": 40000})
+    old = fill(cluster, admin, group, ledger)
 
     options = strike(cluster, admin, release, disaster)
-    if not repair(binary, options, cluster.log):
-        return {"verdict": "refused"}
-    if not cluster.start():
+    if disaster != "none":
+        advice = repair(binary, options, cluster.log)
+        if advice is None:
+            return {"verdict": "refused"}
+
+    if cluster.is_secured and disaster == "metadata-lost":
+        if omitted := [term for term in security.EXPECTED_ADVICE if term not in advice]:
+            return {"verdict": "advice missing", "omitted": omitted}
+        is_up = start_without_users(cluster, advice)
+    else:
+        is_up = cluster.start()
+    if not is_up:
         return {"verdict": "down"}
-    return judge(old)
+
+    report = judge(cluster, old)
+    if cluster.is_secured:
+        report["guestDenied"] = is_guest_denied(cluster)
+        if not report["guestDenied"]:
+            report["verdict"] = "not secured"
+    return report
 
 
 def fetch_jars(release):
@@ -242,7 +342,7 @@ def fetch_jars(release):
     return jars
 
 
-def main(binary, release, disaster, directory):
+def main(binary, release, disaster, directory, is_secured):
     # It starts again in a network of its own, so that its fixed ports are free.
     if "DRILL_JARS" not in os.environ:
         os.environ["DRILL_JARS"] = str(fetch_jars(release))
@@ -254,18 +354,19 @@ def main(binary, release, disaster, directory):
     os.makedirs(directory)
     os.chdir(directory)
     with open("drill.log", "w") as log:
-        cluster = Cluster(os.environ["DRILL_JARS"], log)
+        cluster = Cluster(os.environ["DRILL_JARS"], log, is_secured)
         try:
             report = drill(cluster, binary, release, disaster)
         finally:
             cluster.kill()
 
-    print(json.dumps({"release": release, "disaster": disaster} | report), flush=True)
+    title = {"release": release, "disaster": disaster, "secured": is_secured}
+    print(json.dumps(title | report), flush=True)
     # librdkafka would wait for the killed brokers.
     os._exit(report["verdict"] != "whole")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 5 or sys.argv[3] not in DISASTERS:
+    if len(sys.argv) < 5 or sys.argv[3] not in DISASTERS or sys.argv[5:] not in ([], ["--secured"]):
         sys.exit(__doc__ + "".join(f"\n  {name:16}{text}" for name, text in DISASTERS.items()))
-    main(*sys.argv[1:])
+    main(*sys.argv[1:5], is_secured="--secured" in sys.argv)
