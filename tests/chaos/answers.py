@@ -6,7 +6,7 @@ import shlex
 import subprocess
 from pathlib import Path
 
-from clusters import acknowledged, copy, count_gone, disks, nodes, remove, saved, setting
+from clusters import acknowledged, copy, count_gone, disks, healthy, nodes, remove, setting
 
 # More messages than any partition has.
 ALL = 10**6
@@ -105,11 +105,13 @@ class Kraftlens:
 
         lost = [note for note in plan["notes"] if note["section"] == "lost"]
         counts = announced_counts(lost)
+        # A note about a deleted topic says nothing about a new topic with the same name.
+        names = mentioned(cluster, [note for note in lost if note["code"] != "deleted-topic"])
         return {
             "alternative": plan["alternative"],
             "movedAway": self.moved_away,
             "lost": [note["code"] for note in lost],
-            "names": {name: counts.get(name, ALL) for name in mentioned(cluster, lost)},
+            "names": {name: counts.get(name, ALL) for name in names},
             "gone": count_gone(cluster, suffix=""),
         }
 
@@ -173,7 +175,7 @@ def has_step(audit, prefix):
 def ask(row, binary, cluster, repaired):
     """Adds the answers and the doubts to a row, and repairs a copy of the cluster."""
     kraftlens = Kraftlens(binary, row)
-    usual = kraftlens.check(saved(row["kind"]) / row["state"], "audit")
+    usual = kraftlens.check(healthy(row), "audit")
     row["audit"] = kraftlens.check(cluster, "audit", usual)
     others = [kraftlens.check(cluster, command, usual) for command in ("info", "verify")]
 

@@ -5,11 +5,14 @@ chaos.py break SEED OUT            writes the damaged cluster to OUT, and prints
 chaos.py look KRAFTLENS SEED...    runs the checks and the repair, and lists doubts
 chaos.py judge KRAFTLENS SEED...   the same, and starts Kafka before and after the repair
 chaos.py replay KRAFTLENS          compares `audit` with the starts in verdicts.jsonl
+chaos.py live busy|five|full OUT   runs the life of a cluster again, and writes its moments to OUT
 
-A SEED may be a range, such as 0-99.
+A SEED is a number, an incident such as i20, or an undamaged moment such as busy/lagging.
+`look` and `judge` also take ranges, such as 0-99 and i20-69.
 """
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -17,30 +20,65 @@ import tempfile
 import time
 from pathlib import Path
 
+import faults
+import incidents
+import lives
 from answers import ALL, Kraftlens, ask, has_step
-from clusters import HERE, copy, saved
-from faults import damage
+from clusters import DRILL, HERE, MOMENTS, copy, healthy
 
 
-def start(cluster, steps=()):
+def damage(seed, cluster):
+    """Writes the cluster of a seed, and returns the beginning of its row."""
+    if isinstance(seed, int):
+        return faults.damage(seed, cluster)
+    if re.fullmatch(r"i\d+", seed):
+        return incidents.damage(seed, cluster)
+
+    kind, _, state = seed.partition("/")
+    if state not in MOMENTS.get(kind, ()):
+        sys.exit(f"{seed} is neither a seed nor a moment")
+    return incidents.copy_moment(seed, kind, state, cluster)
+
+
+def drop(findings, key, is_harmless):
+    """Removes the harmless items from a list in a report, and the list if none is left."""
+    items = [item for item in findings.pop(key, []) if not is_harmless(item)]
+    if items:
+        findings[key] = items
+
+
+def drop_harmless_findings(report, kind):
+    missing = report["missing"]
+    problems = report["problems"]
+
+    # Each replica applies compaction, retention and DeleteRecords at a time of its own.
+    cleaned = ("__", "customers")
+    if kind in MOMENTS:
+        cleaned += ("metrics", "orders-0", "events-0")
+    drop(problems, "replicasDiffer", lambda name: name.startswith(cleaned))
+
+    # A plan says that it turns this off.
+    drop(missing, "objects", lambda text: text.endswith("leader.election.enable is now false"))
+
+    # At some moments, these clusters have controllers that are only observers.
+    if kind in ("five", "full"):
+        problems.pop("notVoting", None)
+
+    if report["verdict"] in ("objects missing", "degraded") and not missing:
+        report["verdict"] = "degraded" if problems else "whole"
+
+
+def start(row, cluster, steps=()):
     """Takes the steps on a copy of the cluster, starts all nodes, and returns what Kafka has."""
     steps = [step for step in steps if not step.startswith("#")]
     with tempfile.TemporaryDirectory() as scratch:
         copy(cluster, Path(scratch))
-        command = [HERE.parent / "oracle/run", "drill", *steps, "start", "judge"]
+        command = [*DRILL, *steps, "start", "judge"]
         output = subprocess.run(command, cwd=scratch, stdout=subprocess.PIPE, text=True).stdout
     if not output:
         raise RuntimeError(f"Kafka gave no report after the steps {steps}")
     report = json.loads(output.splitlines()[-1])
-
-    # Each replica compacts at a time of its own.
-    problems = report["problems"]
-    differing = problems.pop("replicasDiffer", [])
-    differing = [name for name in differing if not name.startswith(("__", "customers"))]
-    if differing:
-        problems["replicasDiffer"] = differing
-    if report["verdict"] == "degraded" and not problems:
-        report["verdict"] = "whole"
+    drop_harmless_findings(report, row["kind"])
 
     result = {key: report[key] for key in ("verdict", "missing", "problems", "seconds")}
     result["faults"] = {
@@ -71,9 +109,20 @@ def needs_repair(row):
     return row["audit"]["safety"] != "safe" or row["plain"]["verdict"] != "whole"
 
 
+def has_avoidable_loss(row):
+    """Whether a plain start loses something, although the files had everything."""
+    missing = row["plain"]["missing"]
+    if not missing or row["gone"]:
+        return False
+    # `gone` does not count group offsets and objects. If they are gone, a repair lacks them too.
+    return "repaired" not in row or row["repaired"]["missing"] != missing
+
+
 def is_false_reassurance(row):
     audit = row["audit"]
     if not audit["severity"] and row["plain"]["verdict"] != "whole":
+        return True
+    if audit["severity"] != "error" and has_avoidable_loss(row):
         return True
     if audit["safety"] != "safe":
         return False
@@ -82,7 +131,7 @@ def is_false_reassurance(row):
     if audit["severity"] == "warning" and exceeds(row["plain"], already_gone):
         return True
 
-    # A replay has only the plain start.
+    # A replay does not follow the steps.
     if has_plan(audit) and "followed" not in row:
         return False
 
@@ -97,9 +146,21 @@ def is_false_reassurance(row):
     )
 
 
+def stays_down(row):
+    """Whether Kafka does not start, although a safe plan says to start it."""
+    audit = row["audit"]
+    if audit["safety"] != "safe" or not has_step(audit, "start"):
+        return False
+    if has_plan(audit):
+        return "followed" in row and row["followed"]["verdict"] == "down"
+    return row["plain"]["verdict"] == "down"
+
+
 def classify_audit(row):
     audit = row["audit"]
-    if not row["traceless"] and is_false_reassurance(row):
+    # Without a trace of a loss, `audit` can only be expected to know whether the nodes start.
+    is_too_hopeful = stays_down(row) if row["traceless"] else is_false_reassurance(row)
+    if is_too_hopeful:
         yield "false reassurance"
     is_alarm = audit["safety"] != "safe" or audit["severity"] == "error"
     if is_alarm and row["plain"]["verdict"] == "whole":
@@ -119,15 +180,18 @@ def classify(row):
             yield "unannounced loss"
         if after["verdict"] == "down" or after["problems"]:
             yield "failed repair"
+        gives_up_messages = "diverged-messages" in recover["lost"]
+        if after["verdict"] == "whole" and gives_up_messages and row["state"] != "unclean":
+            yield "invented loss"
 
 
 def judge(row, cluster, repaired):
     audit = row["audit"]
-    row["plain"] = start(cluster)
+    row["plain"] = start(row, cluster)
     if audit["safety"] == "safe" and has_plan(audit):
-        row["followed"] = start(cluster, audit["steps"])
+        row["followed"] = start(row, cluster, audit["steps"])
     if needs_repair(row) and "refused" not in row["recover"]:
-        row["repaired"] = start(repaired)
+        row["repaired"] = start(row, repaired)
     row["classes"] = list(classify(row)) or ["fine"]
 
 
@@ -155,26 +219,38 @@ def replay(binary, recorded):
         if row["faults"] != recorded["faults"]:
             raise RuntimeError(f"seed {row['seed']} has other faults than when it was recorded")
         kraftlens = Kraftlens(binary, row)
-        usual = kraftlens.check(saved(row["kind"]) / row["state"], "audit")
+        usual = kraftlens.check(healthy(row), "audit")
         row["audit"] = kraftlens.check(cluster, "audit", usual)
 
-    row["plain"] = recorded["plain"]
+    row |= {key: recorded[key] for key in ("plain", "repaired") if key in recorded}
     new_classes = [name for name in classify_audit(row) if name not in recorded["classes"]]
     for name in new_classes:
         print(f"seed {row['seed']}: {name}: {row['audit']['headline']}")
     return not new_classes
 
 
+def parse_seed(text):
+    return int(text) if text.isdigit() else text
+
+
 def parse_seeds(ranges):
     for text in ranges:
-        bounds = text.split("-")
-        yield from range(int(bounds[0]), int(bounds[-1]) + 1)
+        bounds = re.fullmatch(r"(i?)(\d+)-(\d+)", text)
+        if not bounds:
+            yield parse_seed(text)
+            continue
+        prefix, first, last = bounds.groups()
+        for number in range(int(first), int(last) + 1):
+            yield parse_seed(f"{prefix}{number}")
 
 
 def main(args):
     match args:
         case ["break", seed, out] if not Path(out).exists():
-            print(json.dumps(damage(int(seed), Path(out).absolute())))
+            print(json.dumps(damage(parse_seed(seed), Path(out).absolute())))
+            return 0
+        case ["live", kind, out] if kind in lives.LIVES and not Path(out).exists():
+            lives.live(kind, Path(out).absolute())
             return 0
         case ["look" | "judge" as mode, binary, *ranges] if ranges and shutil.which(binary):
             binary = Path(shutil.which(binary)).absolute()

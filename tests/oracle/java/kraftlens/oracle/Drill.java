@@ -30,7 +30,8 @@ import org.slf4j.impl.StaticLoggerBinder;
 /**
  * Runs the cluster in the current directory, in place. Each argument is a step: `start [NODE...]`,
  * `stop [NODE...]`, `wait` for a healthy cluster, `produce [TOPIC...]`, `sh COMMAND`, `try STEP`,
- * or `judge`, which prints a JSON report. Only the cluster's `hosts` resolve.
+ * or `judge`, which prints a JSON report. {@link Life} has more steps. Only the cluster's `hosts`
+ * resolve.
  */
 public final class Drill {
   private Drill() {}
@@ -223,7 +224,7 @@ public final class Drill {
         STDOUT.flush();
         Runtime.getRuntime().halt(report.get("verdict").asText().equals("whole") ? 0 : 1);
       }
-      default -> throw new IllegalArgumentException("no such step");
+      default -> Life.step(words[0], args);
     }
   }
 
