@@ -1,14 +1,13 @@
 //! Faults that show in the same way all over the disks, and so have one explanation.
 
 use super::{Cause, Scope};
-use crate::base::ids::{NodeId, Timestamp};
+use crate::base::ids::{Timestamp, Uuid};
 use crate::base::problem::{Code, Fix, Problem, Severity};
-use crate::base::text::{HumanTime, Thousands, counted};
-use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics, registered_dirs};
+use crate::base::text::{HumanTime, Thousands, counted, join_all_with_noun};
+use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
 use crate::evidence::{Cluster, NodeIndex};
-use crate::history::shutdown::has_broker_files;
-use crate::predict::Outcome;
-use std::collections::BTreeSet;
+use crate::predict::{NoSegments, Outcome};
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn check_disks(cluster: &Cluster, outcome: &Outcome) -> Vec<Cause> {
     let causes = [check_no_segments(cluster, outcome), check_strayed_topics(cluster)];
@@ -20,22 +19,10 @@ fn cause_on(problem: Problem, nodes: impl IntoIterator<Item = NodeIndex>) -> Cau
 }
 
 fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
-    let mut dirs = cluster.log_dirs().flat_map(|disk| &disk.partitions);
-    let has_segment = cluster.nodes.iter().any(|node| !node.log.segments().is_empty())
-        || dirs.any(|dir| {
-            dir.loaded_summary().is_none_or(|log| log.newest_segment_base_and_size.is_some())
-        });
-    let gone =
-        outcome.loss.messages.iter().map(|loss| loss.gone.count()).fold(0, u64::saturating_add);
-    // A repair leaves the metadata without segments.
-    let was_repaired = cluster.log_dirs().any(|disk| !disk.recovery_backup_dirs.is_empty());
-    if has_segment || was_repaired || (gone == 0 && !has_only_metadata_indexes(cluster)) {
-        return None;
-    }
-
+    let no_segments = outcome.no_segments?;
     let summary = "there are no .log files here, either for the metadata or for any topic";
     let mut problem = Problem::without_location(Code::NoSegments, summary.to_owned());
-    if let Some(id) = only_node_of_cluster(cluster) {
+    if let NoSegments::OnOnlyNode(id) = no_segments {
         let mut start = format!("no messages are left to recover. Start node {id}");
         if !cluster.best_node().has_records() {
             start += ", which creates an empty cluster";
@@ -47,6 +34,8 @@ fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
             .fix(Fix::new("copy the log directory again, including its .log files"))
             .fix(Fix::new(start).when("if the originals are gone too").with_nodes_to_start([id]));
     } else {
+        let counts = outcome.loss.messages.iter().map(|loss| loss.gone.count());
+        let gone = counts.fold(0, u64::saturating_add);
         let mut lost = "the newest metadata is".to_owned();
         if gone > 0 {
             let messages = counted(Thousands(gone), "message", "messages");
@@ -56,27 +45,6 @@ fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
             problem.kafka_behavior(format!("Unless they were left out of this copy, {lost} lost."));
     }
     Some(cause_on(problem, cluster.node_indexes()))
-}
-
-/// Whether every node is an entire log directory whose metadata log has left its indexes behind.
-fn has_only_metadata_indexes(cluster: &Cluster) -> bool {
-    cluster.nodes.iter().all(|node| {
-        let Some(dir) = node.log.dir() else { return false };
-        let files = node.log.storage().list(dir).unwrap_or_default();
-        has_broker_files(&node.log)
-            && files.iter().any(|file| file.extension().is_some_and(|end| end == "index"))
-    })
-}
-
-/// The id of the node, if it is the only voter and no other node or disk can have messages.
-fn only_node_of_cluster(cluster: &Cluster) -> Option<NodeId> {
-    let [node] = cluster.nodes.as_slice() else { return None };
-    let id = node.id()?;
-    let image = node.state().image();
-    let is_only_broker = image.cluster().brokers().keys().all(|broker| *broker == id.0);
-    let has_all_disks = registered_dirs(image, id.0).into_iter().all(|dir| node.has_directory(dir))
-        && (node.config.is_none() || node.has_all_configured_disks());
-    (cluster.voters().ids == [id] && is_only_broker && has_all_disks).then_some(id)
 }
 
 /// Reports the `-stray` directories of partitions that the metadata has neither kept nor deleted.
@@ -125,9 +93,10 @@ fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
         nodes.extend(cluster.one_copy_per_node());
         problem.summary =
             format!("the cluster lost its metadata and began a new log at {}", HumanTime(begin));
+        let messages = count_messages(strays.iter().map(|(_, dir)| *dir));
         let evidence = format!(
-            "The brokers renamed {replicas} of {topics} to *-stray. The messages in them are \
-             older than the new log."
+            "The brokers renamed {replicas} of {topics} to *-stray. They hold {messages} from \
+             before the new log."
         );
         problem.labeled_facts.push(("set aside".to_owned(), evidence));
         let mut keep = "do not remove the *-stray directories".to_owned();
@@ -136,9 +105,86 @@ fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
         }
         problem.fixes = vec![Fix::new(keep), Fix::new(advise_against_next_loss(cluster))];
     }
-    let restore = Fix::new("to restore them, stop all nodes and run `kraftlens recover`");
+    let restore = Fix::new(advise_restoring(cluster, &strays));
     problem.fixes.push(restore.needing_outage().running_recover());
     Some(cause_on(problem, nodes))
+}
+
+/// `recover` has to be told which topic to keep if clients have created one of the same name since.
+fn advise_restoring(cluster: &Cluster, strays: &[(NodeIndex, &PartitionDir)]) -> String {
+    let topics = cluster.best_node().state().image().topics();
+    let mut earlier_ids = BTreeMap::new();
+    let mut current_ids = BTreeSet::new();
+    for (_, dir) in strays.iter().filter(|(_, dir)| dir.may_have_messages()) {
+        if let Some(current) = topics.by_name(dir.topic())
+            && let Some(id) = dir.valid_topic_id()
+            && id != current.id()
+        {
+            earlier_ids.insert(dir.topic(), id);
+            current_ids.insert(current.id());
+        }
+    }
+
+    let mut advice = "to restore them, stop all nodes and run `kraftlens recover`".to_owned();
+    if earlier_ids.is_empty() {
+        return advice;
+    }
+    advice += " with";
+    for id in earlier_ids.values() {
+        advice += &format!(" --keep-topic={id}");
+    }
+
+    let dirs = cluster.log_dirs().flat_map(|disk| &disk.partitions);
+    let current =
+        dirs.filter(|dir| dir.valid_topic_id().is_some_and(|id| current_ids.contains(&id)));
+    let names: Vec<&str> = earlier_ids.into_keys().collect();
+    format!(
+        "{advice}. That would set aside the current {}, with {}",
+        join_all_with_noun("topic", &names),
+        count_messages(current)
+    )
+}
+
+/// `3 messages`, going by the longest replica of each partition.
+fn count_messages<'a>(dirs: impl Iterator<Item = &'a PartitionDir>) -> String {
+    let mut longest: BTreeMap<(Option<Uuid>, i32), u64> = BTreeMap::new();
+    for dir in dirs {
+        if let Some(log) = dir.loaded_summary() {
+            let count = longest.entry((dir.valid_topic_id(), dir.partition)).or_default();
+            *count = log.end_offset.0.abs_diff(log.start_offset.0).max(*count);
+        }
+    }
+    counted(Thousands(longest.into_values().fold(0, u64::saturating_add)), "message", "messages")
+}
+
+/// Adds a likely cause to the failed starts of combined nodes: a broker that was up when a topic was
+/// deleted, and still has its directory.
+// Kafka: a broker whose only log directory fails stops, and a failed rename counts (KAFKA-1194).
+pub(super) fn explain_failed_starts(mut problem: Problem, cluster: &Cluster) -> Problem {
+    let metadata = StateWithDeletedTopics::new(cluster.best_node().state(), cluster.log_dirs());
+    let brokers = metadata.state.image().cluster().brokers();
+    let undeleted = cluster.nodes.iter().find_map(|node| {
+        let broker = brokers.get(&node.id()?.0).filter(|broker| !broker.fenced)?;
+        node.partition_dirs().map(|(_, dir)| dir).find(|dir| {
+            let deleted = dir.valid_topic_id().and_then(|id| metadata.deleted_topics.get(&id));
+            let origin = deleted.and_then(|topic| topic.deletion_origin.as_ref());
+            dir.suffix.is_none() && origin.is_some_and(|origin| origin.offset.0 > broker.epoch)
+        })
+    });
+    let Some(dir) = undeleted else { return problem };
+
+    problem.summary = format!("since topic {} was deleted, {}", dir.topic(), problem.summary);
+    let cause = format!(
+        "{} is still on disk, so the broker probably cannot rename it. This is a known problem on \
+         Windows and on network shares.",
+        dir.name
+    );
+    problem.labeled_facts.push(("likely cause".to_owned(), cause));
+    let action = format!(
+        "move the directories of topic {} out of the log directory of each stopped node",
+        dir.topic()
+    );
+    problem.fix(Fix::new(action).when("if the error is about renaming a directory"))
 }
 
 /// The time of the log's very first record, if the strays are from before it.

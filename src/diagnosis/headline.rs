@@ -153,6 +153,22 @@ pub(super) fn add_impact(cause: &mut Cause, cluster: &Cluster, outcome: &Outcome
 
     cause.impact = describe_impact(cause, cluster, outcome);
     cause.further_impact = describe_further_messages(cause, &outcome.loss);
+
+    // Incomplete replicas can cost more than the topics that the metadata would lose.
+    let strayed = count_strayed_messages(cluster, &outcome.loss).into_values();
+    let strayed = strayed.fold(0, u64::saturating_add);
+    let truncated = count_truncated_messages(&outcome.loss);
+    let has_two_counts = cause.impact.is_some() && cause.further_impact.is_some() && strayed > 0;
+    if has_two_counts
+        && truncated > strayed
+        && cause.lost_messages.is_none()
+        && outcome.quorum.has_majority != Some(false)
+    {
+        let messages = counted(Thousands(truncated), "message", "messages");
+        cause.impact = Some(format!("Incomplete replicas could lose up to {messages}."));
+        cause.further_impact = describe_lost_topics(cluster, &outcome.loss)
+            .map(|topics| format!("You could also lose {topics}."));
+    }
 }
 
 fn describe_impact(cause: &Cause, cluster: &Cluster, outcome: &Outcome) -> Option<String> {
@@ -235,17 +251,24 @@ pub(crate) fn count_strayed_messages<'a>(
     counts
 }
 
+fn count_messages(loss: &MessageLoss) -> u64 {
+    loss.gone.union(&loss.at_risk).count()
+}
+
+fn count_truncated_messages(loss: &Loss) -> u64 {
+    loss.messages.iter().map(count_messages).fold(0, u64::saturating_add)
+}
+
 /// What incomplete replicas cost in all, if that is more than a cause has counted.
 fn describe_further_messages(cause: &Cause, loss: &Loss) -> Option<String> {
-    let count = |loss: &MessageLoss| loss.gone.union(&loss.at_risk).count();
-    let total = loss.messages.iter().map(count).fold(0, u64::saturating_add);
+    let total = count_truncated_messages(loss);
     // Copying a running broker may explain all of it.
     let is_certain = loss.messages.iter().any(|loss| loss.is_certain);
     if !is_certain || total <= cause.lost_messages.unwrap_or(0) {
         return None;
     }
 
-    let worst = loss.messages.iter().min_by_key(|loss| Reverse(count(loss)))?;
+    let worst = loss.messages.iter().min_by_key(|loss| Reverse(count_messages(loss)))?;
     let offsets = worst.gone.union(&worst.at_risk).describe();
     let messages = counted(Thousands(total), "message", "messages");
     let cost = match cause.lost_messages {

@@ -117,6 +117,7 @@ pub fn diagnose(
     let too_new = TooNewRecord::find(cluster, &options.audit_options.overrides);
     let checks = start_checks::collect(cluster, &of_rules, too_new.as_ref(), options);
 
+    // What a start would do.
     let election = QuorumElection::new(cluster);
     let scenario = Scenario {
         before_shutdown: Some(audit.audited_state().image()),
@@ -125,6 +126,7 @@ pub fn diagnose(
     };
     let outcome = Outcome::new(&election, &scenario);
 
+    // What is wrong with each node, and between them.
     let mut of_nodes = check_nodes(&election, &outcome, &mut audit, replayed.as_ref(), options);
     of_nodes.extend(of_rules);
     let situation = Situation::from_audit(&audit);
@@ -133,7 +135,9 @@ pub fn diagnose(
     causes.extend(all_disks::check_disks(cluster, &outcome));
     causes.extend(replicas::describe_incomplete_replicas(&outcome));
     causes.extend(group_across_nodes(of_nodes, too_new.as_ref()));
-    let causes = link_and_rank(causes, cluster, &situation, &outcome, options);
+
+    // Which problem follows from which, and which comes first.
+    let causes = link_and_rank(causes, cluster, &outcome, options);
 
     let mut diagnosis = Diagnosis {
         situation,
@@ -164,15 +168,11 @@ fn group_across_nodes(causes: Vec<Cause>, too_new: Option<&TooNewRecord>) -> Vec
 
 /// Puts symptoms under their causes, and the largest harm first.
 fn link_and_rank(
-    mut causes: Vec<Cause>,
+    causes: Vec<Cause>,
     cluster: &Cluster,
-    situation: &Situation,
     outcome: &Outcome,
     options: &DiagnoseOptions,
 ) -> Vec<Cause> {
-    for cause in &mut causes {
-        severity_ranking::adjust_severity(cause, cluster, situation);
-    }
     let mut causes = links::move_symptoms_under_causes(causes);
     node_files::report_interrupted_applies(cluster, &mut causes);
 
@@ -197,7 +197,8 @@ fn check_nodes(
 ) -> Vec<Cause> {
     let cluster = election.cluster;
     let mut causes = Vec::new();
-    for (index, in_dirs) in node_files::check_log_dirs(cluster, outcome).into_iter().enumerate() {
+    let of_dirs = node_files::check_log_dirs(cluster, &Situation::from_audit(audit), outcome);
+    for (index, in_dirs) in of_dirs.into_iter().enumerate() {
         let node = &cluster.nodes[index];
         let start = &outcome.nodes[index];
 

@@ -4,6 +4,7 @@
 
 use super::{Cause, Scope};
 use crate::base::error::Location;
+use crate::base::ids::NodeId;
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{AffectedObject, AffectedObjects, Code, Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
@@ -165,7 +166,13 @@ impl Group<'_> {
                 format!("{brokers} {has} no partition.metadata for {partitions}")
             }
             ReplicaFault::ShortLog => {
-                let messages = count_messages(self.sum(|entry| entry.lacks().count()));
+                // The first line has one count, and that is the loss.
+                let lacking = self.sum(|entry| entry.lacks().count());
+                let endangered = self.sum(|entry| entry.endangered().count());
+                if self.harm == Harm::Loss && endangered > 0 && endangered != lacking {
+                    return format!("{brokers} {lacks} the latest messages of {partitions}");
+                }
+                let messages = count_messages(lacking);
                 format!("{brokers} {lacks} {messages} at the end of {partitions}")
             }
             ReplicaFault::MissingSegments => format!("{brokers} {lacks} segments of {partitions}"),
@@ -354,7 +361,16 @@ impl Group<'_> {
             }
             Harm::Loss | Harm::PossibleLoss(_) => self.fix_for_loss(),
         };
-        vec![fix]
+        let mut fixes = vec![fix];
+
+        // A blank disk has to be formatted first, which its own problem says.
+        let are_all_lost = self.replicas().all(|replica| replica.recovery == ReplicaRecovery::Lost);
+        if self.harm == Harm::Loss && are_all_lost && self.fault != ReplicaFault::NoDisk {
+            let brokers = self.replicas().map(|replica| NodeId(replica.broker)).unique();
+            let accept = Fix::new("accept the loss. Running Kafka on these replicas loses no more");
+            fixes.push(accept.when("if there is no other copy").with_nodes_to_start(brokers));
+        }
+        fixes
     }
 
     fn fix_for_loss(&self) -> Fix {

@@ -156,7 +156,7 @@ impl Situation {
     /// The time of the state, if there is nothing more to say about the situation.
     pub(crate) fn time_of_state(&self) -> Option<Timestamp> {
         match self {
-            Self::Running { last, .. } | Self::SingleFile { last } if last.time.0 >= 0 => {
+            Self::Running { last, .. } | Self::SingleFile { last } if last.time.0 > 0 => {
                 Some(last.time)
             }
             _ => None,
@@ -244,7 +244,8 @@ fn last_record_point(log: &Log) -> Option<PointInTime> {
 
 /// `at 2026-01-01 00:30:05 UTC`.
 fn at(PointInTime { time, .. }: &PointInTime) -> String {
-    if time.0 < 0 {
+    // The snapshot of a recovery plan has the time 0.
+    if time.0 <= 0 {
         return "at an unknown time".to_owned();
     }
     format!("at {}", HumanTime(*time))

@@ -346,7 +346,7 @@ impl Node {
 
     /// Whether its `server.properties` is here, and starts it in KRaft mode.
     pub(crate) fn has_kraft_config(&self) -> bool {
-        self.config.as_ref().is_some_and(|file| file.get("process.roles").is_some())
+        self.config.as_ref().is_some_and(ServerProperties::has_roles)
     }
 
     /// Whether its `server.properties` is that of another node, as when one disk is a clone of

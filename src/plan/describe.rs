@@ -1,11 +1,11 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
-use super::{Action, Condition, FileEdit, Plan, Preparation, Safety, Step};
-use crate::base::problem::{Command, Fix};
+use super::{Action, Assessment, Condition, FileEdit, Plan, Preparation, Safety, Step};
+use crate::base::problem::{Code, Command, Fix};
 use crate::base::text::{
     Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause, shell_quote,
 };
-use crate::diagnosis::{count_strayed_messages, describe_objects};
+use crate::diagnosis::{Cause, count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{Loss, MessageLoss, ReplicaFate};
 use itertools::Itertools as _;
@@ -199,9 +199,18 @@ impl Condition {
     }
 }
 
+impl Assessment {
+    /// One phrase for each kind of loss in the plan. Each completes "You could lose". A deletion
+    /// that is taking its course is none, unless a problem says that it may be a mistake.
+    pub(crate) fn describe_loss(&self) -> Vec<String> {
+        let mut problems = self.diagnosis.actionable_causes().flat_map(Cause::problems);
+        let names_deletions = problems.any(|problem| problem.code == Code::DeletedTopicData);
+        self.plan.loss.describe(&self.cluster, names_deletions)
+    }
+}
+
 impl Loss {
-    /// One phrase for each kind of loss. Each completes "You could lose".
-    pub(crate) fn describe(&self, cluster: &Cluster) -> Vec<String> {
+    fn describe(&self, cluster: &Cluster, names_deletions: bool) -> Vec<String> {
         let mut phrases = Vec::from_iter(self.describe_metadata());
 
         if let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::RenamedToStray) {
@@ -213,13 +222,15 @@ impl Loss {
             phrases
                 .push(format!("{messages} in {topics} ({replicas} would be renamed to *-stray)"));
         }
-        if let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::Deleted) {
+        phrases.extend(describe_messages_at_risk(&self.messages));
+        if names_deletions
+            && let Some((replicas, topics)) = self.describe_replicas(ReplicaFate::Deleted)
+        {
             phrases.push(format!(
                 "the messages in {topics} (Kafka would finish deleting {replicas}; if that was a \
                  mistake, back up the *-delete directories)"
             ));
         }
-        phrases.extend(describe_messages_at_risk(&self.messages));
         if self.may_reuse_ids_or_epochs {
             phrases.push(
                 "new writes, because producer IDs and leader epochs could be reused".to_owned(),

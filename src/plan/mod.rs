@@ -34,7 +34,7 @@ use crate::base::text::{join_with_noun, serialize_path, serialize_paths, to_sent
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Situation, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
-use crate::predict::Loss;
+use crate::predict::{Loss, choose_worst_copies};
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -58,6 +58,13 @@ pub struct Step {
     pub action: Action,
     /// Null if the step is always taken.
     pub only_if: Option<Condition>,
+}
+
+impl Step {
+    /// Advice that belongs to the whole plan. It is shown with the first problem.
+    fn advice(fix: Fix) -> Self {
+        Self { action: Action::Fix { cause_index: 0, nodes: Vec::new(), fix }, only_if: None }
+    }
 }
 
 /// What a step does. Nodes are indexes into the cluster's nodes.
@@ -248,6 +255,21 @@ impl Plan {
         }
     }
 
+    /// Looking for a better copy must not be the last word for somebody who has none.
+    fn add_way_on_without_copy(&mut self) {
+        let has_way_on = self.steps.iter().any(|step| {
+            matches!(step.action, Action::Recover { .. } | Action::UseOriginal { .. })
+                || step.only_if == Some(Condition::LossAccepted)
+        });
+        if has_way_on || self.steps.iter().all(|step| step.action != Action::FindCopy) {
+            return;
+        }
+
+        let action = "run `kraftlens recover` on the log directories of all nodes. It rebuilds the \
+            metadata from what is left, or says what else it needs";
+        self.steps.push(Step::advice(Fix::new(action).when("if there is no other copy")));
+    }
+
     /// Whether it has nothing but the advice of single problems, which can then be read beside
     /// each.
     pub(crate) fn has_only_advice_steps(&self) -> bool {
@@ -274,6 +296,7 @@ pub fn assess(
 ) -> Option<Assessment> {
     let mut assessment = assess_by_hand(cluster, options, progress)?;
     repair::offer_repair(&mut assessment);
+    assessment.plan.add_way_on_without_copy();
     running::keep_cluster_running(&mut assessment);
     running::spare_copied_cluster(&mut assessment);
     Some(assessment)
@@ -281,10 +304,11 @@ pub fn assess(
 
 /// Like [`assess`], but without trying a repair with new metadata.
 pub(crate) fn assess_by_hand(
-    cluster: Cluster,
+    mut cluster: Cluster,
     options: &DiagnoseOptions,
     progress: &dyn Progress,
 ) -> Option<Assessment> {
+    choose_worst_copies(&mut cluster);
     let diagnosis = diagnose(&cluster, options, progress)?;
     let plan = plan(&cluster, &diagnosis);
     Some(Assessment { cluster, diagnosis, plan })

@@ -171,8 +171,8 @@ fn avoid_outage(plan: &mut Plan, whatif: &WhatIf<'_>, to_stop: &[NodeIndex], cos
     let keep = Fix::new(format!("keep {names} running, or {cost}"));
     let repair =
         Fix::new(format!("stop {names}, and run `kraftlens audit` again for the next steps"));
-    steps.insert(0, advice_step(keep));
-    steps.push(advice_step(repair.when(IN_AN_OUTAGE)));
+    steps.insert(0, Step::advice(keep));
+    steps.push(Step::advice(repair.when(IN_AN_OUTAGE)));
     plan.replace_steps(steps);
 }
 
@@ -206,7 +206,7 @@ fn plan_rolling_repair(whatif: &WhatIf<'_>, steps: &[Step]) -> Option<Vec<Step>>
             rolling.push(Step::clone(edit));
         }
         rolling.push(Step { action: Action::Start { nodes: vec![node] }, only_if: None });
-        rolling.push(advice_step(wait.clone()));
+        rolling.push(Step::advice(wait.clone()));
     }
     rolling.append(&mut fixes);
     Some(rolling)
@@ -240,9 +240,4 @@ fn restrict_fixes(plan: &mut Plan, diagnosis: &Diagnosis, whatif: &WhatIf<'_>) {
             fix.action += ", one broker at a time, and wait until each is back in the ISR";
         }
     }
-}
-
-/// A step that is shown with the first problem.
-fn advice_step(fix: Fix) -> Step {
-    Step { action: Action::Fix { cause_index: 0, nodes: Vec::new(), fix }, only_if: None }
 }

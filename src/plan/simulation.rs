@@ -17,6 +17,7 @@ pub(crate) struct Simulation {
     edits: Vec<(NodeIndex, FileEdit)>,
     /// The nodes from which a partition is copied.
     sources: Vec<NodeIndex>,
+    preferred_copies: Vec<NodeIndex>,
 }
 
 impl Simulation {
@@ -26,6 +27,7 @@ impl Simulation {
             overlay: Overlay::default(),
             edits: Vec::new(),
             sources: Vec::new(),
+            preferred_copies: cluster.preferred_copies.clone(),
         }
     }
 
@@ -126,6 +128,8 @@ impl Simulation {
 
     /// Compares the nodes as they are now.
     pub(crate) fn cluster(&self) -> Cluster {
-        Cluster::new(self.nodes.clone())
+        let mut cluster = Cluster::new(self.nodes.clone());
+        cluster.preferred_copies.clone_from(&self.preferred_copies);
+        cluster
     }
 }

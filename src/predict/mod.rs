@@ -5,6 +5,7 @@
 
 mod data_ahead;
 mod data_loss;
+mod no_segments;
 mod node_start;
 pub mod outage;
 mod outcome;
@@ -14,14 +15,16 @@ mod quorum_election;
 mod startup;
 pub mod upgrade;
 mod verdict;
+mod worst_copies;
 
 pub(crate) use data_ahead::find_later_message;
 pub use data_ahead::{DataAhead, UnknownNumber};
 pub(crate) use data_loss::admin_changes_since;
 pub use data_loss::{Loss, MessageLoss, ReplicaFate, ReplicaLoss};
+pub(crate) use no_segments::NoSegments;
 pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCondition};
 pub(crate) use outcome::metadata_for_node;
-pub use outcome::{Outcome, QuorumOutcome, Scenario, outcome};
+pub use outcome::{AbsentVoters, Outcome, QuorumOutcome, Scenario, outcome};
 pub use partition_start::{
     IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery, offsets_after_start,
 };
@@ -29,3 +32,4 @@ pub use quorum_election::QuorumElection;
 pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction};
 pub use verdict::{Safety, Unknown, Verdict, verdict};
+pub(crate) use worst_copies::choose_worst_copies;

@@ -7,7 +7,7 @@ use super::data_ahead::{DataAhead, find_data_ahead};
 use super::node_start::{NodeStart, StartChecks};
 use super::partition_start::{IncompleteReplica, PartitionOutcome, predict_partitions};
 use super::verdict::StartContext;
-use super::{Loss, QuorumElection};
+use super::{Loss, NoSegments, QuorumElection};
 use crate::base::offset_set::OffsetSet;
 use crate::base::sort::sort_by;
 use crate::evidence::inventory::Inventory;
@@ -26,10 +26,26 @@ pub struct Scenario<'a> {
     pub before_edits: Option<&'a Cluster>,
     /// The voters that elect a leader before any other node starts.
     pub first_voters: Option<&'a [NodeIndex]>,
+    /// The brokers that start only once the others have given the partitions their leaders.
+    pub late_brokers: &'a [NodeIndex],
+    /// The part that the voters play whose files are not here.
+    pub absent_voters: AbsentVoters,
     /// The state before the cluster was shut down, which shows the brokers that were down already.
     pub before_shutdown: Option<&'a Image>,
     /// What is known about configurations and releases.
     pub checks: Option<&'a StartChecks>,
+}
+
+/// The part that voters play in a start if their files are not here.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum AbsentVoters {
+    /// The voters here elect the leader.
+    #[default]
+    Follow,
+    /// The voters here elect the leader, but need their votes, or could overrule newer logs.
+    AreAffected,
+    /// One of them may be the leader, with the records that the voters here lack.
+    MayLead,
 }
 
 /// What happens when Kafka is started on the evidence. Where that depends on a race, the worst.
@@ -49,6 +65,8 @@ pub struct Outcome {
     pub loss: Loss,
     /// The harmless explanations that all this rests on, by kind and path.
     pub assumptions: Vec<Assumed>,
+    /// Set if every `.log` file is gone.
+    pub(crate) no_segments: Option<NoSegments>,
     pub(super) context: StartContext,
 }
 
@@ -96,7 +114,8 @@ impl Outcome {
         let leader = worst_leader(election, &quorum);
         let surviving_state = election.state_after_start(leader);
         let rivals = quorum.possible_leaders.iter().map(|&node| election.state_after_start(node));
-        let predictions = predict_partitions(cluster, &inventory, &rivals.collect::<Vec<_>>());
+        let rivals: Vec<State> = rivals.collect();
+        let predictions = predict_partitions(cluster, &inventory, &rivals, scenario.late_brokers);
         let partitions = predictions.incomplete;
         let data_ahead = find_data_ahead(cluster, &inventory);
 
@@ -117,8 +136,19 @@ impl Outcome {
         sort_by(&mut assumptions, |a, b| (a.assumption, &a.path).cmp(&(b.assumption, &b.path)));
 
         let last_served = scenario.before_shutdown.unwrap_or(inventory.image);
-        let context = StartContext::new(original, cluster, last_served);
-        Self { nodes, quorum, surviving_state, partitions, data_ahead, loss, assumptions, context }
+        let context = StartContext::new(election, scenario, &quorum, last_served);
+        let no_segments = NoSegments::find(cluster, &loss);
+        Self {
+            nodes,
+            quorum,
+            surviving_state,
+            partitions,
+            data_ahead,
+            loss,
+            assumptions,
+            no_segments,
+            context,
+        }
     }
 
     /// Whether every node comes up with all its disks, a leader is not ruled out, and nothing is

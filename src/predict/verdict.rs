@@ -1,6 +1,9 @@
 //! Whether a start is safe. Only [`verdict`] can say that it is.
 
-use super::{IncompleteReplica, Outcome, ReplicaFate, ReplicaRecovery};
+use super::{
+    AbsentVoters, IncompleteReplica, NoSegments, Outcome, QuorumElection, QuorumOutcome,
+    ReplicaFate, ReplicaRecovery, Scenario,
+};
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::evidence::{Assumption, Cluster, NodeIndex};
@@ -17,21 +20,35 @@ pub fn verdict(outcome: &Outcome) -> Verdict {
     if context.has_unfinished_recovery {
         return Verdict::UnfinishedRecovery;
     }
+    if matches!(outcome.no_segments, Some(NoSegments::OnOnlyNode(_))) {
+        return Verdict::Unknown(Unknown::NoSegments);
+    }
 
     // Whichever voter is elected must have every change, and know of everything on the disks.
-    let mut brokers = brokers_that_stray_replicas(outcome);
-    let lacks_all_metadata = !brokers.is_empty() && !context.has_records;
-    if !outcome.loss.offsets.is_empty() || !outcome.data_ahead.is_empty() || lacks_all_metadata {
+    let straying = brokers_that_stray_replicas(outcome);
+    let loses_metadata = !outcome.loss.offsets.is_empty()
+        || !outcome.data_ahead.is_empty()
+        || context.lacks_usable_log
+        || (!straying.is_empty() && !context.has_records);
+    let is_leader_here = context.absent_voters != AbsentVoters::MayLead;
+    if loses_metadata && is_leader_here {
         return Verdict::LosesMetadata;
     }
 
     // Whichever replica is elected must have every committed message that still exists.
-    brokers.extend(outcome.brokers_that_erase_messages());
+    let mut brokers = outcome.brokers_that_erase_messages();
+    if is_leader_here {
+        brokers.extend(&straying);
+    }
     if !brokers.is_empty() {
         return Verdict::LosesMessages(brokers);
     }
 
     // All of that must follow from the files, and the files must be those that Kafka would open.
+    let needs_absent_leader = loses_metadata || !straying.is_empty();
+    if needs_absent_leader || context.absent_voters == AbsentVoters::AreAffected {
+        return Verdict::Unknown(Unknown::AbsentVoters);
+    }
     if outcome.endangers_messages() {
         return Verdict::Unknown(Unknown::AlreadyRunning);
     }
@@ -63,8 +80,8 @@ pub enum Verdict {
 /// Why the files do not show whether a start is safe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unknown {
-    /// No start has been simulated.
-    NotSimulated,
+    /// The only node has no segment left, but this may be a copy without them.
+    NoSegments,
     /// It depends on voters that are not here.
     AbsentVoters,
     /// A broker with an incomplete replica is running. Its start can no longer be prevented.
@@ -114,7 +131,10 @@ pub(super) struct StartContext {
     has_unfinished_recovery: bool,
     /// Whether any node has metadata.
     has_records: bool,
+    /// Whether there was a log, and no voter can be elected with it.
+    lacks_usable_log: bool,
     may_have_absent_voters: bool,
+    absent_voters: AbsentVoters,
     /// The nodes that run already.
     pub(super) running_nodes: Vec<NodeIndex>,
     /// The nodes whose broker was fenced while the cluster ran.
@@ -123,9 +143,15 @@ pub(super) struct StartContext {
 }
 
 impl StartContext {
-    /// `original` is the cluster as it was read, and `edited` as it is started. `last_served` is
-    /// its state before any shutdown.
-    pub(super) fn new(original: &Cluster, edited: &Cluster, last_served: &Image) -> Self {
+    /// `last_served` is the state of the cluster before any shutdown.
+    pub(super) fn new(
+        election: &QuorumElection<'_>,
+        scenario: &Scenario<'_>,
+        quorum: &QuorumOutcome,
+        last_served: &Image,
+    ) -> Self {
+        let edited = election.cluster;
+        let original = scenario.before_edits.unwrap_or(edited);
         let brokers = last_served.cluster().brokers();
         let mut down_nodes: Vec<NodeIndex> = original.node_indexes().collect();
         down_nodes.retain(|&index| {
@@ -133,11 +159,22 @@ impl StartContext {
             broker.is_some_and(|broker| broker.fenced)
         });
 
+        let may_have_absent_voters =
+            original.voters().ids.is_empty() || !original.absent_voters().is_empty();
+        let has_leader = election.newest_usable_node().is_some()
+            && (may_have_absent_voters || !quorum.possible_leaders.is_empty());
+        let had_log = edited.one_copy_per_node().into_iter().any(|index| {
+            let node = original.nodes.get(index);
+            !election.has_usable_log(index)
+                || node.is_some_and(|node| node.log.find_record_loss_defect().is_some())
+        });
+
         Self {
             has_unfinished_recovery: original.has_unfinished_recovery(),
             has_records: original.best_node().has_records(),
-            may_have_absent_voters: original.voters().ids.is_empty()
-                || !original.absent_voters().is_empty(),
+            lacks_usable_log: had_log && !has_leader,
+            may_have_absent_voters,
+            absent_voters: scenario.absent_voters,
             running_nodes: original.running_nodes(),
             down_nodes,
             blind_spot: find_blind_spot(original, edited),

@@ -30,6 +30,9 @@ pub struct Problem {
 }
 
 impl Problem {
+    /// The label of the fact that lists the objects which could be lost.
+    pub(crate) const AT_RISK_LABEL: &str = "at risk";
+
     /// Creates a problem with the code's default severity.
     pub(crate) fn new(code: Code, location: Location, summary: impl Into<String>) -> Self {
         Self::without_advice(Defect::new(code, location, summary))
@@ -187,6 +190,9 @@ pub struct Fix {
     /// If there is nothing to do now, the sentence that a page shows as a note in its place.
     #[serde(skip)]
     pub note: Option<String>,
+    /// The action for right below a headline that names its only object: `unregister it`.
+    #[serde(skip)]
+    pub short_action: Option<&'static str>,
 }
 
 /// A command line. `Display` quotes it for a POSIX shell.
@@ -226,6 +232,7 @@ impl Fix {
             runs_recover: false,
             node_to_format: None,
             note: None,
+            short_action: None,
         }
     }
 

@@ -140,15 +140,25 @@ impl Cause {
             return format!("on every node, {summary}");
         }
 
-        // A summary whose subject is the node does not need to be introduced with it.
-        let names = cluster.node_names(&self.nodes);
-        for role in ["node", "broker", "controller"] {
-            let subject = format!("{} ", names.replacen("node", role, 1));
-            if summary.starts_with(&subject) {
-                return summary.to_owned();
-            }
+        if self.has_node_as_subject(cluster) {
+            return summary.to_owned();
         }
-        format!("on {names}, {summary}")
+        format!("on {}, {summary}", cluster.node_names(&self.nodes))
+    }
+
+    /// Whether the summary has the ID of its only node, and no other copy has that ID too.
+    fn has_node_as_subject(&self, cluster: &Cluster) -> bool {
+        const CODES: [Code; 5] = [
+            Code::NotAReplica,
+            Code::UnregisteredDirectory,
+            Code::FOREIGN_LOG_DIRECTORY,
+            Code::REMOVED_CONTROLLER,
+            Code::REPLACED_VOTER_DIRECTORY,
+        ];
+        let [node] = self.nodes[..] else { return false };
+        let id = cluster.nodes[node].id();
+        CODES.contains(&self.problem.code)
+            && cluster.nodes.iter().filter(|other| other.id() == id).count() == 1
     }
 
     /// The title as a sentence, followed by what is at stake. `total_offline_partitions` counts

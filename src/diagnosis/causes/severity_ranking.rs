@@ -1,45 +1,10 @@
-//! The final severity of a problem, and which problem comes first.
+//! Which problem comes first.
 
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sort_by_key;
-use crate::diagnosis::{Cause, Scope, Situation, rule_runner};
-use crate::evidence::{Cluster, RunState};
+use crate::diagnosis::{Cause, Scope, rule_runner};
 use crate::predict::Outcome;
 use std::cmp::Reverse;
-
-/// Sets the severity of the problems that matter more or less depending on what else is here.
-pub(crate) fn adjust_severity(cause: &mut Cause, cluster: &Cluster, situation: &Situation) {
-    let has_others = cluster.nodes.len() > 1;
-    match cause.problem.code {
-        // A removed controller that is not started harms no other node.
-        Code::REMOVED_CONTROLLER if has_others => cause.problem.severity = Severity::Info,
-        // A repair leaves only the most complete replicas in the ISR. The others catch up at the
-        // start.
-        Code::UNDER_REPLICATED_PARTITION | Code::UNDER_MIN_ISR | Code::AT_MIN_ISR
-            if cluster.best_node().awaits_start_after_repair() =>
-        {
-            cause.problem.severity = Severity::Info;
-        }
-        // On a running broker this is normal for a minute after each deletion. But whoever stopped
-        // the nodes within that minute may be trying to undo it, and the next start ends that
-        // chance.
-        Code::DeletedTopicData if !may_be_running(cluster, situation) => {
-            cause.problem.severity = Severity::Warning;
-        }
-        _ => {}
-    }
-}
-
-fn may_be_running(cluster: &Cluster, situation: &Situation) -> bool {
-    let best = cluster.best_node();
-    let may_be_live_copy = match best.run_state() {
-        RunState::KilledOrCopied => !best.is_in_place(),
-        RunState::Unknown => cluster.nodes.len() == 1,
-        RunState::Running | RunState::Stopped => false,
-    };
-    cluster.has_running_node()
-        || (may_be_live_copy && matches!(situation, Situation::Running { .. }))
-}
 
 /// Nothing in the state can be fixed without a leader, so even a warning about that stands among
 /// the errors.

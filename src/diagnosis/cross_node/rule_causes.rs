@@ -3,7 +3,9 @@
 
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Problem, Severity};
+use crate::diagnosis::all_disks::explain_failed_starts;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
+use crate::diagnosis::rules::quorum::failed_starts;
 use crate::diagnosis::{Cause, DiagnoseOptions, Scope};
 use crate::evidence::{Cluster, Node, RunState};
 
@@ -14,7 +16,8 @@ pub(in crate::diagnosis) fn check_rules(
     options: &DiagnoseOptions,
 ) -> Vec<Cause> {
     let mut causes = check_other_configs(cluster, options);
-    for problem in audit.rule_problems.iter().cloned() {
+    for problem in &audit.rule_problems {
+        let problem = in_view_of_disks(problem.clone(), cluster);
         if rule_runner::is_node_rule(problem.code) || is_wrong_voter_list(&problem, options) {
             causes.push(Cause::new(problem, Scope::Node, [cluster.best_node_index]));
         } else {
@@ -29,6 +32,23 @@ pub(in crate::diagnosis) fn check_rules(
     let misaddressed = check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
     causes
+}
+
+/// Completes a problem with what a rule cannot see in the metadata.
+fn in_view_of_disks(problem: Problem, cluster: &Cluster) -> Problem {
+    match problem.code {
+        // A removed controller that is not started harms no other node.
+        Code::REMOVED_CONTROLLER if cluster.nodes.len() > 1 => problem.severity(Severity::Info),
+        // A repair leaves only the most complete replicas in the ISR. The others catch up at the
+        // start.
+        Code::UNDER_REPLICATED_PARTITION | Code::UNDER_MIN_ISR | Code::AT_MIN_ISR
+            if cluster.best_node().awaits_start_after_repair() =>
+        {
+            problem.severity(Severity::Info)
+        }
+        code if code == failed_starts::RULE.code() => explain_failed_starts(problem, cluster),
+        _ => problem,
+    }
 }
 
 /// The options for the copy to keep, with what the other nodes add.

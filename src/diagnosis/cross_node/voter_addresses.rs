@@ -95,10 +95,7 @@ fn controller_endpoints(
     files: &[&ServerProperties],
     checked_file: &ServerProperties,
 ) -> Vec<ControllerAddress> {
-    let is_controller = |file: &&ServerProperties| {
-        file.get("process.roles").is_some_and(|roles| roles.contains("controller"))
-    };
-    let files = files.iter().copied().filter(is_controller);
+    let files = files.iter().copied().filter(|file| file.is_controller());
     let mut endpoints: Vec<ControllerAddress> = Vec::new();
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
         let names = file.get_list("controller.listener.names").unwrap_or_default();
@@ -119,7 +116,7 @@ fn controller_endpoints(
                 .map(|(_, host, port)| (id, host.to_owned(), port)),
         );
     }
-    if is_controller(&checked_file) {
+    if checked_file.is_controller() {
         return endpoints;
     }
 

@@ -32,7 +32,7 @@ pub(in crate::diagnosis) fn check_liveness(
     if let Some(max_age) = max_age {
         causes.extend(max_age.check(cluster));
     } else {
-        causes.extend(check_cut_off_nodes(cluster));
+        causes.extend(check_stopped_majority(cluster).or_else(|| check_cut_off_nodes(cluster)));
     }
     causes
 }
@@ -124,6 +124,36 @@ fn fixes_for_old_log(cluster: &Cluster, index: NodeIndex) -> Vec<Fix> {
     }
 }
 
+/// Reports the voters that do not run, if the others are too few to elect a leader.
+fn check_stopped_majority(cluster: &Cluster) -> Option<Cause> {
+    let running = cluster.running_nodes();
+    let first = &cluster.nodes[*running.first()?];
+    let voters = cluster.voters();
+    let mut stopped = cluster.one_copy_per_node();
+    stopped.retain(|index| voters.contains(&cluster.nodes[*index]) && !running.contains(index));
+    if stopped.is_empty() || voters.ids.len() >= stopped.len() + voters.majority() {
+        return None;
+    }
+
+    // A copy holds no lock either, although its node may be running on another machine.
+    let are_originals = stopped.iter().all(|&index| cluster.nodes[index].is_in_place());
+    if !are_originals && !running.iter().all(|&index| is_cut_off(&cluster.nodes[index])) {
+        return None;
+    }
+
+    let names = cluster.all_node_names(&stopped);
+    let is = if stopped.len() == 1 { "is" } else { "are" };
+    let summary = format!("{names} {is} not running, so the quorum has no majority");
+    let ids = stopped.iter().filter_map(|&index| cluster.nodes[index].id());
+    let problem = Problem::new(Code::OldLastRecord, Location::file(first.path()), summary)
+        .kafka_behavior(
+            "Without an active controller, no partition can get a new leader, and no metadata can \
+             change.",
+        )
+        .fix(Fix::new(format!("start {names}")).with_nodes_to_start(ids));
+    Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, []) })
+}
+
 /// Reports the nodes that run, but get no records.
 fn check_cut_off_nodes(cluster: &Cluster) -> Option<Cause> {
     let mut nodes = cluster.running_nodes();
@@ -148,7 +178,8 @@ fn check_cut_off_nodes(cluster: &Cluster) -> Option<Cause> {
 }
 
 fn is_cut_off(node: &Node) -> bool {
-    if node.last_record_age_ms() <= Some(MAX_SILENCE_MS) {
+    let gets_records = node.sighting.as_ref().is_some_and(|sighting| sighting.is_log_growing);
+    if gets_records || node.last_record_age_ms() <= Some(MAX_SILENCE_MS) {
         return false;
     }
     let file = node.log.side_files().quorum_state.as_ref();

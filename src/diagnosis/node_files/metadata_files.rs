@@ -171,7 +171,7 @@ pub(crate) fn apply_startup_effects(
 /// A note on what administrators changed in a node's records from an offset on.
 pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset) -> Option<(String, String)> {
     let objects = list_admin_changes(node, from, None)?;
-    Some(("at risk".to_owned(), format!("You could lose changes to {objects}.")))
+    Some((Problem::AT_RISK_LABEL.to_owned(), format!("You could lose changes to {objects}.")))
 }
 
 /// Lists the objects that administrators changed from an offset on, or `None` if there are none.

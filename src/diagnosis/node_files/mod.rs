@@ -11,12 +11,12 @@ mod obstacles;
 mod partitions;
 mod retention;
 
-use super::{Cause, Scope};
+use super::{Cause, Scope, Situation};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity};
 use crate::base::text::{HumanTime, counted, join_with_noun};
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
-use crate::evidence::{Cluster, Node, NodeIndex};
+use crate::evidence::{Cluster, Node, NodeIndex, RunState};
 use crate::predict::{
     DataAhead, Outcome, StartCondition, UnknownNumber, find_later_message, metadata_for_node,
 };
@@ -25,7 +25,12 @@ use rayon::prelude::*;
 use std::sync::Arc;
 
 /// The problems of the log directories of each node, by [`NodeIndex`].
-pub(super) fn check_log_dirs(cluster: &Cluster, outcome: &Outcome) -> Vec<Problems> {
+pub(super) fn check_log_dirs(
+    cluster: &Cluster,
+    situation: &Situation,
+    outcome: &Outcome,
+) -> Vec<Problems> {
+    let may_be_running = may_be_running(cluster, situation);
     let best = StateWithDeletedTopics::new(cluster.best_node().state(), cluster.log_dirs());
     let checked = cluster.node_indexes().into_par_iter().map(|index| {
         let metadata = match metadata_for_node(cluster, index) {
@@ -33,9 +38,20 @@ pub(super) fn check_log_dirs(cluster: &Cluster, outcome: &Outcome) -> Vec<Proble
             Some(state) => Some(&StateWithDeletedTopics::new(state, cluster.log_dirs())),
             None => None,
         };
-        check_node_log_dirs(cluster, index, metadata, outcome)
+        check_node_log_dirs(cluster, index, metadata, outcome, may_be_running)
     });
     checked.collect()
+}
+
+fn may_be_running(cluster: &Cluster, situation: &Situation) -> bool {
+    let best = cluster.best_node();
+    let may_be_live_copy = match best.run_state() {
+        RunState::KilledOrCopied => !best.is_in_place(),
+        RunState::Unknown => cluster.nodes.len() == 1,
+        RunState::Running | RunState::Stopped => false,
+    };
+    cluster.has_running_node()
+        || (may_be_live_copy && matches!(situation, Situation::Running { .. }))
 }
 
 /// Reports each interrupted `apply` in place of all that was concluded from its half-moved files.
@@ -62,6 +78,7 @@ fn check_node_log_dirs(
     index: NodeIndex,
     metadata: Option<&StateWithDeletedTopics>,
     outcome: &Outcome,
+    may_be_running: bool,
 ) -> Problems {
     let node = &cluster.nodes[index];
     let start = &outcome.nodes[index];
@@ -99,7 +116,13 @@ fn check_node_log_dirs(
     if outcome.data_ahead.is_empty() {
         problems.push_all(check_message_times(cluster, node));
     }
-    problems.push_all(metadata.and_then(|metadata| check_deleted_topic_data(node, metadata)));
+    if let Some(problem) = metadata.and_then(|metadata| check_deleted_topic_data(node, metadata)) {
+        // On a running broker this is normal for a minute after each deletion. But whoever stopped
+        // the nodes within that minute may be trying to undo it, and the next start ends that
+        // chance.
+        let severity = if may_be_running { Severity::Info } else { Severity::Warning };
+        problems.push(problem.severity(severity));
+    }
 
     let has_metadata = cluster.nodes.iter().any(|node| node.has_records());
     if !has_metadata && node.log.find_record_loss_defect().is_none() {
@@ -110,6 +133,10 @@ fn check_node_log_dirs(
 
     // The broker may have access that this user lacks.
     problems.downgrade_to_info(&[Code::UnreadableDirectory]);
+    // A removed controller that is not started harms no other node.
+    if cluster.nodes.len() > 1 {
+        problems.downgrade_to_info(&[Code::REMOVED_CONTROLLER]);
+    }
     problems
 }
 

@@ -3,7 +3,7 @@
 use super::full_disk::explain_full_disk;
 use crate::base::problem::{Code, Command, Defect, Fix, Problem};
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary, is_or_was_controller};
+use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use crate::image::Image;
 use crate::kafka::admin_commands::format_storage_command;
 use crate::log::STATIC_VOTERS_KEY;
@@ -42,6 +42,9 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node, image: Option<&Ima
         (Code::BadSideFile, _) if path.ends_with("leader-epoch-checkpoint") => problem
             .fix(Fix::new("move each malformed leader-epoch-checkpoint out of the log directory")),
         (Code::BadSideFile, _) if path.ends_with("meta.properties") => defect.clone().into(),
+        (Code::SideFileMismatch, _) if path.ends_with("quorum-state") => problem.fix(Fix::new(
+            "move quorum-state out of the log directory before starting this node again",
+        )),
         (Code::MissingReplica, _) => problem.fix(Fix::new(
             "mount the volume that the symlink points to. If this is a copy, include the \
              symlink's target",
@@ -100,11 +103,9 @@ fn format_command(node: &Node, image: Option<&Image>) -> Option<Command> {
 
 /// `None` if neither its configuration nor the metadata shows its roles.
 fn is_controller(node: &Node, image: Option<&Image>) -> Option<bool> {
-    match node.config.as_ref().and_then(|file| file.get_list("process.roles")) {
-        Some(roles) if roles == ["broker"] => Some(false),
-        Some(roles) if roles.contains(&"controller") => Some(true),
-        _ => Some(is_or_was_controller(image?, node.id()?)),
-    }
+    let roles = node.roles(image.unwrap_or(node.state().image()));
+    let is_known = roles.is_controller || node.has_kraft_config() || image.is_some();
+    is_known.then_some(roles.is_controller)
 }
 
 fn fix_for_duplicate(node: &Node, dir: &PartitionDir) -> Fix {

@@ -81,7 +81,22 @@ fn check_stray_dir(dir: &PartitionDir, metadata: Option<&StateWithDeletedTopics>
     let summary =
         format!("a broker renamed partition {} of topic {} to *-stray", dir.partition, dir.topic());
     let is_unknown = metadata.is_some_and(|metadata| metadata.has_no_trace_of(dir));
-    let problem = if is_unknown && dir.may_have_messages() {
+    let successor =
+        metadata.and_then(|metadata| metadata.state.image().topics().by_name(dir.topic()));
+    let is_replaced = successor.is_some_and(|topic| Some(topic.id()) != dir.valid_topic_id());
+    let problem = if is_unknown && dir.may_have_messages() && is_replaced {
+        let summary = format!(
+            "a broker renamed partition {} of an earlier topic named {} to *-stray",
+            dir.partition,
+            dir.topic()
+        );
+        let fix = Fix::new(
+            "keep the directory if you need its messages. The current topic does not use it",
+        );
+        Problem::without_location(Code::StrayDirectory, summary)
+            .severity(Severity::Warning)
+            .fix(fix)
+    } else if is_unknown && dir.may_have_messages() {
         let summary =
             summary + ", and the metadata has no record of that partition or its deletion";
         Problem::without_location(Code::StrayDirectory, summary).severity(Severity::Warning)

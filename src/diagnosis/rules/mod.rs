@@ -38,6 +38,8 @@ impl Code {
         configs::refused_topic_config::RULE.code(),
     ];
     pub(crate) const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
+    pub(crate) const FOREIGN_LOG_DIRECTORY: Self =
+        directory_assignment::foreign_log_directory::RULE.code();
     pub(crate) const LOST_DIRECTORY: Self = directory_assignment::lost_directory::RULE.code();
     pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
     pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();

@@ -1,44 +1,35 @@
 //! Which copy of each node a start would run on. The order of their names decides nothing.
 
 use crate::base::ids::{NodeId, Offset};
-use crate::evidence::{Cluster, Node, NodeIndex};
+use crate::evidence::{Cluster, LogEnd, Node, NodeIndex};
 use std::cmp::{Ordering, Reverse};
 use std::collections::BTreeMap;
 
-/// Decides between two copies of a node with equal metadata. Earlier fields count more.
+/// What the files show of whether Kafka would start on a copy. Earlier fields count more.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct TwinRank {
+struct Claim {
+    has_best_metadata: bool,
+    agrees_with_best: bool,
+    log_end: LogEnd,
     is_in_log_dirs: bool,
     disk_count: usize,
     /// A copy of only the metadata would hide the partitions of the other.
     has_messages: bool,
-    /// If nothing shows which one Kafka uses, the one that would lose more is judged.
-    dirs_and_bytes: Reverse<(usize, u64)>,
-    damage_count: usize,
 }
 
-impl TwinRank {
-    fn new(node: &Node) -> Self {
-        let mut dirs = 0;
-        let mut bytes = 0u64;
-        let mut damage_count = 0;
-        for (_, dir) in node.partition_dirs() {
-            if dir.suffix.is_none() && dir.valid_topic_id().is_some() {
-                dirs += 1;
-            }
-            if let Some(summary) = dir.loaded_summary() {
-                bytes = bytes.saturating_add(summary.size_bytes.unwrap_or(0));
-                damage_count += summary.damage.len();
-            }
+/// The number of partitions that a node has, and their size in bytes.
+fn partitions_and_bytes(node: &Node) -> (usize, u64) {
+    let mut dirs = 0;
+    let mut bytes = 0u64;
+    for (_, dir) in node.partition_dirs() {
+        if dir.suffix.is_none() && dir.valid_topic_id().is_some() {
+            dirs += 1;
         }
-        Self {
-            is_in_log_dirs: node.has_configured_name(),
-            disk_count: node.log_dirs.len(),
-            has_messages: node.partition_dirs().any(|(_, dir)| dir.may_have_messages()),
-            dirs_and_bytes: Reverse((dirs, bytes)),
-            damage_count,
+        if let Some(summary) = dir.loaded_summary() {
+            bytes = bytes.saturating_add(summary.size_bytes.unwrap_or(0));
         }
     }
+    (dirs, bytes)
 }
 
 impl Cluster {
@@ -62,20 +53,50 @@ impl Cluster {
         by_id.into_values().collect()
     }
 
-    /// Of two copies of a node, the greater is the one to judge.
+    /// Of two copies of a node, the greater is the one to judge. Until both have been judged, the
+    /// smaller of two with an equal claim is taken for the worse.
     fn compare_copies(&self, one: NodeIndex, other: NodeIndex) -> Ordering {
-        let best = self.best_node();
-        let metadata_rank = |index: NodeIndex| {
-            let node = &self.nodes[index];
-            let agrees = self.agrees_with_best(index);
-            let equals_best = agrees && node.log_end() == best.log_end() && !self.is_damaged(index);
-            (index == self.best_node_index || equals_best, agrees, node.log_end())
+        let rank = |index: NodeIndex| {
+            (
+                self.claim(index),
+                self.preferred_copies.contains(&index),
+                Reverse(partitions_and_bytes(&self.nodes[index])),
+                index == self.best_node_index,
+            )
         };
+        rank(one).cmp(&rank(other))
+    }
 
-        metadata_rank(one)
-            .cmp(&metadata_rank(other))
-            .then_with(|| TwinRank::new(&self.nodes[one]).cmp(&TwinRank::new(&self.nodes[other])))
-            .then((one == self.best_node_index).cmp(&(other == self.best_node_index)))
+    /// The other copies of a node with messages on which Kafka could just as well be started.
+    pub(crate) fn copies_with_equal_claim(&self, index: NodeIndex) -> Vec<NodeIndex> {
+        let id = self.nodes[index].id();
+        let mut others: Vec<NodeIndex> = self.node_indexes().collect();
+        others.retain(|&other| {
+            if other == index || self.nodes[other].id() != id {
+                return false;
+            }
+            let claim = self.claim(other);
+            claim.has_messages
+                && claim == self.claim(index)
+                && !self.outdated_bundles.contains(&other)
+        });
+        others
+    }
+
+    fn claim(&self, index: NodeIndex) -> Claim {
+        let node = &self.nodes[index];
+        let agrees_with_best = self.agrees_with_best(index);
+        let equals_best = agrees_with_best
+            && node.log_end() == self.best_node().log_end()
+            && !self.is_damaged(index);
+        Claim {
+            has_best_metadata: index == self.best_node_index || equals_best,
+            agrees_with_best,
+            log_end: node.log_end(),
+            is_in_log_dirs: node.has_configured_name(),
+            disk_count: node.log_dirs.len(),
+            has_messages: node.partition_dirs().any(|(_, dir)| dir.may_have_messages()),
+        }
     }
 
     /// Whether a copy is from an earlier time than its node is known to have reached. Only its own

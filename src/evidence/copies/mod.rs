@@ -41,6 +41,8 @@ pub struct Cluster {
     pub best_node_index: NodeIndex,
     /// Bundles of nodes that have registered again since. They do not show what a start would do.
     pub outdated_bundles: Vec<NodeIndex>,
+    /// The copies to judge, of nodes that have several with an equal claim.
+    pub(crate) preferred_copies: Vec<NodeIndex>,
     /// How many older copies of a series were given too, and are not among the nodes.
     pub superseded_copy_count: usize,
     /// The `server.properties` that were given for nodes whose directories are not here.
@@ -125,6 +127,7 @@ impl Cluster {
             damaged_headers: BTreeMap::new(),
             best_node_index: 0,
             outdated_bundles: Vec::new(),
+            preferred_copies: Vec::new(),
             superseded_copy_count: 0,
             other_configs: Vec::new(),
             superseded_nodes: BTreeMap::new(),

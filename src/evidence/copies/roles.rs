@@ -13,8 +13,20 @@ pub(crate) struct Roles {
 }
 
 impl Node {
-    /// Its roles according to `image`. Without a registration, its own files decide.
+    /// The roles that it has in `image` or in its `server.properties`.
     pub(crate) fn roles(&self, image: &Image) -> Roles {
+        let mut roles = self.recorded_roles(image);
+        if let Some(config) = &self.config
+            && !self.has_foreign_config()
+        {
+            roles.is_controller |= config.is_controller();
+            roles.is_broker |= config.is_broker();
+        }
+        roles
+    }
+
+    /// Without a registration, its log directories decide.
+    fn recorded_roles(&self, image: &Image) -> Roles {
         let Some(id) = self.id() else { return Roles::default() };
         let is_controller = is_or_was_controller(image, id);
 

@@ -39,7 +39,7 @@ pub enum Assumption {
     /// Only a minority has the last records, and the other voters had been shut down before them.
     NeverCommitted,
     /// A node is here twice. The other copy is the one in log.dirs, has newer metadata, or else is
-    /// the one with less data.
+    /// the one whose start does more harm.
     UnusedCopy,
     /// A node registered again after its bundle was made, so its disk has changed since.
     RestartedSinceBundled,

@@ -27,12 +27,14 @@ pub struct Sighting {
     pub time: Timestamp,
     /// Whether a bundle has recorded it, so that the node may have stopped since.
     pub is_from_bundle: bool,
+    /// Whether its log was seen to grow. Unlike the age of a record, this depends on no clock.
+    pub(crate) is_log_growing: bool,
     changing: Arc<ChangingPartitions>,
 }
 
 impl Sighting {
     pub(super) fn new(time: Timestamp, is_from_bundle: bool) -> Self {
-        Self { time, is_from_bundle, changing: Arc::default() }
+        Self { time, is_from_bundle, is_log_growing: false, changing: Arc::default() }
     }
 }
 
@@ -123,13 +125,18 @@ fn observe_live_node(node: &mut Node, probe: &dyn LiveProbe, options: &LogOption
     if is_log_outdated && let Ok(log) = Log::open(node.log.path(), options) {
         node.replace_log(log);
     }
-    node.sighting = Some(Sighting::new(probe.now(), false));
+    let mut sighting = Sighting::new(probe.now(), false);
+
+    // Old records are no sign of trouble if this machine's clock is ahead of the leader's.
+    let age_ms = node.last_record_time().map(|last| sighting.time.millis_since(last));
+    if age_ms > Some(MAX_LAG_MS) && !options.follow {
+        sighting.is_log_growing = wait_for_record(&node.log, probe);
+    }
+    node.sighting = Some(sighting);
 }
 
 /// Some mounts do not show locks. This waits only if the log was written to a moment ago.
-// Kafka: the active controller writes a NoOpRecord twice a second (KIP-835).
 fn is_log_growing(node: &Node, probe: &dyn LiveProbe) -> bool {
-    const MAX_PAUSES: u32 = 4;
     const MAX_SILENCE_MS: u64 = 10_000;
     if node.log.storage().archive().is_some() {
         return false;
@@ -144,9 +151,16 @@ fn is_log_growing(node: &Node, probe: &dyn LiveProbe) -> bool {
     {
         return false;
     }
+    wait_for_record(&node.log, probe)
+}
+
+/// Whether a record arrives within a few pauses.
+// Kafka: the active controller writes a NoOpRecord twice a second (KIP-835).
+fn wait_for_record(log: &Log, probe: &dyn LiveProbe) -> bool {
+    const MAX_PAUSES: u32 = 4;
     for _ in 0..MAX_PAUSES {
         probe.pause();
-        if has_grown(&node.log) || has_rolled(&node.log) {
+        if has_grown(log) || has_rolled(log) {
             return true;
         }
     }

@@ -16,7 +16,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::without_errno;
 use crate::image::State;
-use crate::log::{Log, LogOptions};
+use crate::log::{FileKind, Log, LogOptions};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -27,7 +27,7 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
         snapshot_structure::check_header_and_footer(file, log, &mut defects);
         snapshot_structure::check_against_log(file, log, &mut defects);
     }
-    defects.extend(check_footerless_snapshot(log));
+    defects.extend(check_skipped_snapshot(log));
     // Opening does not report an empty log, because a new log is empty too.
     let is_empty = log.batch_count() == 0 && log.defects().max_severity() <= Some(Severity::Info);
     if let Some(file) = log.files().first()
@@ -42,15 +42,25 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
     defects
 }
 
-/// Kafka loads the newest snapshot even if it has no footer, and then stops at any damage in it.
-fn check_footerless_snapshot(log: &Log) -> Defects {
-    use Code::{CrcMismatch, NoFooter, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
-    let unfinished = log.defects().stored().iter().filter(|defect| defect.code == NoFooter);
-    let newest = unfinished.filter_map(|defect| defect.location.file.as_ref()).max();
-    let Some(path) = newest.filter(|path| log.snapshot().is_none_or(|used| used.path < **path))
-    else {
-        return Defects::default();
-    };
+/// The snapshot that Kafka loads, if the state was not read from it.
+// Kafka: KRaftControlRecordStateMachine.maybeLoadSnapshot reads the newest one by name, even if it
+// has no footer, or is the one from formatting.
+fn find_skipped_snapshot(log: &Log) -> Option<&Arc<Path>> {
+    let unfinished = log.defects().stored().iter().filter(|defect| defect.code == Code::NoFooter);
+    if let Some(newest) = unfinished.filter_map(|defect| defect.location.file.as_ref()).max() {
+        return log.snapshot().is_none_or(|used| used.path < *newest).then_some(newest);
+    }
+
+    let newest = log.snapshot_paths().max()?;
+    let is_bootstrap = FileKind::from_finished_snapshot_path(newest)?.is_bootstrap();
+    let start = log.segments().first()?.kind.base_offset()?;
+    (is_bootstrap && start.0 == 0 && log.snapshot().is_none()).then_some(newest)
+}
+
+/// Kafka stops at any damage in the snapshot that it loads.
+fn check_skipped_snapshot(log: &Log) -> Defects {
+    use Code::{CrcMismatch, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
+    let Some(path) = find_skipped_snapshot(log) else { return Defects::default() };
     let mut defects = check_snapshot_file(path, log);
     defects.retain_codes(|code| {
         matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail)
@@ -78,7 +88,11 @@ pub fn check_every_record(log: &Log) -> Defects {
             defect.location.file.as_deref() == Some(path) && defect.severity > Severity::Info
         })
     };
+    let skipped = find_skipped_snapshot(log);
     for path in unused_snapshots(log).filter(|path| !is_reported(path)) {
+        if skipped == Some(path) && !check_skipped_snapshot(log).is_empty() {
+            continue;
+        }
         defects.extend(check_unused_snapshot(path, log));
     }
     defects.update_each(|defect| defect.severity = defect.severity.min(Severity::Warning));

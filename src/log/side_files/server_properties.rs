@@ -123,9 +123,7 @@ impl ServerProperties {
     /// The file to take for the static configs of all brokers: the first that is not of a mere
     /// controller.
     pub(crate) fn choose_for_brokers(files: &[Self]) -> Option<&Self> {
-        let of_broker = files.iter().find(|file| {
-            file.get_list("process.roles").is_none_or(|roles| roles.contains(&"broker"))
-        });
+        let of_broker = files.iter().find(|file| file.is_broker() || !file.has_roles());
         of_broker.or(files.first())
     }
 
@@ -146,6 +144,11 @@ impl ServerProperties {
         // An excerpt tends to identify the node and its quorum, and to leave out the listeners.
         let min_count = if self.get("listeners").is_some() { 3 } else { ALL_BUT_ONE };
         self.is_known_complete || count >= min_count
+    }
+
+    /// Whether it has `process.roles`, without which a node does not run in KRaft mode.
+    pub(crate) fn has_roles(&self) -> bool {
+        self.get("process.roles").is_some()
     }
 
     /// Whether `process.roles` has `broker`.

@@ -99,7 +99,7 @@ impl AuthorizerSettings {
                 continue;
             }
             let value = parse_unless_hidden(file.get(key).unwrap_or_default());
-            if file.get_list("process.roles").is_some_and(|roles| roles == ["controller"]) {
+            if file.is_controller() && !file.is_broker() {
                 on_controllers.extend(value);
             } else {
                 on_brokers.extend(value);

@@ -1,12 +1,12 @@
 //! Whether a partition takes writes, and which replica may become its leader.
 
-mod leader_candidates;
+mod election;
 mod min_isr;
 mod offline_cause;
 mod replica_set;
 mod unclean_election;
 
-pub(crate) use leader_candidates::LeaderCandidates;
+pub(crate) use election::{LeaderCandidates, Standing, Standings, elect};
 pub use min_isr::{AvailabilityCounts, MinIsrResolver};
 pub(crate) use min_isr::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
 pub(crate) use offline_cause::{OfflineCause, describe_absence};

@@ -4,9 +4,10 @@ use super::Planner;
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::evidence::{Cluster, Node, NodeIndex};
-use crate::plan::{Action, Condition, Safety};
+use crate::plan::{Action, Condition};
 use crate::predict::{
-    Loss, QuorumElection, StartupPrediction, Unknown, Verdict, truncated_ranges, verdict,
+    AbsentVoters, Loss, QuorumElection, StartupPrediction, Unknown, Verdict, truncated_ranges,
+    verdict,
 };
 use std::sync::Arc;
 
@@ -55,12 +56,9 @@ impl Planner<'_> {
         let mut condition = None;
         if dependent.is_empty() {
             // The voters that are not here may have whatever these nodes would lose by themselves.
-            self.verdict = verdict(&self.predict_start(election, None));
-            if self.verdict.safety() == Safety::DoNotStart {
-                self.verdict = Verdict::Unknown(Unknown::AbsentVoters);
-            }
+            self.verdict = Some(verdict(&self.predict_start(election, AbsentVoters::MayLead)));
         } else {
-            self.require_audit_of_absent_voters();
+            self.push_audit_of_absent_voters();
             condition = Some(self.leader_has_all_records());
         }
         self.push_edits(&to_refetch, condition.as_ref());
@@ -95,34 +93,46 @@ impl Planner<'_> {
         }
     }
 
-    /// Makes the rest of the plan depend on the voters that are not here.
-    pub(super) fn require_audit_of_absent_voters(&mut self) {
-        self.verdict = Verdict::Unknown(Unknown::AbsentVoters);
+    pub(super) fn push_audit_of_absent_voters(&mut self) {
         self.push(Action::AuditWithVoters { voters: self.cluster.absent_voters() }, None);
+    }
+
+    pub(super) fn is_waiting_for_absent_voters(&self) -> bool {
+        self.verdict == Some(Verdict::Unknown(Unknown::AbsentVoters))
+    }
+
+    /// Their part in a start of the nodes as they are.
+    pub(super) fn part_of_absent_voters(&self) -> AbsentVoters {
+        if self.needs_absent_votes() { AbsentVoters::AreAffected } else { AbsentVoters::Follow }
+    }
+
+    /// Whether the nodes here are meant to be the cluster, and have too few votes.
+    pub(super) fn needs_absent_votes(&self) -> bool {
+        // That no controller is here raises no alarm, but those who have lost them all need the way
+        // back.
+        let has_only_observers =
+            self.diagnosis.has_code(Code::TooFewVoters) && self.present_voters().is_empty();
+        let has_too_few =
+            has_only_observers || !self.nodes_with_problem(Code::TooFewVoters).is_empty();
+        has_too_few && !self.cluster.absent_voters().is_empty()
     }
 
     /// Adds the way to a majority if too few voters are here, and the others may be gone.
     // Checked with Kafka 4.4.0: new disks with the ids of lost voters and a copy of the log elect a
     // leader.
     pub(super) fn replace_lost_voters(&mut self) {
-        let absent = self.cluster.absent_voters();
-        // That no controller is here raises no alarm, but those who have lost them all need the way
-        // back.
-        let has_only_observers =
-            self.diagnosis.has_code(Code::TooFewVoters) && self.present_voters().is_empty();
-        let is_needed =
-            has_only_observers || !self.nodes_with_problem(Code::TooFewVoters).is_empty();
-        if !is_needed || absent.is_empty() || self.is_start_forbidden() {
+        if !self.needs_absent_votes() || self.is_start_forbidden() {
             return;
         }
 
         if self.plan.has_only_advice_steps() {
-            self.require_audit_of_absent_voters();
+            self.push_audit_of_absent_voters();
         }
         if !self.cluster.best_node().has_records() {
             return;
         }
 
+        let absent = self.cluster.absent_voters();
         let missing = self.voters.majority().saturating_sub(self.present_voters().len());
         for &voter in absent.iter().take(missing) {
             let directory_id = self.voters.directory_ids.get(&voter).copied();

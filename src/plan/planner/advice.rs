@@ -1,6 +1,7 @@
 //! Adds the advice of the problems that the simulated steps leave open.
 
 use super::Planner;
+use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Severity};
 use crate::base::text::sentence_to_clause;
 use crate::diagnosis::rule_runner::means_no_quorum_leader;
@@ -60,7 +61,7 @@ impl Planner<'_> {
         if wanted.is_empty() {
             return vec![fix];
         }
-        if self.is_start_forbidden() {
+        if self.is_start_forbidden() || wanted.iter().all(|&id| self.is_started_by_steps(id)) {
             return Vec::new();
         }
 
@@ -72,6 +73,15 @@ impl Planner<'_> {
         }
         let audit = Action::AuditWithVoters { voters: unseen }.describe(self.cluster);
         vec![Fix::new(audit).when(fix.when), fix.when("if that shows no risk")]
+    }
+
+    fn is_started_by_steps(&self, id: NodeId) -> bool {
+        self.plan.steps.iter().any(|step| match &step.action {
+            Action::Start { nodes } if step.only_if.is_none() => {
+                nodes.iter().any(|&node| self.cluster.nodes[node].id() == Some(id))
+            }
+            _ => false,
+        })
     }
 
     /// Any other fix would change files that the recovery plan depends on.

@@ -7,6 +7,7 @@
 mod absent_voters;
 mod advice;
 mod identity;
+mod late_brokers;
 mod restart;
 mod unsafe_start;
 
@@ -18,7 +19,9 @@ use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::problem::Code;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
-use crate::predict::{Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict};
+use crate::predict::{
+    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
+};
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
 pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
@@ -30,10 +33,11 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         simulation: Simulation::new(cluster),
         nodes_covered_by_steps: Vec::new(),
         plan: Plan { safety: Safety::Unknown, steps: Vec::new(), loss: Loss::default() },
-        verdict: Verdict::Unknown(Unknown::NotSimulated),
+        verdict: None,
     };
     planner.add_steps();
-    Plan { safety: planner.verdict.safety(), ..planner.plan }
+    let safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
+    Plan { safety, ..planner.plan }
 }
 
 struct Planner<'a> {
@@ -46,56 +50,61 @@ struct Planner<'a> {
     /// The nodes whose metadata files the steps take care of.
     nodes_covered_by_steps: Vec<NodeIndex>,
     plan: Plan,
-    /// About the start that the steps lead to.
-    verdict: Verdict,
+    /// What [`verdict`] says about the start that the steps lead to. `None` if the nodes are only
+    /// started under a leader whose files are not here, so that there is nothing to simulate.
+    verdict: Option<Verdict>,
 }
 
 impl Planner<'_> {
     fn add_steps(&mut self) {
-        if verdict(&self.diagnosis.outcome) == Verdict::UnfinishedRecovery {
-            self.verdict = Verdict::UnfinishedRecovery;
+        let as_they_are = verdict(&self.diagnosis.outcome);
+        if as_they_are == Verdict::UnfinishedRecovery {
+            self.verdict = Some(as_they_are);
             self.push(Action::Stop { nodes: self.present_nodes.clone() }, None);
             return self.add_steps_to_finish_apply();
         }
 
-        self.plan_start();
+        if as_they_are == Verdict::Unknown(Unknown::NoSegments) {
+            // There is nothing to repair or to protect.
+            self.verdict = Some(as_they_are);
+        } else {
+            self.plan_start();
+        }
         self.replace_lost_voters();
         self.end_plan_before_masked_copy();
         self.add_fixes();
     }
 
-    /// The start of the edited files.
-    fn predict_start(
-        &self,
-        election: &QuorumElection<'_>,
-        first_voters: Option<&[NodeIndex]>,
-    ) -> Outcome {
-        let scenario = Scenario {
+    /// All nodes start at once, on the edited files.
+    fn scenario(&self, absent_voters: AbsentVoters) -> Scenario<'_> {
+        Scenario {
             before_edits: Some(self.cluster),
-            first_voters,
             before_shutdown: Some(self.diagnosis.audited_state.image()),
-            checks: None,
-        };
-        Outcome::new(election, &scenario)
+            absent_voters,
+            ..Scenario::default()
+        }
+    }
+
+    fn predict_start(&self, election: &QuorumElection<'_>, absent_voters: AbsentVoters) -> Outcome {
+        Outcome::new(election, &self.scenario(absent_voters))
     }
 
     fn plan_start(&mut self) {
-        // Without any segment, an only node has nothing left that a start could destroy.
-        if self.diagnosis.actionable_causes().any(Cause::leaves_nothing_to_protect) {
-            self.verdict = Verdict::Unknown(Unknown::MissingLogEnd);
-            return;
-        }
         // Where disks are in the wrong machines, every id that a repair would use is in doubt.
         if self.present_nodes.is_empty() || self.has_swapped_disks() {
             return self.plan_start_without_repair();
         }
 
-        if let Some(repaired) = simulate_replica_repair(self.cluster, &self.diagnosis.outcome) {
+        let needs_edits =
+            self.diagnosis.actionable_causes().any(|cause| self.may_need_edits(cause));
+        if !needs_edits && let Some((brokers, outcome)) = self.find_late_brokers() {
+            self.plan_late_start(brokers, &outcome);
+        } else if let Some(repaired) =
+            simulate_replica_repair(self.cluster, &self.diagnosis.outcome)
+        {
             self.simulation = repaired;
             self.plan_repair();
-        } else if self.diagnosis.actionable_causes().any(|cause| self.may_need_edits(cause))
-            || self.needs_newest_leader()
-        {
+        } else if needs_edits || self.needs_newest_leader() {
             self.plan_repair();
         } else {
             self.plan_start_without_repair();
@@ -136,8 +145,13 @@ impl Planner<'_> {
     fn plan_start_without_repair(&mut self) {
         let outcome = &self.diagnosis.outcome;
         if self.may_lose_only_uncommitted_records() {
-            self.verdict = Verdict::Unknown(Unknown::AbsentVoters);
+            let election = QuorumElection::new(self.cluster);
+            self.verdict = Some(verdict(&self.predict_start(&election, AbsentVoters::MayLead)));
             return;
+        }
+        if self.needs_absent_votes() {
+            let election = QuorumElection::new(self.cluster);
+            return self.judge(&self.predict_start(&election, AbsentVoters::AreAffected));
         }
         self.judge(outcome);
 
@@ -203,19 +217,9 @@ impl Planner<'_> {
 
     /// The plan if no node has a log to go on from.
     fn plan_without_usable_log(&mut self, election: &QuorumElection<'_>) {
-        self.judge(&self.predict_start(election, None));
+        self.judge(&self.predict_start(election, self.part_of_absent_voters()));
         if self.is_start_forbidden() {
             return;
-        }
-
-        let had_log = self.present_nodes.iter().any(|&node| {
-            !election.has_usable_log(node)
-                || self.cluster.nodes[node].log.find_record_loss_defect().is_some()
-        });
-        if had_log {
-            self.verdict = Verdict::LosesMetadata;
-            self.keep_down(self.present_nodes.clone());
-            return self.ask_for_better_copy();
         }
 
         // The cluster is new.

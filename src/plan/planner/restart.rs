@@ -9,7 +9,7 @@ use crate::image::Image;
 use crate::kafka::admin_commands::AdminCommand;
 use crate::model::nodes::admin_endpoints;
 use crate::plan::{Action, Condition, FileEdit};
-use crate::predict::{QuorumElection, Unknown, Verdict};
+use crate::predict::{AbsentVoters, Outcome, QuorumElection, Scenario};
 use std::cmp::Reverse;
 
 /// How the nodes come up after the edits.
@@ -133,7 +133,13 @@ impl Planner<'_> {
     fn judge_and_add_steps(&mut self, order: &RestartOrder) {
         let edited = self.simulation.cluster();
         let election = QuorumElection::new(&edited);
-        let outcome = self.predict_start(&election, Some(&order.first_voters));
+        let mut absent_voters = self.part_of_absent_voters();
+        if self.has_work(order) {
+            absent_voters = self.part_during_restart(order);
+        }
+        let first_voters = Some(order.first_voters.as_slice());
+        let outcome =
+            Outcome::new(&election, &Scenario { first_voters, ..self.scenario(absent_voters) });
 
         let mut leader = outcome.quorum.possible_leaders.last().copied();
         // With too few voters here, the others have to join.
@@ -159,6 +165,17 @@ impl Planner<'_> {
         self.nodes_covered_by_steps = self.present_nodes.clone();
     }
 
+    /// A quorum that is restarted as a whole, or with empty voters, can overrule a newer log.
+    fn part_during_restart(&self, order: &RestartOrder) -> AbsentVoters {
+        let may_overrule = order.to_stop.len() == self.present_nodes.len()
+            || self.diagnosis.has_code(Code::EmptyVoter);
+        if may_overrule && self.may_have_absent_voters() {
+            AbsentVoters::AreAffected
+        } else {
+            AbsentVoters::Follow
+        }
+    }
+
     fn has_work(&self, order: &RestartOrder) -> bool {
         !self.simulation.edits().is_empty()
             || !order.to_stop.is_empty()
@@ -179,9 +196,8 @@ impl Planner<'_> {
         }
         self.push_backup(&to_save);
 
-        if self.may_have_absent_voters() && (stops_all || self.diagnosis.has_code(Code::EmptyVoter))
-        {
-            self.require_audit_of_absent_voters();
+        if self.is_waiting_for_absent_voters() {
+            self.push_audit_of_absent_voters();
         }
     }
 
@@ -195,7 +211,7 @@ impl Planner<'_> {
 
         let condition = if self.is_start_forbidden() {
             Some(Condition::LossAccepted)
-        } else if self.verdict == Verdict::Unknown(Unknown::AbsentVoters) {
+        } else if self.is_waiting_for_absent_voters() {
             Some(Condition::VotersLost { voters: self.cluster.absent_voters() })
         } else {
             None

@@ -9,15 +9,16 @@ use std::path::PathBuf;
 
 impl Planner<'_> {
     pub(super) fn is_start_forbidden(&self) -> bool {
-        self.verdict.safety() == Safety::DoNotStart
+        self.verdict.as_ref().is_some_and(|verdict| verdict.safety() == Safety::DoNotStart)
     }
 
     /// Takes the verdict and the loss of an outcome as those of the plan.
     pub(super) fn judge(&mut self, outcome: &Outcome) {
         self.plan.loss = outcome.loss.clone();
-        self.verdict = verdict(outcome);
+        let judged = verdict(outcome);
+        self.verdict = Some(judged.clone());
 
-        match self.verdict.clone() {
+        match judged {
             Verdict::Safe | Verdict::Unknown(_) => {}
             Verdict::LosesMessages(brokers) => self.keep_down(brokers.into_iter().collect()),
             Verdict::LosesMetadata | Verdict::UnfinishedRecovery => {
@@ -30,7 +31,7 @@ impl Planner<'_> {
         }
     }
 
-    pub(super) fn keep_down(&mut self, nodes: Vec<NodeIndex>) {
+    fn keep_down(&mut self, nodes: Vec<NodeIndex>) {
         self.nodes_covered_by_steps = nodes.clone();
         self.push(Action::Stop { nodes }, None);
         self.push(Action::Backup { paths: self.paths_at_risk() }, None);
@@ -59,7 +60,7 @@ impl Planner<'_> {
     }
 
     /// Absent voters are the first place to look, and [`Self::keep_down`] has asked for them.
-    pub(super) fn ask_for_better_copy(&mut self) {
+    fn ask_for_better_copy(&mut self) {
         if self.cluster.absent_voters().is_empty() && self.cluster.best_node().log.dir().is_some() {
             self.push(Action::FindCopy, None);
         }

@@ -36,6 +36,11 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     }
 
     let mut options = assessment.evident_options();
+    // Beside an error, a deletion is most likely as it was meant.
+    let has_error = assessment.diagnosis.worst_severity() == Some(Severity::Error);
+    if has_error && !options.topics_to_undelete.is_empty() {
+        return;
+    }
     let mut result = try_repair(cluster, &options);
     if result.as_ref().is_err_and(|refusal| refusal.reason == Reason::NeedsOption) {
         // The operator knows the release. Any will show whether that is all that is missing.
@@ -162,7 +167,6 @@ impl Assessment {
         let keys = configs.filter_map(|config| config.tree_path.rsplit('/').next());
         options.drop_configs = keys.unique().map(str::to_owned).collect();
 
-        // Beside other damage, a deletion is most likely as it was meant.
         let loss = &self.plan.loss;
         let loses_only_deleted = self.plan.safety == Safety::Safe
             && !self.diagnosis.actionable_causes().any(needs_new_metadata)

@@ -11,6 +11,7 @@ mod tests;
 pub(crate) use remedy::RemedyAction;
 
 use crate::base::problem::{Command, Fix};
+use crate::diagnosis::rules::voters::unregistered_voter;
 use crate::image::State;
 use crate::kafka::features::KRAFT_VERSION;
 use crate::log::ServerProperties;
@@ -113,7 +114,11 @@ impl Preflight {
         steps.extend(first.fixes.iter().filter(is_shared).cloned());
         for answer in &self.variant_verdicts {
             let specific = answer.fixes.iter().filter(|fix| !is_shared(fix));
-            steps.extend(specific.map(|fix| fix.clone().when(answer.variant.label())));
+            let condition = match answer.variant {
+                KafkaVariant::Stock => "with stock Kafka",
+                KafkaVariant::Patched => "with patched Kafka",
+            };
+            steps.extend(specific.map(|fix| fix.clone().when(condition)));
         }
         if self.accepted.is_some() {
             steps.extend(
@@ -178,6 +183,10 @@ pub(crate) fn preflight(
     for problem in side_effects::find_side_effects(state, &preflight, overrides) {
         preflight.keeps_nodes_running = false;
         preflight.breaks.push(format!("afterwards, {}", problem.summary));
+        // The steps remove a voter from the quorum first, so it is not left without a registration.
+        if problem.code == unregistered_voter::RULE.code() && !preflight.retirements.is_empty() {
+            continue;
+        }
         // What would mend it also prevents it, unless that is for when the quorum is down.
         let fixes = problem.fixes.into_iter().filter(|fix| fix.when != Some(Fix::WHEN_NO_LEADER));
         preflight.steps.extend(fixes);

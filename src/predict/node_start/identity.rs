@@ -6,7 +6,7 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Defect, Severity, StartupEffect};
 use crate::evidence::log_dirs::{LogDir, MetaPropertiesError};
 use crate::evidence::{Cluster, Node};
-use crate::log::EMPTY_FILE_MESSAGE;
+use crate::image::Image;
 use std::collections::HashMap;
 
 pub(super) fn check_identities(node: &Node) -> Vec<Defect> {
@@ -21,6 +21,35 @@ pub(super) fn check_identities(node: &Node) -> Vec<Defect> {
         defects.extend(cluster_id.and_then(|id| check_cluster_id(dir, id)));
     }
     defects
+}
+
+/// Finds a vote for itself that a node has kept since it was removed from the voters.
+// Kafka: QuorumState.initialize takes such a node for a candidate, and CandidateState throws "Local
+// replica must be in the set of voters".
+pub(super) fn check_own_vote(node: &Node, image: &Image) -> Option<Defect> {
+    let id = node.id()?;
+    let file = node.log.side_files().quorum_state.as_ref()?;
+    let (last_epoch, _) = node.log_end();
+    let is_candidate = file.voted_id == id
+        && file.leader_id != id
+        && file.leader_epoch >= last_epoch
+        && file.voted_directory_id.is_none_or(|voted| Some(voted) == node.directory_id());
+    if !is_candidate || node.log.cutoff_offset().is_some() {
+        return None;
+    }
+    if node.state().image().quorum().voters()?.voters.iter().any(|voter| voter.id == id) {
+        return None;
+    }
+
+    // The cluster does not miss a controller that it has removed.
+    let severity = if node.roles(image).is_broker { Severity::Error } else { Severity::Warning };
+    let summary = "quorum-state has a vote for this node itself, which is no longer a voter";
+    let defect = Defect::new(Code::SideFileMismatch, Location::file(&*file.path), summary);
+    Some(
+        defect
+            .startup_effect(StartupEffect::Refuses, "Kafka would fail to start.")
+            .severity(severity),
+    )
 }
 
 /// Finds the disks of other nodes at the paths that a node is configured with.
@@ -128,7 +157,7 @@ fn check_formatted(dir: &LogDir) -> Option<Defect> {
                     "Kafka would mark the log directory as failed, or refuse to start.",
                 );
             // Checked with Kafka 4.4.0: it parses an empty file, and then misses the node id.
-            if reason.contains(EMPTY_FILE_MESSAGE) {
+            if dir.storage.size(&dir.path.join("meta.properties")) == Some(0) {
                 return Some(
                     defect.startup_effect(StartupEffect::Refuses, "Kafka would refuse to start."),
                 );

@@ -5,7 +5,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Severity, StartupEffect};
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{
-    LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, is_or_was_controller, registered_dirs,
+    LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs,
 };
 use crate::image::Image;
 use crate::log::file_name;
@@ -55,7 +55,7 @@ fn is_only_for_metadata(node: &Node, disk: &LogDir, image: &Image) -> bool {
         return false;
     }
     if !image.cluster().brokers().contains_key(&id.0) {
-        return is_or_was_controller(image, id);
+        return node.roles(image).is_controller;
     }
     let registered = registered_dirs(image, id.0);
     !registered.is_empty() && disk.directory_id().is_some_and(|id| !registered.contains(&id))

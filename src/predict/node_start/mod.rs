@@ -114,6 +114,8 @@ impl NodeStart {
         };
 
         start.add_obstacles(node, StartCondition::Identity, identity::check_identities(node));
+        let own_vote = identity::check_own_vote(node, inventory.image);
+        start.add_obstacles(node, StartCondition::Identity, own_vote);
         let misplaced = identity::check_place(node, election.cluster);
         start.add_obstacles(node, StartCondition::Identity, misplaced);
         let foreign_disks = identity::check_foreign_disks(node, election.cluster);

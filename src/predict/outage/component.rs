@@ -58,6 +58,18 @@ impl FromStr for Component {
     }
 }
 
+impl Component {
+    /// Its ID or name, without its kind.
+    fn name(&self) -> String {
+        match self {
+            Self::Node(id) | Self::Broker(id) | Self::Controller(id) => id.to_string(),
+            Self::Rack(name) => name.clone(),
+            Self::Directory(id) => id.to_string(),
+            Self::Path(path, _) => path.display().to_string(),
+        }
+    }
+}
+
 impl fmt::Display for Component {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -82,6 +94,9 @@ pub struct FailedComponents {
     /// What was asked for, such as `rack a`.
     #[serde(rename = "components")]
     pub requested_names: Vec<String>,
+    /// The ID or name of the first of those: `a` for rack a.
+    #[serde(skip)]
+    pub(crate) first_name: String,
     /// Brokers that stop.
     #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     pub brokers: BTreeSet<i32>,
@@ -116,6 +131,7 @@ impl FailedComponents {
     ) -> Result<Self, String> {
         let mut failed = Self {
             requested_names: components.iter().map(ToString::to_string).collect(),
+            first_name: components.first().map(Component::name).unwrap_or_default(),
             ..Self::default()
         };
         for component in components {

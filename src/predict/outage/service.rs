@@ -7,7 +7,9 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::image::{BrokerState, Image, Partition, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::log::ServerProperties;
-use crate::model::availability::{MinIsrResolver, ReplicaSet, UncleanElectionPolicy};
+use crate::model::availability::{
+    MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect,
+};
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -49,17 +51,6 @@ impl<'a> ServingCluster<'a> {
     pub(crate) fn has_majority(&self) -> Option<bool> {
         QuorumOutcome::predict(self, &FailedComponents::default()).has_majority
     }
-}
-
-/// What the controller knows of the messages of a replica.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Standing {
-    InSync,
-    /// It has all committed ones (KIP-966).
-    Eligible,
-    /// It has the most, and leads when it returns.
-    LastKnownLeader,
-    OutOfSync,
 }
 
 pub(super) struct Replica {
@@ -144,24 +135,13 @@ impl<'c> Placement<'c> {
         self.replicas.clear();
 
         let view = image.partition_view(partition);
-        let in_sync = ReplicaSet::new(view.isr);
-        let eligible = ReplicaSet::new(view.elr);
-        let has_no_candidate = view.isr.is_empty() && view.elr.is_empty();
+        let standings = Standings::new(&view, *is_elr_enabled);
         let incomplete = readiness.incomplete_replicas.get(&self.id);
         for (broker, directory) in view.replicas.iter().zip(view.directories.iter()) {
-            let standing = if in_sync.contains(broker) {
-                Standing::InSync
-            } else if *is_elr_enabled && eligible.contains(broker) {
-                Standing::Eligible
-            } else if has_no_candidate && view.last_known_elr.first() == Some(broker) {
-                Standing::LastKnownLeader
-            } else {
-                Standing::OutOfSync
-            };
             self.replicas.push(Replica {
                 broker,
                 directory,
-                standing,
+                standing: standings.of(broker),
                 is_away: false,
                 is_active: active_brokers.contains(&broker),
                 is_down: readiness.is_down(broker) || readiness.offline_disks.contains(&directory),
@@ -193,7 +173,7 @@ impl<'c> Placement<'c> {
 
     /// What clients get once the controller has noticed what is away.
     pub(super) fn service(&self) -> Service {
-        let leader = self.elect();
+        let leader = self.leader();
         let leader_id = leader.map(|leader| leader.broker);
         let min_isr =
             self.cluster.min_isr.resolve(self.topic_min_isr, leader_id.unwrap_or(self.leader));
@@ -216,17 +196,15 @@ impl<'c> Placement<'c> {
         }
     }
 
-    fn elect(&self) -> Option<&Replica> {
+    fn leader(&self) -> Option<&Replica> {
         if let Some(leader) = self.remaining().find(|replica| replica.broker == self.leader) {
             return Some(leader);
         }
 
-        // The eligible replicas count only once the ISR is empty.
         let has_isr = self.remaining().any(|replica| replica.standing == Standing::InSync);
-        let wanted = if has_isr { Standing::InSync } else { Standing::Eligible };
-        let mut active = self.remaining().filter(|replica| replica.is_active);
-        let clean = active.clone().find(|replica| replica.standing == wanted);
-        if clean.is_none() && self.allows_unclean_election { active.next() } else { clean }
+        let active = self.remaining().filter(|replica| replica.is_active);
+        let standings = active.map(|replica| (replica, replica.standing));
+        elect(standings, has_isr, self.allows_unclean_election)
     }
 }
 

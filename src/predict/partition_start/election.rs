@@ -1,16 +1,20 @@
-//! Which replicas can become the leader of a partition when their brokers start.
-// Kafka: ReplicationControlManager.handleBrokerShutdown, PartitionChangeBuilder.electAnyLeader.
+//! Which replicas can become the leader of a partition when their brokers start: each one that the
+//! controller would elect if its broker were the first to return.
+// Kafka: ReplicationControlManager.handleBrokerShutdown.
 
 use crate::evidence::inventory::Inventory;
-use crate::evidence::{Cluster, RunState};
-use crate::image::{Partition, PartitionView, State, Topic};
-use crate::model::availability::UncleanElectionPolicy;
+use crate::evidence::{Cluster, NodeIndex, RunState};
+use crate::image::{Image, Partition, State, Topic};
+use crate::kafka::features::ELR_VERSION;
+use crate::model::availability::{Standing, Standings, UncleanElectionPolicy};
 use crate::model::effective_configs::EffectiveConfigs;
 
 pub(super) struct LeaderElection<'a> {
     inventory: &'a Inventory<'a>,
     /// The metadata of the other voters that can become the active controller.
     rival_states: &'a [State],
+    /// See [`Scenario::late_brokers`](crate::predict::Scenario::late_brokers).
+    late_brokers: &'a [NodeIndex],
     unclean_policy: UncleanElectionPolicy<'a>,
 }
 
@@ -19,18 +23,20 @@ impl<'a> LeaderElection<'a> {
         cluster: &'a Cluster,
         inventory: &'a Inventory<'a>,
         rival_states: &'a [State],
+        late_brokers: &'a [NodeIndex],
     ) -> Self {
         // The controller elects, so its file has the default that counts.
         let voters = cluster.voters();
         let mut controllers = cluster.nodes.iter().filter(|node| voters.contains(node));
         let file = controllers.find_map(|node| node.config.as_ref());
         let configs = EffectiveConfigs::new(inventory.image, file);
-        Self { inventory, rival_states, unclean_policy: UncleanElectionPolicy::new(configs) }
+        let unclean_policy = UncleanElectionPolicy::new(configs);
+        Self { inventory, rival_states, late_brokers, unclean_policy }
     }
 
     /// The ids of the brokers that can lead before they have caught up with another, sorted.
     pub(super) fn possible_leaders(&self, topic: &Topic, partition: &Partition) -> Vec<i32> {
-        let mut brokers = self.candidates(topic, &self.inventory.image.partition_view(partition));
+        let mut brokers = self.candidates(self.inventory.image, topic, partition);
 
         // A controller that lacks the last records still has brokers in the ISR that had left it.
         for image in self.rival_states.iter().map(State::image) {
@@ -38,7 +44,7 @@ impl<'a> LeaderElection<'a> {
                 && let Some(earlier) = topic.partition(partition.id())
                 && earlier.partition_epoch() != partition.partition_epoch()
             {
-                brokers.extend(self.candidates(topic, &image.partition_view(earlier)));
+                brokers.extend(self.candidates(image, topic, earlier));
             }
         }
 
@@ -47,36 +53,51 @@ impl<'a> LeaderElection<'a> {
         brokers
     }
 
-    fn candidates(&self, topic: &Topic, view: &PartitionView<'_>) -> Vec<i32> {
+    fn candidates(&self, image: &Image, topic: &Topic, partition: &Partition) -> Vec<i32> {
         // While an in-sync replica runs, a broker that starts has to catch up with it.
+        let view = image.partition_view(partition);
         let running: Vec<i32> = view.isr.iter().filter(|&id| self.is_running(id)).collect();
         if !running.is_empty() {
             return running;
-        }
-        if self.unclean_policy.is_enabled(topic) {
-            return view.replicas.iter().collect();
         }
 
         // The controller fences the dead brokers in any order. The last one stays in the ISR, or
         // is the last known leader (KIP-966), and leads when it is back, whatever it has lost.
         // Checked with Kafka 4.4.0: starting the intact brokers first does not prevent that.
-        let mut candidates: Vec<i32> = view.isr.iter().collect();
+        let is_elr_enabled = image.features().level(ELR_VERSION) > 0;
+        let standings = Standings::new(&view, is_elr_enabled);
+        let mut clean: Vec<i32> = view.replicas.iter().collect();
+        clean.retain(|&id| match standings.of(id) {
+            // A broker stays eligible only if it can prove a clean shutdown.
+            Standing::Eligible if self.was_stopped_cleanly(id) == Some(false) => false,
+            standing => standing.is_electable(false),
+        });
 
-        // A broker stays eligible only if it can prove a clean shutdown. If none does, the
-        // controller waits for the last known leader.
-        candidates
-            .extend(view.elr.iter().filter(|&id| self.was_stopped_cleanly(id) != Some(false)));
-        let one_stays_eligible =
-            view.elr.iter().any(|id| self.was_stopped_cleanly(id) == Some(true));
-        if view.isr.is_empty() && !one_stays_eligible {
-            candidates.extend(view.last_known_elr.iter());
+        // If none may prove that, the controller waits for the last known leader.
+        if view.isr.is_empty()
+            && view.elr.iter().all(|id| self.was_stopped_cleanly(id) != Some(true))
+        {
+            let standings = standings.without_elr();
+            clean.extend(view.replicas.iter().filter(|&id| standings.of(id).is_electable(false)));
         }
 
-        // The partition is offline until an operator has any replica elected.
-        if candidates.is_empty() {
-            return view.replicas.iter().collect();
+        // Without any of those, the partition is offline until an operator has any replica elected.
+        if !clean.is_empty() && !self.unclean_policy.is_enabled(topic) {
+            return clean;
         }
-        candidates
+
+        // An unclean election takes whichever replica is back first.
+        let mut all: Vec<i32> = view.replicas.iter().collect();
+        if clean.iter().any(|&id| !self.is_late(id)) {
+            all.retain(|&id| !self.is_late(id));
+            all.append(&mut clean);
+        }
+        all
+    }
+
+    fn is_late(&self, id: i32) -> bool {
+        let broker = self.inventory.brokers.get(&id);
+        broker.is_some_and(|broker| self.late_brokers.contains(&broker.index))
     }
 
     fn is_running(&self, id: i32) -> bool {

@@ -15,7 +15,7 @@ use crate::base::sort::sort_by;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::log_dirs::{DamageKind, METADATA_TOPIC, SegmentDamage, TopicIdFile};
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
-use crate::evidence::{Assumed, Cluster};
+use crate::evidence::{Assumed, Cluster, NodeIndex};
 use crate::image::{Partition, State, Topic};
 use election::LeaderElection;
 use rayon::prelude::*;
@@ -84,6 +84,7 @@ pub(super) fn predict_partitions(
     cluster: &Cluster,
     inventory: &Inventory<'_>,
     rival_states: &[State],
+    late_brokers: &[NodeIndex],
 ) -> PartitionPredictions {
     let image = inventory.image;
     let brokers = inventory.brokers.values().filter(|broker| broker.shows_replicas());
@@ -92,7 +93,7 @@ pub(super) fn predict_partitions(
         return PartitionPredictions::default();
     }
 
-    let election = LeaderElection::new(cluster, inventory, rival_states);
+    let election = LeaderElection::new(cluster, inventory, rival_states, late_brokers);
     // A topic named like the metadata log never gets its directory.
     let topics: Vec<_> =
         image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC).collect();

@@ -277,7 +277,7 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
     };
     let name = location.file.as_deref().map(file_name).unwrap_or_default();
     let mut description =
-        format!("On startup, Kafka would truncate {name} at byte {position}{later_segments}.");
+        format!("Kafka would truncate {name} at byte {position}{later_segments}.");
     let mut local = format!("On startup, Kafka would truncate this segment{later_segments}.");
     if index.is_none() {
         description = format!("{description} {loss}");
@@ -325,11 +325,11 @@ fn dropped_log_event(log: &Log, end: Offset, snapshot: &Path) -> StartupEvent {
     let location = Location::file(snapshot);
     let name = file_name(snapshot);
     let description = format!(
-        "On startup, Kafka would delete the entire log and restart it at offset {end}, because \
-         {name} is ahead of what is left."
+        "Kafka would delete the entire log and restart it at offset {end}, because {name} is ahead \
+         of what is left."
     );
     StartupEvent {
-        local_description: None,
+        local_description: Some(format!("On startup, {description}")),
         effect: StartupEffect::DropsLog,
         code: Code::SnapshotAhead,
         location,

@@ -46,12 +46,6 @@ fn describe_mishaps(outcome: &Outcome, index: NodeIndex) -> Vec<String> {
     let events = start.metadata.events.iter();
     let mut texts: Vec<String> = events.map(|event| event.description.clone()).dedup().collect();
     texts.extend(start.release_caveat.clone());
-    // The row's label already says so.
-    for text in &mut texts {
-        if let Some(rest) = text.strip_prefix("On startup, ") {
-            *text = rest.to_owned();
-        }
-    }
 
     let obstacles = start.obstacles.iter();
     let others = obstacles.filter(|obstacle| obstacle.condition != StartCondition::MetadataLog);

@@ -1,6 +1,5 @@
 //! A plan as people read it: what it loses, then its steps.
 
-use crate::base::problem::{Fix, Problem};
 use crate::plan::{Assessment, Instruction, InstructionOptions, Safety, with_condition};
 use crate::render::{Row, Tone};
 
@@ -10,10 +9,11 @@ pub(crate) fn loss_on_start_rows(assessment: &Assessment) -> Vec<Row> {
 }
 
 /// The list of losses below its introduction. Empty if nothing is lost.
-pub(super) fn loss_rows(Assessment { cluster, plan, .. }: &Assessment, lead: &str) -> Vec<Row> {
-    let tone = if plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
+pub(super) fn loss_rows(assessment: &Assessment, lead: &str) -> Vec<Row> {
+    let tone =
+        if assessment.plan.safety == Safety::DoNotStart { Tone::Error } else { Tone::Warning };
     let mut rows = Vec::new();
-    for phrase in plan.loss.describe(cluster) {
+    for phrase in assessment.describe_loss() {
         if rows.is_empty() {
             rows.push(Row::prose("", lead));
         }
@@ -55,7 +55,6 @@ pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> 
 
 /// The `help:` rows of one cause, without its first `skipped` fixes.
 pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: usize) -> Vec<Row> {
-    let problem = &assessment.diagnosis.causes[cause_index].problem;
     let mut rows = Vec::new();
     for (fix, condition) in assessment.fixes_for_cause(cause_index).skip(skipped) {
         if fix.note.is_some() {
@@ -64,22 +63,10 @@ pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: us
         let text = match (fix.when, condition) {
             (Some(when), _) => with_condition(when, &fix.action),
             (None, Some(condition)) => with_condition(&condition.describe(), &fix.action),
-            (None, None) => action_below_headline(fix, problem),
+            (None, None) => fix.short_action.unwrap_or(&fix.action).to_owned(),
         };
         let commands = fix.command.iter().map(ToString::to_string).collect();
         rows.extend(Row::instruction("help:", &text, commands));
     }
     rows
-}
-
-/// Right below a headline about controller 3000, "unregister controller 3000" is "unregister it".
-fn action_below_headline(fix: &Fix, problem: &Problem) -> String {
-    if let Some(affected) = &problem.affected
-        && affected.count == 1
-        && let Some((verb, object)) = fix.action.split_once(' ')
-        && affected.first_objects.iter().any(|only| only.name == object)
-    {
-        return format!("{verb} it");
-    }
-    fix.action.clone()
 }

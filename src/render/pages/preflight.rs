@@ -17,6 +17,14 @@ use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
 use std::collections::BTreeMap;
 
+/// What the headline is about, so that the rows below it continue it and do not repeat it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Blockers,
+    FirstBreak,
+    Other,
+}
+
 /// Lays out an answer. `verbose` adds each feature, who decides, and every node that blocks.
 pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     let mut page = Page::default();
@@ -24,14 +32,13 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         return page;
     };
     let layout = PreflightPageBuilder { preflight, main_verdict };
-    let (headline, is_about_nodes) = layout.headline_and_names_blockers();
-    let other_breaks: Vec<_> =
-        preflight.breaks.iter().filter(|text| !headline.contains(*text)).collect();
+    let (headline, subject) = layout.headline();
+    let other_breaks = preflight.breaks.iter().skip(usize::from(subject == Subject::FirstBreak));
     page.line(headline, if preflight.can_proceed() { Tone::Heading } else { Tone::Error });
 
     let mut rows = Vec::new();
     match group_blockers(&main_verdict.blockers).as_slice() {
-        _ if !is_about_nodes => {}
+        _ if subject != Subject::Blockers => {}
         [all] => page.line(
             format!(
                 "{} {}.",
@@ -50,9 +57,7 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     }
     rows.extend(layout.refused_config_rows());
     rows.extend(
-        other_breaks
-            .into_iter()
-            .map(|text| Row::prose("warning:", to_sentence(text)).with_tone(Tone::Error)),
+        other_breaks.map(|text| Row::prose("warning:", to_sentence(text)).with_tone(Tone::Error)),
     );
     rows.extend(others.iter().filter_map(|other| layout.differing_variant_row(other)));
     rows.extend(step_rows(&preflight.steps));
@@ -79,7 +84,7 @@ fn step_rows(steps: &[Fix]) -> Vec<Row> {
     for (number, fix) in (1..).zip(steps) {
         let commands = fix.command.iter().map(ToString::to_string).collect();
         let text = match fix.when {
-            Some(variant) => with_condition(&format!("with {variant}"), &fix.action),
+            Some(condition) => with_condition(condition, &fix.action),
             None if is_after_alternative => with_condition("after that", &fix.action),
             None => fix.action.clone(),
         };
@@ -97,8 +102,8 @@ struct PreflightPageBuilder<'a> {
 }
 
 impl PreflightPageBuilder<'_> {
-    /// The first line, and whether it is about the blocking nodes.
-    fn headline_and_names_blockers(&self) -> (String, bool) {
+    /// The first line, and what it is about.
+    fn headline(&self) -> (String, Subject) {
         let Self { preflight, main_verdict } = self;
         let retirements = &preflight.retirements;
         let headline = if preflight.accepted.is_none() {
@@ -130,13 +135,13 @@ impl PreflightPageBuilder<'_> {
                 refused[0].release
             )
         } else if !main_verdict.blockers.is_empty() {
-            return (self.blocked_headline(), true);
+            return (self.blocked_headline(), Subject::Blockers);
         } else if let Some(broken) = preflight.breaks.first() {
-            format!("Accepted, but unsafe: {broken}.")
+            return (format!("Accepted, but unsafe: {broken}."), Subject::FirstBreak);
         } else {
             format!("{}.", self.accepted_headline())
         };
-        (headline, false)
+        (headline, Subject::Other)
     }
 
     /// Why the request fails whatever the nodes run.

@@ -108,9 +108,7 @@ impl Page {
 impl Assessment {
     /// The index of the cause that makes a start lose data, unless others may have a part in it.
     pub(crate) fn only_cause_of_loss(&self) -> Option<usize> {
-        if self.plan.safety != Safety::DoNotStart
-            || self.plan.loss.describe(&self.cluster).is_empty()
-        {
+        if self.plan.safety != Safety::DoNotStart || self.describe_loss().is_empty() {
             return None;
         }
         let mut on_disk = self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| {
@@ -187,7 +185,7 @@ fn detail_rows(cause: &Cause, is_loss_listed: bool) -> Vec<Row> {
         None => affected_rows(problem, MAX_LISTED_OBJECTS),
     };
     for (label, text) in &problem.labeled_facts {
-        if !is_loss_listed || label != "at risk" {
+        if !is_loss_listed || label != Problem::AT_RISK_LABEL {
             rows.push(Row::note(text));
         }
     }

@@ -65,8 +65,7 @@ pub(crate) fn each_outage_page(
 
 /// The id or name of the only part that fails: `a` for rack a.
 fn part_name<'a>(outage: &'a Outage<'_>) -> &'a str {
-    let label = outage.failed.requested_names.first();
-    label.and_then(|label| label.split_once(' ')).map_or("", |(_, name)| name)
+    &outage.failed.first_name
 }
 
 fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
@@ -250,10 +249,13 @@ pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_
 
 /// Ids of which any will do: `1, 2 or 3`.
 fn join_or(all: &[i32]) -> String {
-    let text = join_and(all);
-    match text.rsplit_once(" and ") {
-        Some((first, last)) if !last.ends_with(" more") => format!("{first} or {last}"),
-        _ => text,
+    const MAX_LISTED: usize = 5;
+    match all {
+        [others @ .., last] if (2..=MAX_LISTED).contains(&all.len()) => {
+            let others: Vec<String> = others.iter().map(i32::to_string).collect();
+            format!("{} or {last}", others.join(", "))
+        }
+        _ => join_and(all),
     }
 }
 

@@ -248,6 +248,33 @@ fn advice_for_voters_at_localhost_depends_on_the_leader() {
 }
 
 #[test]
+fn failed_starts_name_the_directory_of_a_topic_that_was_just_deleted() {
+    const CASE: &str = "brokers/died-while-unfenced";
+    let answer = assess(CASE, "dies-at-every-start", &[]);
+    assert!(has_facts(fact(&answer.diagnosis.causes[0].problem, "likely cause"), &["drafts-0"]));
+
+    let path = case(CASE).join("dies-at-every-start/n1");
+    let without_dir = crate::assessed::assess_changed(&path, |dir| {
+        std::fs::remove_dir_all(dir.join("drafts-0")).unwrap();
+    });
+    assert_eq!(alarms(&without_dir), [(Warning, "failed-starts")]);
+    assert_eq!(without_dir.diagnosis.causes[0].problem.labeled_facts, []);
+}
+
+#[test]
+fn advice_for_strays_of_a_recreated_topic_has_the_option_that_recover_needs() {
+    const CASE: &str = "disks/strays-of-one-node";
+    let answer = assess(CASE, "all-nodes", &[]);
+    let fixes = &answer.diagnosis.causes[0].problem.fixes;
+    let advice = &fixes.iter().find(|fix| fix.runs_recover).unwrap().action;
+    let option = advice.split([' ', '.']).find(|word| word.starts_with("--keep-topic=")).unwrap();
+
+    let path = case(CASE).join("all-nodes");
+    let plan = run_json(&["recover", path.to_str().unwrap(), "--release=4.0", option]).to_string();
+    assert!(plan.contains("\"adopted-topic\""), "{plan}");
+}
+
+#[test]
 fn strays_older_than_the_log_mean_lost_metadata() {
     const CASE: &str = "disks/metadata-on-temporary-storage";
     assert_silent(&assess(CASE, "topics-were-deleted", &[]));

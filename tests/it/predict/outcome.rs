@@ -4,12 +4,13 @@
 
 use crate::assessed::{
     alarms, assess_changed, assess_only, assess_path, codes, describe, edits, evidence, find, ids,
+    starts,
 };
 use crate::cli::{arg, command, kraftlens};
 use crate::evidence::partition_summary::write_segment;
 use crate::recover::Drill;
-use crate::support::builder::partition_change;
-use crate::support::{case, copy_dir, samples};
+use crate::support::builder::{batch_bytes, config, partition_change, voters};
+use crate::support::{case, copy_dir, samples, walk};
 use kraftlens::Timestamp;
 use kraftlens::internal::base::offset_set::OffsetSet;
 use kraftlens::internal::base::problem::Severity;
@@ -337,6 +338,96 @@ fn broker_can_lead_until_a_majority_knows_that_it_left_the_isr() {
             partition_change(1).set("TopicId", topic).set("Leader", 4).set("Isr", vec![4, 6]);
         append_records(&drill, voters, &[(0, change)]);
         assert_eq!(only_partition(&assess_path(drill.root())).possible_leaders, leaders);
+    }
+}
+
+/// Broker 5 is ten messages behind, and `orders` allows unclean elections.
+#[test]
+fn broker_that_was_merely_down_is_started_last_and_not_repaired() {
+    for (isr, is_order_enough) in [(vec![4, 6], true), (vec![4, 5, 6], false)] {
+        let drill = Drill::healthy();
+        change_segment(&drill, 5, |log| log.truncate(6 * BATCH_BYTES));
+        let topic = only_partition(&assess_path(drill.root())).topic_id;
+        let change = partition_change(1).set("TopicId", topic).set("Leader", 4).set("Isr", isr);
+        let unclean = config(2, "orders", "unclean.leader.election.enable", Some("true"));
+        append_records(&drill, &[1, 2, 3], &[(0, change), (0, unclean)]);
+
+        let answer = assess_path(drill.root());
+        assert_eq!(only_partition(&answer).at_risk, offsets(60..70));
+        assert_eq!(answer.plan.safety, Safety::Safe, "{}", describe(&answer));
+        assert_eq!(edits(&answer).is_empty(), is_order_enough, "{}", describe(&answer));
+        if is_order_enough {
+            assert_eq!(starts(&answer), [vec![1, 2, 3, 4, 6], vec![5]]);
+        }
+    }
+}
+
+/// The copy that lacks messages is the larger one, and no server.properties tells them apart.
+#[test]
+fn each_of_two_equal_copies_is_judged() {
+    for lacks_messages in [true, false] {
+        let drill = Drill::healthy();
+        drill.remove("broker-5/server.properties");
+        copy_dir(&drill.path("broker-5/data"), &drill.path("broker-5/other"));
+        let stray = "broker-5/data/orders-2.0123456789abcdef0123456789abcdef-stray";
+        copy_dir(&drill.path("broker-5/data/orders-1"), &drill.path(stray));
+        if lacks_messages {
+            change_segment(&drill, 5, |log| log.truncate(6 * BATCH_BYTES));
+        }
+
+        let answer = assess_path(drill.root());
+        let is_at_risk = answer.diagnosis.outcome.endangers_messages();
+        assert_eq!(is_at_risk, lacks_messages, "{}", describe(&answer));
+    }
+}
+
+#[test]
+fn removed_voter_does_not_start_with_a_vote_for_itself() {
+    for (voted_id, comes_up) in [(1, false), (2, true)] {
+        let drill = Drill::healthy();
+        let dir = drill.path("controller-1/data/__cluster_metadata-0");
+        let cluster = assess_path(drill.root()).cluster;
+        let (epoch, end) = cluster.nodes[0].log_end();
+        let time = cluster.nodes[0].last_record_time().unwrap();
+        change_file(&cluster.nodes[0].log.segments().last().unwrap().path, |log| {
+            let others = voters(&[(2, 2, "controller-2"), (3, 3, "controller-3")]);
+            log.extend(batch_bytes(end, epoch, time, &[others]));
+        });
+        let state = serde_json::json!({
+            "leaderId": 3,
+            "leaderEpoch": epoch.0,
+            "votedId": voted_id,
+            "votedDirectoryId": "AAAAAAAAAAAAAAAAAAAAAA",
+            "data_version": 1,
+        });
+        fs::write(dir.join("quorum-state"), state.to_string()).unwrap();
+
+        let answer = assess_path(&drill.path("controller-1"));
+        assert_eq!(answer.diagnosis.outcome.nodes[0].comes_up(), comes_up, "{}", describe(&answer));
+    }
+}
+
+/// Kafka loads the checkpoint from formatting until there is a later snapshot.
+#[test]
+fn damaged_bootstrap_checkpoint_stops_a_node_without_another_snapshot() {
+    for has_later_snapshot in [false, true] {
+        let answer =
+            assess_changed(&samples().join("kafka-4.4.0-dynamic/controller-3001"), |dir| {
+                let dir = dir.join("__cluster_metadata-0");
+                for file in walk(&dir) {
+                    let name = file.file_name().unwrap().to_str().unwrap();
+                    let is_later = name.ends_with(".checkpoint") && !name.contains("-0000000000.");
+                    if is_later && !has_later_snapshot {
+                        fs::remove_file(&file).unwrap();
+                    }
+                }
+                change_file(&dir.join("00000000000000000000-0000000000.checkpoint"), |bytes| {
+                    let middle = bytes.len() / 2;
+                    bytes[middle] ^= 1;
+                });
+            });
+        let comes_up = answer.diagnosis.outcome.nodes[0].comes_up();
+        assert_eq!(comes_up, has_later_snapshot, "{}", describe(&answer));
     }
 }
 

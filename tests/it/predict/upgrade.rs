@@ -654,3 +654,13 @@ fn target_is_checked_after_decommissioning() {
     let one_left = answer(&three, &["3.9", "--decommission", "3", "--decommission", "4"]);
     assert_eq!(blockers(&one_left, 0), [("controller".to_owned(), 5, 19)]);
 }
+
+#[test]
+fn steps_for_a_voter_do_not_bring_it_back() {
+    let answer = answer(&samples().join("demo"), &["--decommission", "3001"]);
+    let steps = answer["steps"].as_array().unwrap().iter();
+    let commands: Vec<String> = steps.map(|step| step["command"]["argv"].to_string()).collect();
+    assert_eq!(commands.len(), 2, "{commands:?}");
+    assert!(commands[0].contains("remove-controller"), "{commands:?}");
+    assert!(commands[1].contains("decommission-controller"), "{commands:?}");
+}

@@ -1,7 +1,7 @@
 //! `--max-age`: a node or a backup job that has stopped is an error.
 
 use super::{ALL_NODES, FakeKafka, HOUR_MS, LOG_END, open_cluster};
-use crate::assessed::alarms;
+use crate::assessed::{alarms, find};
 use crate::cli::{arg, kraftlens, only_cluster, problems};
 use crate::recover::Drill;
 use crate::support::builder::batch_bytes;
@@ -12,6 +12,7 @@ use kraftlens::internal::record::record;
 use kraftlens::{Log, LogOptions, Timestamp};
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 
 /// How many nodes are too old, so many hours after the last record of the drill.
 fn count_old_nodes(path: &Path, max_age: &str, hours: i64) -> usize {
@@ -69,5 +70,28 @@ fn running_nodes_without_new_records_get_no_all_clear() {
         let answer = FakeKafka::new(&ALL_NODES, idle_ms).assess(drill.root());
         let expected: &[_] = if is_fine { &[] } else { &[(Severity::Error, "old-last-record")] };
         assert_eq!(alarms(&answer), expected);
+    }
+}
+
+#[test]
+fn growing_log_is_alive_although_this_clock_is_ahead() {
+    let drill = Arc::new(open_cluster());
+    let kafka = FakeKafka::new(&[1], HOUR_MS);
+    let written = Arc::clone(&drill);
+    kafka.in_next_pause(move || written.append("controller-1", &[record("NoOpRecord", 0)]));
+
+    let path = drill.path("controller-1");
+    assert_eq!(alarms(&kafka.assess(&path)), []);
+    assert_eq!(alarms(&kafka.assess(&path)), [(Severity::Error, "old-last-record")]);
+}
+
+#[test]
+fn voters_that_do_not_run_are_started_if_the_quorum_needs_them() {
+    let drill = open_cluster();
+    for (running, expected) in [(&[1, 4, 5, 6][..], &[2, 3][..]), (&[1, 2, 4, 5, 6], &[])] {
+        let answer = FakeKafka::new(running, HOUR_MS).assess(drill.root());
+        let fixes = &find(&answer, "old-last-record").unwrap().fixes;
+        let to_start: Vec<i32> = fixes[0].nodes_to_start.iter().map(|id| id.0).collect();
+        assert_eq!(to_start, expected);
     }
 }

@@ -25,8 +25,8 @@ const CHECK: Check = Check::Partitions {
             .brokers
             .describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Removed));
         let detail = match partition.replicas_with_dir_status(DirectoryStatus::Removed).count() {
-            1 => format!("on broker {on}, which has no such directory"),
-            _ => format!("on brokers {on}, which have no such directories"),
+            1 => format!("on broker {on}, in a log directory that it no longer uses"),
+            _ => format!("on brokers {on}, in log directories that they no longer use"),
         };
         (partition.state.last_record(), detail)
     },
@@ -63,5 +63,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         "check whether the disk is broken or full, and fix that. Then restart {brokers}, because \
          Kafka does not use a failed directory again until then"
     ));
-    violations.add_fix_when(IF_OFFLINE, RESTORE_DISK_FIX);
+    if violations.has_consequence(ConsequenceKind::Offline) {
+        violations.add_fix_when(IF_OFFLINE, RESTORE_DISK_FIX);
+    }
 }

@@ -251,9 +251,17 @@ impl<'a> Violations<'a> {
         let when = when.into();
         let before = self.fixes.len();
         for (action, command) in self.first_ids.iter().filter_map(fix) {
-            self.fixes.push(
-                Fix::new(action).when(when).command(command.command(&admin_endpoints(self.image))),
-            );
+            let mut fix = Fix::new(action).when(when);
+            if self.affected.count == 1 {
+                fix.short_action = match command {
+                    AdminCommand::UnregisterBroker(_) | AdminCommand::UnregisterController(_) => {
+                        Some("unregister it")
+                    }
+                    AdminCommand::DecommissionController(_) => Some("decommission it"),
+                    _ => None,
+                };
+            }
+            self.fixes.push(fix.command(command.command(&admin_endpoints(self.image))));
         }
         if self.fixes.len() > before && self.affected.count > self.first_ids.len() as u64 {
             self.add_fix(Fix::new("do the same for the others").when(when));
@@ -308,6 +316,11 @@ impl<'a> Violations<'a> {
 
     pub(crate) fn first_ids(&self) -> &[Id] {
         &self.first_ids
+    }
+
+    /// Whether any partition was counted under `kind`.
+    pub(crate) fn has_consequence(&self, kind: ConsequenceKind) -> bool {
+        self.consequences.iter().any(|consequence| consequence.kind == kind)
     }
 
     /// Adds a fix for the partitions that were counted under `kind`. If there are others too, the

@@ -1,5 +1,6 @@
 use super::partition_event::{MAX_KEPT_EVENTS, PartitionEvent, report_partition_events};
 use crate::diagnosis::rules::framework::*;
+use crate::model::availability::{Standing, Standings};
 
 pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {
     title: "Past unclean elections",
@@ -63,12 +64,9 @@ fn is_harmless_or_reported(context: &Context<'_>, event: &PartitionEvent<'_>) ->
     let now =
         image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
     let view = image.partition_view(before);
-    let last = view.last_known_elr;
+    let standing = Standings::new(&view, context.elr_enabled).of(after.leader().0);
     now.is_some_and(|(topic, now)| {
         super::recovering_partition::is_lossy_recovery(context, topic, now)
     }) || before.replica_count() == 1
-        || (view.isr.is_empty()
-            && view.elr.is_empty()
-            && last.len() == 1
-            && last.first() == Some(after.leader().0))
+        || standing == Standing::LastKnownLeader
 }

@@ -49,7 +49,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(Id::Scram(mechanism, user), None, detail);
     }
     violations.set_kafka_behavior(
-        "Existing connections between nodes keep working, but new ones are rejected.",
+        "Kafka rejects every new connection between the nodes, including all those after a restart.",
+    );
+    violations.add_fix(
+        "create the credential with kafka-configs.sh, using the password from server.properties. \
+         Until then, do not restart a broker that is running",
+    );
+    // Checked with Kafka 4.4.0: --bootstrap-controller cannot change SCRAM credentials.
+    violations.add_fix_when(
+        "if nobody can log in",
+        "give one broker a temporary listener without SCRAM, whose principal is in super.users. \
+         Use it to create the credential, and the user's ClusterAction ACL if that is missing too",
     );
     // A single broker replicates nothing.
     if context.registered_brokers().count() == 1 {

@@ -69,7 +69,7 @@ fn find_mistakes(context: &Context<'_>, file: &ServerProperties) -> Vec<Mistake>
     });
     let mut oldest =
         oldest_release(context.image()).max(registered.unwrap_or(OLDEST_CHECKED_RELEASE));
-    if file.get("process.roles").is_none() && file.get("zookeeper.connect").is_some() {
+    if !file.has_roles() && file.get("zookeeper.connect").is_some() {
         // The metadata says nothing about the release of a broker in ZooKeeper mode.
         oldest = oldest.min(Release::new(3, 9));
     }
@@ -243,7 +243,7 @@ fn check_voter_hosts_in_file(
 ) -> Option<Misconfiguration> {
     // A single voter needs nobody else, and brokers may bootstrap through any name.
     let voters = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
-    if file.get_list("process.roles").is_some_and(|roles| !roles.contains(&"controller")) {
+    if file.has_roles() && !file.is_controller() {
         return None;
     }
     // One name cannot resolve to several controllers. That is for shared-endpoint to report.
@@ -303,7 +303,7 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     file.get("authorizer.class.name")
         .filter(|class| class.trim().ends_with(".StandardAuthorizer"))?;
     let is_custom = |key: &str| key.ends_with("principal.builder.class");
-    if !file.get_list("process.roles")?.contains(&"controller")
+    if !file.is_controller()
         || !has_other_voters(context, file)
         || file.entries().any(|(key, _)| is_custom(key))
     {
@@ -367,15 +367,14 @@ fn has_other_voters(context: &Context<'_>, file: &ServerProperties) -> bool {
 /// A role that the node has in the log but not in the file.
 fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
     let node = node_id_unless_zk_broker(context, file)?;
-    if is_masked_or_from_provider(file.get("process.roles")) {
+    if !file.has_roles() || is_masked_or_from_provider(file.get("process.roles")) {
         return None;
     }
-    let roles = file.get_list("process.roles")?;
     let image = context.image();
-    let lacks = |role| !roles.contains(&role);
-    let (role, why) = if lacks("controller") && image.quorum().voter_ids().contains(&NodeId(node)) {
+    let (role, why) = if !file.is_controller() && image.quorum().voter_ids().contains(&NodeId(node))
+    {
         ("controller", "is a voter")
-    } else if lacks("broker") && assigned_dirs(image, node).next().is_some() {
+    } else if !file.is_broker() && assigned_dirs(image, node).next().is_some() {
         ("broker", "has replicas")
     } else {
         return None;

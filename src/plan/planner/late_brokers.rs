@@ -1,0 +1,65 @@
+//! Starts a broker last if it was merely down. Its replicas lag, so an unclean election that chose
+//! one of them would truncate the others.
+
+use super::Planner;
+use crate::base::problem::Fix;
+use crate::base::text::join_all_with_noun;
+use crate::evidence::NodeIndex;
+use crate::kafka::admin_commands::AdminCommand;
+use crate::model::nodes::admin_endpoints;
+use crate::plan::{Action, Step};
+use crate::predict::{
+    AbsentVoters, Outcome, QuorumElection, ReplicaFault, Scenario, Verdict, verdict,
+};
+use itertools::Itertools as _;
+
+impl Planner<'_> {
+    /// The brokers that make a start unsafe, with the outcome of starting them last. `None` unless
+    /// that is enough.
+    pub(super) fn find_late_brokers(&self) -> Option<(Vec<NodeIndex>, Outcome)> {
+        let late = Vec::from_iter(self.diagnosis.outcome.brokers_that_erase_messages());
+        let mut replicas = self.diagnosis.outcome.incomplete_replicas().map(|(_, replica)| replica);
+        let only_lag =
+            replicas.all(|it| !it.makes_start_unsafe() || it.fault == ReplicaFault::ShortLog);
+        if late.is_empty() || !only_lag {
+            return None;
+        }
+
+        // A combined node that starts late does not vote either.
+        let election = QuorumElection::new(self.cluster);
+        let mut first_voters = election.voting_nodes();
+        first_voters.retain(|node| !late.contains(node));
+        let scenario = Scenario {
+            first_voters: Some(&first_voters),
+            late_brokers: &late,
+            ..self.scenario(AbsentVoters::Follow)
+        };
+        let outcome = Outcome::new(&election, &scenario);
+
+        let has_leader = !outcome.quorum.possible_leaders.is_empty();
+        (has_leader && verdict(&outcome) == Verdict::Safe).then_some((late, outcome))
+    }
+
+    pub(super) fn plan_late_start(&mut self, late: Vec<NodeIndex>, outcome: &Outcome) {
+        self.judge(outcome);
+
+        let mut first = self.nodes_to_start();
+        first.retain(|node| !late.contains(node));
+        self.push(Action::Stop { nodes: late.clone() }, None);
+        self.push(Action::Start { nodes: first }, None);
+
+        let image = outcome.surviving_state.image();
+        let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(image));
+        self.push(Action::WaitForLeader { offset: image.provenance().offset, command }, None);
+
+        let at_risk = self.diagnosis.outcome.partitions.iter().filter(|it| !it.at_risk.is_empty());
+        let topics: Vec<&str> = at_risk.map(|partition| &*partition.topic).dedup().collect();
+        let wait = format!(
+            "wait until the partitions of {} have leaders. Until then, an unclean election could \
+             choose a replica that is behind",
+            join_all_with_noun("topic", &topics)
+        );
+        self.plan.steps.push(Step::advice(Fix::new(wait)));
+        self.push(Action::Start { nodes: late }, None);
+    }
+}
