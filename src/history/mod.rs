@@ -90,11 +90,8 @@ impl HistoryBounds {
         let up_to_end = Self { from: None, ..self };
         let from_start = Self { to: None, ..self };
         let has_begun = period.since.is_none_or(|it| up_to_end.contains(it.offset, Some(it.time)));
-        let earliest_end = period.until.and_then(|until| until.after);
-        let may_be_empty =
-            period.since.zip(earliest_end).is_some_and(|(since, end)| end < since.time);
         has_begun
-            && !may_be_empty
+            && !period.may_be_empty()
             && period.until.is_none_or(|until| match until.after {
                 Some(after) => from_start.contains(Offset(-1), Some(after)),
                 None => from_start.contains(until.offset, Some(until.time)),

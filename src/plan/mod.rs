@@ -7,6 +7,7 @@
 //! new metadata that can.
 
 mod describe;
+mod findings;
 mod instructions;
 mod node_repair;
 mod planner;

@@ -1,24 +1,55 @@
 //! Puts what contradicts an answer into that answer: into its first lines and its exit status.
 
 use super::global::GlobalArgs;
-use crate::history::{Contradiction, HistoryBounds};
+use crate::history::{Contradiction, Gap, HistoryBounds};
+use crate::image::State;
 use crate::log::{Log, Moment};
 use crate::model::Kind;
-use std::path::Path;
+use crate::render::formats::caveats::Caveats;
+use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
+/// What could make an answer about one state wrong.
+#[derive(Debug)]
+pub(crate) struct StateCaveats {
+    /// The gap that `--at` is in.
+    gap: Option<Gap>,
+    pub(crate) contradictions: Vec<Contradiction>,
+}
+
+impl StateCaveats {
+    pub(crate) fn as_caveats(&self) -> Caveats<'_> {
+        Caveats { gaps: self.gap.as_slice(), contradictions: &self.contradictions }
+    }
+}
+
 impl GlobalArgs {
+    /// Finds the caveats of an answer that shows the selected kinds of objects of `state`, and
+    /// warns of the contradictions among them.
+    pub(crate) fn check_state(
+        &self,
+        paths: &[PathBuf],
+        state: &State,
+        selects: &dyn Fn(Kind) -> bool,
+    ) -> StateCaveats {
+        let log = state.image().log();
+        let period = HistoryBounds::of_state(self.at);
+        let contradictions = self.find_contradictions(paths, log, period, selects);
+        self.warn_of_contradictions(&contradictions);
+        StateCaveats { gap: Gap::after_cutoff(log), contradictions }
+    }
+
     /// The contradictions that could change an answer about `period` that shows the selected
-    /// kinds of objects. `log` must have been opened from `path` for this period.
+    /// kinds of objects. `log` must have been opened from `paths` for this period.
     pub(crate) fn find_contradictions(
         &self,
-        path: &Path,
+        paths: &[PathBuf],
         log: &Log,
         period: HistoryBounds,
         selects: &dyn Fn(Kind) -> bool,
     ) -> Vec<Contradiction> {
         let is_about_past = period != HistoryBounds::of_state(None);
-        let mut found = self.catalog(&[path.to_owned()]).contradictions(log, is_about_past);
+        let mut found = self.catalog(paths).contradictions(log, is_about_past);
 
         if [period.from, period.to].iter().any(|bound| matches!(bound, Some(Moment::Time(_)))) {
             for step in Contradiction::find_clock_steps(log) {

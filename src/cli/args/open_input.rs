@@ -1,12 +1,13 @@
 //! Opens PATH for commands that need a single state, and picks a copy if it has several.
 
+use super::contradictions::StateCaveats;
 use super::global::GlobalArgs;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::problem::Defects;
 use crate::base::text::{HumanTime, counted, join_and};
 use crate::evidence::series::Catalog;
 use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, open_unless_damaged_bundle};
-use crate::history::{Gap, HistoryBounds};
+use crate::history::Gap;
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
 use crate::model::Kind;
@@ -16,7 +17,7 @@ use std::sync::{Arc, PoisonError};
 impl GlobalArgs {
     /// Reads the state, and queues a warning if it is incomplete or other files contradict it.
     pub(crate) fn read_state(&self, path: &Path) -> Result<State> {
-        self.read_state_for(path, &|_| true)
+        Ok(self.read_state_for(path, &|_| true)?.0)
     }
 
     /// Like [`Self::read_state`], for an answer that shows only the selected kinds of objects.
@@ -24,12 +25,10 @@ impl GlobalArgs {
         &self,
         path: &Path,
         selects: &dyn Fn(Kind) -> bool,
-    ) -> Result<State> {
+    ) -> Result<(State, StateCaveats)> {
         let state = self.read_unchecked_state(path)?;
-        let period = HistoryBounds::of_state(self.at);
-        let found = self.find_contradictions(path, state.image().log(), period, selects);
-        self.warn_of_contradictions(&found);
-        Ok(state)
+        let caveats = self.check_state(&[path.to_owned()], &state, selects);
+        Ok((state, caveats))
     }
 
     /// For commands that call [`Self::find_contradictions`] themselves.

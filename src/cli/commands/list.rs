@@ -15,6 +15,7 @@ use crate::model::{
     state_with_elections,
 };
 use crate::query::table::{Filter, FilterError, Table, count_by_field, select, sort};
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{stopped_cluster_note, wrap_text};
@@ -110,29 +111,29 @@ pub(crate) fn run(
     }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
+    let path = args.operands.path();
     let mut replicas = Vec::new();
     let (state, unlisted) = match kind {
         Kind::Replica => {
-            let (state, found) = super::check::read_replicas(args.operands.path(), global)?;
+            let (state, found) = super::check::read_replicas(path, global)?;
             replicas = found;
             (state, 0)
         }
-        Kind::Problem => super::check::read_diagnosed_state(
-            args.operands.path(),
-            &global.server_properties,
-            global,
-        )?,
-        _ => (global.read_state_for(args.operands.path(), &|it| kind.depends_on(it))?, 0),
+        Kind::Problem => {
+            super::check::read_diagnosed_state(path, &global.server_properties, global)?
+        }
+        _ => (global.read_unchecked_state(path)?, 0),
     };
     let state = global.leak_if_exiting(state);
-    let files = global.find_server_properties(args.operands.path());
+    let caveats = global.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it));
+    let files = global.find_server_properties(path);
     let with_elections = state_with_elections(&state, *kind);
     let derived =
         DerivedState::with_server_properties(with_elections.as_ref().unwrap_or(&state), &files)
             .with_replicas(&replicas)
             .with_full_replay();
     let table = Table::from_derived(derived, *kind, global.reveal);
-    let rows = print(&table, selector, &request, args, console)?;
+    let rows = print(&table, selector, &request, caveats.as_caveats(), args, console)?;
     console.out.flush()?;
     if table.has_compared_inexact_time() {
         global.queue_note(INEXACT_TIME_NOTE.to_owned());
@@ -203,7 +204,8 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
 
     let path = args.operands.path();
     let files = &global.server_properties;
-    let state = global.leak_if_exiting(global.read_state(path)?);
+    let (state, caveats) = global.read_state_for(path, &|_| true)?;
+    let state = global.leak_if_exiting(state);
     let (diagnosed, _) = super::check::read_diagnosed_state(path, files, global)?;
     let diagnosed = global.leak_if_exiting(diagnosed);
 
@@ -223,6 +225,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
         paint: console.paint,
         format: args.format,
         json_kind_and_key: ["kinds", "counts"],
+        caveats: caveats.as_caveats(),
         columns: &[
             Column("kind", FieldType::Text),
             Column("count", FieldType::Number),
@@ -348,6 +351,7 @@ fn print(
     table: &Table<'_>,
     selector: &Selector,
     request: &ListRequest,
+    caveats: Caveats<'_>,
     args: &ListArgs,
     console: &mut Console<'_>,
 ) -> io::Result<usize> {
@@ -369,6 +373,7 @@ fn print(
         paint,
         format: args.format,
         json_kind_and_key: [table.kind.plural(), list],
+        caveats,
         columns,
         reveal: table.reveal_secrets,
     };
@@ -450,6 +455,7 @@ fn help(kind: Kind, console: &mut Console<'_>) -> CommandResult {
         paint: console.paint,
         format: RowFormat::Text,
         json_kind_and_key: ["", ""],
+        caveats: Caveats::default(),
         columns: &columns,
         reveal: false,
     };

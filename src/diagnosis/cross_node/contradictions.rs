@@ -1,9 +1,12 @@
 //! Problems with the past: files that contradict each other, and logs that were given up.
 
 use crate::base::problem::{Code, Problem};
+use crate::base::text::join_with_noun;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
+use crate::evidence::Cluster;
 use crate::evidence::series::Findings;
 use crate::history::Contradiction;
+use crate::log::Reset;
 
 pub(super) fn contradiction_problem(contradiction: &Contradiction) -> Problem {
     let mut problem = Problem::without_location(Code::Contradiction, contradiction.title());
@@ -12,19 +15,46 @@ pub(super) fn contradiction_problem(contradiction: &Contradiction) -> Problem {
     problem
 }
 
+fn reset_problem(reset: &Reset, cluster: &Cluster) -> Problem {
+    let mut problem = Problem::without_location(Code::LogReset, reset.to_string());
+
+    let mut behind = Vec::new();
+    for (id, (last, _)) in &cluster.superseded_nodes {
+        if *last <= reset.from {
+            behind.push(id);
+        }
+    }
+    if !behind.is_empty() {
+        let text = format!(
+            "There is no copy of {} from after the reset. Do not start a node that still has the \
+             former log.",
+            join_with_noun("node", &behind)
+        );
+        problem.labeled_facts.push(("former log".to_owned(), text));
+    }
+    problem
+}
+
 impl Diagnosis {
-    /// Adds what the older copies of the cluster show. That has no effect on a start, so the new
-    /// causes come last and the plan stays valid.
-    pub(crate) fn add_findings(&mut self, findings: &Findings) {
-        let contradictions = findings.contradictions.iter().map(contradiction_problem);
+    /// The causes for those `findings` that this diagnosis of `cluster` does not have yet.
+    pub(crate) fn causes_of_findings(&self, findings: &Findings, cluster: &Cluster) -> Vec<Cause> {
         // Right after a rollback, the diagnosis has seen both logs and has reported it already.
-        let is_reported = self.has_code(Code::RolledBackVoter);
-        let resets = findings.resets.iter().rev().skip(usize::from(is_reported)).rev();
-        let resets = resets.map(|it| Problem::without_location(Code::LogReset, it.to_string()));
+        let mut resets = findings.resets.as_slice();
+        if self.has_code(Code::RolledBackVoter)
+            && let [earlier @ .., _] = resets
+        {
+            resets = earlier;
+        }
+
+        let contradictions = findings.contradictions.iter().map(contradiction_problem);
+        let resets = resets.iter().map(|reset| reset_problem(reset, cluster));
+        let mut causes: Vec<Cause> = Vec::new();
         for problem in contradictions.chain(resets) {
-            if self.causes.iter().all(|known| known.problem.summary != problem.summary) {
-                self.causes.push(Cause::new(problem, Scope::Quorum, []));
+            let mut known = self.causes.iter().chain(&causes);
+            if known.all(|cause| cause.problem.summary != problem.summary) {
+                causes.push(Cause::new(problem, Scope::Quorum, []));
             }
         }
+        causes
     }
 }

@@ -3,9 +3,10 @@
 
 use super::lineage::{Lineage, Relation};
 use super::{Catalog, LogCopy, Series, lock};
+use crate::evidence::Cluster;
 use crate::evidence::divergence::altered::find_end;
 use crate::history::{Contradiction, ContradictionKind, Version};
-use crate::log::{Log, MomentRange, Reset, ResetKind};
+use crate::log::{Log, MomentRange, Reset};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -38,8 +39,8 @@ impl Findings {
 impl Catalog {
     /// What contradicts the files that were read for `log`.
     ///
-    /// The nodes of a quorum are compared only if `is_about_past`: for the present, choosing a copy
-    /// has already shown that they lead to the same state.
+    /// The records of a quorum's nodes are compared only if `is_about_past`: for the present,
+    /// choosing a copy has already shown that those they share lead to the same state.
     pub(crate) fn contradictions(&self, log: &Log, is_about_past: bool) -> Vec<Contradiction> {
         let Some(series) = self.series.iter().find(|series| series.contains(log.path())) else {
             return Vec::new();
@@ -47,6 +48,9 @@ impl Catalog {
         if !series.repeats_a_node() {
             if is_about_past && series.copies.len() > 1 {
                 series.compare_nodes();
+            }
+            if let Some(found) = series.find_reset_in_quorum() {
+                lock(&series.findings).add(found);
             }
         } else if !is_about_past {
             series.check_snapshots(log);
@@ -61,12 +65,32 @@ impl Catalog {
         for series in self.series.iter().filter(|series| series.repeats_a_node()) {
             let mut history = lock(&series.complete_history);
             if history.is_none() {
-                let joined = series.join(series.newest_intact_index(), MomentRange::default());
-                *history = joined.ok().map(Arc::new);
+                // A damaged newest copy is compared too, but a history does not begin with it.
+                let joined = series.join(0, MomentRange::default());
+                if series.newest_intact_index() == 0 {
+                    *history = joined.ok().map(Arc::new);
+                }
             }
             all.push((series.cluster_id(), series.findings_for_receipt()));
         }
         all
+    }
+
+    /// A reset between two nodes of a quorum that its diagnosis cannot see, because their logs have
+    /// no offset in common.
+    pub(crate) fn find_unseen_reset(&self, cluster: &Cluster) -> Option<Contradiction> {
+        if cluster.non_overlapping_pairs.is_empty() || !cluster.forks.is_empty() {
+            return None;
+        }
+        let path = cluster.best_node().log.path();
+        let series = self.series.iter().find(|series| series.contains(path))?;
+
+        // Copies that are in separate clusters were told apart already.
+        let is_node = |copy: &LogCopy| cluster.nodes.iter().any(|it| it.log.path() == copy.path);
+        if series.repeats_a_node() || !series.copies.iter().all(is_node) {
+            return None;
+        }
+        series.find_reset_in_quorum()
     }
 }
 
@@ -121,19 +145,24 @@ impl Series {
 
     fn compare_nodes(&self) {
         self.compared_nodes.get_or_init(|| {
-            let mut lineage = Lineage::default();
-            let mut newest = None;
+            let mut lineage = self.new_lineage();
             for copy in &self.copies {
                 let Ok(log) = self.reader.open(&copy.path).map(Arc::new) else { continue };
-                let newest = *newest.get_or_insert(copy);
-                if let Relation::Former(reset) = self.compare(&mut lineage, copy, &log)
-                    && reset.kind != ResetKind::Repaired
-                {
-                    lock(&self.findings).add(describe_reset_in_quorum(reset, copy, newest));
-                }
+                self.compare(&mut lineage, copy, &log);
                 self.check_snapshots(&log);
             }
         });
+    }
+
+    /// Opens no file unless the periods suggest a reset.
+    fn find_reset_in_quorum(&self) -> Option<Contradiction> {
+        let latest = self.copies.iter().max_by_key(|copy| copy.period.end().time())?;
+        for former in self.copies.iter().filter(|it| latest.period.may_have_rewritten(&it.period)) {
+            if let Some(reset) = self.find_reset(former, latest) {
+                return Some(describe_reset_in_quorum(reset, former, latest));
+            }
+        }
+        None
     }
 }
 

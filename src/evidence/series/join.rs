@@ -2,7 +2,7 @@
 
 use super::bridge::infer_batches;
 use super::foreign::foreign_snapshot_error;
-use super::lineage::{Lineage, Relation, snapshot_ids};
+use super::lineage::{Relation, snapshot_ids};
 use super::period::StatePoint;
 use super::reader::CopyReader;
 use super::{LogCopy, Series, lock};
@@ -107,7 +107,7 @@ impl Series {
         }
 
         let mut harvest = Harvest::default();
-        let mut lineage = Lineage::default();
+        let mut lineage = self.new_lineage();
         for (index, copy) in self.copies.iter().enumerate().skip(first) {
             if let Some(progress) = progress {
                 progress.advance();

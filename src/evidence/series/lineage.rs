@@ -33,8 +33,9 @@ pub(super) enum Relation {
 }
 
 /// The copies that were accepted so far, going back in time.
-#[derive(Default)]
 pub(super) struct Lineage {
+    /// Whether the copies are those of a quorum, and not of a series.
+    is_quorum: bool,
     /// The one that the next copy is compared with.
     successor: Option<OpenCopy>,
     /// The epoch of the record before each offset at which a snapshot ends.
@@ -48,6 +49,10 @@ struct OpenCopy {
 }
 
 impl OpenCopy {
+    fn new(log: &Arc<Log>, period: &CopyPeriod) -> Self {
+        Self { log: Arc::clone(log), period: period.clone(), state: OnceCell::new() }
+    }
+
     fn state(&self) -> &State {
         self.state.get_or_init(|| State::read(Arc::clone(&self.log)))
     }
@@ -84,17 +89,20 @@ impl OpenCopy {
 }
 
 impl Lineage {
+    pub(super) fn new(is_quorum: bool) -> Self {
+        Self { is_quorum, successor: None, committed_epochs: BTreeMap::new() }
+    }
+
     /// Judges the next older copy.
     pub(super) fn add(&mut self, log: &Arc<Log>, period: &CopyPeriod) -> Relation {
-        let copy =
-            OpenCopy { log: Arc::clone(log), period: period.clone(), state: OnceCell::new() };
+        let copy = OpenCopy::new(log, period);
         let relation = match &self.successor {
             Some(newer) => self.compare(&copy, newer),
             None => Relation::Ancestor,
         };
         match relation {
             Relation::Forked(_) | Relation::Unrelated(_) => return relation,
-            Relation::Former(_) => *self = Self::default(),
+            Relation::Former(_) => *self = Self::new(self.is_quorum),
             Relation::Ancestor | Relation::Altered(_) | Relation::OverwrittenFrom(_) => {}
         }
 
@@ -129,7 +137,10 @@ impl Lineage {
         if differs && let Some(contradiction) = find_altered_records(&newer.log, &older.log) {
             return Relation::Altered(Box::new(contradiction));
         }
-        if let Some(reset) = find_reset(older, newer, &shared) {
+
+        // Nodes that were copied together may be the two sides of a split brain.
+        let is_succession = !self.is_quorum || newer.period.ends_long_after(&older.period);
+        if is_succession && let Some(reset) = find_reset(older, newer, &shared) {
             return Relation::Former(reset);
         }
 
@@ -201,10 +212,19 @@ fn topic_and_acl_records(log: &Log, offset: Offset) -> Option<BTreeSet<Vec<u8>>>
     handles.map(|handle| image.log().record_value(handle).map(<[u8]>::to_vec)).collect()
 }
 
+/// The reset that ended the log of one copy, if the other copy shows one.
+pub(super) fn find_reset_between(
+    older: (&Arc<Log>, &CopyPeriod),
+    newer: (&Arc<Log>, &CopyPeriod),
+) -> Option<Reset> {
+    let shared = overlap(newer.0, older.0);
+    find_reset(&OpenCopy::new(older.0, older.1), &OpenCopy::new(newer.0, newer.1), &shared)
+}
+
 fn find_reset(older: &OpenCopy, newer: &OpenCopy, shared: &LogOverlap) -> Option<Reset> {
     let have_ids = older.period.cluster_id.is_some() && newer.period.cluster_id.is_some();
     let agree = shared.first_difference.is_none() && shared.common_record_count > 0;
-    if agree || !have_ids || !newer.period.ends_long_after(&older.period) {
+    if agree || !have_ids || !newer.period.ends_after(&older.period) {
         return None;
     }
 

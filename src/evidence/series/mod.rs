@@ -25,10 +25,11 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::problem::{Code, DataLoss, Defect, Defects};
 use crate::base::sort::sort_by_key;
-use crate::log::{Log, LogOptions, METADATA_DIR, Moment, ServerProperties};
+use crate::image::State;
+use crate::log::{Log, LogOptions, METADATA_DIR, Moment, Reset, ResetKind, ServerProperties};
 use itertools::Itertools as _;
 use join::JoinedHistory;
-use lineage::{Lineage, Relation};
+use lineage::{Lineage, Relation, find_reset_between};
 use reader::CopyReader;
 use snapshot_check::SnapshotCheck;
 use std::cmp::Reverse;
@@ -68,7 +69,7 @@ pub struct Series {
 struct NewestCopies {
     newest: usize,
     /// Copies from long before this one are superseded. It differs from `newest` right after a
-    /// reset, when the former log could still be started by mistake.
+    /// reset that a diagnosis can explain. See [`is_explained_by_diagnosis`].
     oldest_diagnosed: usize,
 }
 
@@ -247,6 +248,18 @@ fn sort_by_night(copies: Vec<LogCopy>) -> Vec<LogCopy> {
     sorted
 }
 
+/// Whether a diagnosis of the `former` log together with its successor recognizes the reset. If so,
+/// it can say what would happen if the former log were started by mistake.
+fn is_explained_by_diagnosis(reset: Reset, former: Arc<Log>) -> bool {
+    match reset.kind {
+        ResetKind::StartedOver | ResetKind::Repaired => true,
+        // Among several voters, it would take the two logs for the sides of a split brain.
+        ResetKind::RolledBack | ResetKind::Replaced => {
+            State::read(former).image().quorum().voter_ids().len() == 1
+        }
+    }
+}
+
 fn describe_left_out(path: &Path, reason: &str) -> String {
     format!("{} is left out of the history: {reason}", path.display())
 }
@@ -313,7 +326,7 @@ impl Series {
             copies = sort_by_night(copies);
         }
 
-        Self {
+        let mut series = Self {
             copies,
             has_ordinal_offsets,
             reader: Arc::clone(reader),
@@ -322,7 +335,38 @@ impl Series {
             findings: Mutex::default(),
             snapshot_check: Mutex::default(),
             compared_nodes: OnceLock::new(),
+        };
+        if series.repeats_a_node() {
+            series.sort_around_resets();
         }
+        series
+    }
+
+    /// A copy that is ahead of a slightly later one is either from before a reset, or from before a
+    /// clock went back. Only their records show which.
+    fn sort_around_resets(&mut self) {
+        let mut reset_times = Vec::new();
+        for (ahead, behind) in self.copies.iter().tuple_windows() {
+            if let Some(reset) = self.find_reset(ahead, behind) {
+                reset_times.push(reset.to);
+            }
+        }
+        sort_by_key(&mut self.copies, |copy| {
+            reset_times.iter().filter(|time| copy.period.end().time() < **time).count()
+        });
+    }
+
+    fn find_reset(&self, older: &LogCopy, newer: &LogCopy) -> Option<Reset> {
+        if !newer.period.ends_after(&older.period) {
+            return None;
+        }
+        let older_log = Arc::new(self.reader.open(&older.path).ok()?);
+        let newer_log = Arc::new(self.reader.open(&newer.path).ok()?);
+        find_reset_between((&older_log, &older.period), (&newer_log, &newer.period))
+    }
+
+    fn new_lineage(&self) -> Lineage {
+        Lineage::new(!self.repeats_a_node())
     }
 
     pub(crate) fn copy_count(&self) -> usize {
@@ -392,15 +436,17 @@ impl Series {
             return None;
         }
 
-        let mut lineage = Lineage::default();
+        let mut lineage = self.new_lineage();
         let mut newest = None;
         for (index, copy) in self.copies.iter().enumerate().skip(self.newest_intact_index()) {
             let Some(log) = self.open_or_leave_out(copy) else { continue };
             let newest = *newest.get_or_insert(index);
             let is_older = self.copies[newest].period.ends_long_after(&copy.period);
             match self.compare(&mut lineage, copy, &log) {
-                Relation::Former(_) => {
-                    return Some(NewestCopies { newest, oldest_diagnosed: index });
+                Relation::Former(reset) if is_older => {
+                    let is_explained = is_explained_by_diagnosis(reset, log);
+                    let oldest_diagnosed = if is_explained { index } else { newest };
+                    return Some(NewestCopies { newest, oldest_diagnosed });
                 }
                 Relation::Ancestor | Relation::Altered(_) | Relation::OverwrittenFrom(_)
                     if is_older =>

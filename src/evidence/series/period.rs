@@ -121,6 +121,17 @@ impl CopyPeriod {
         self.ranges().any(|range| (range.first.offset..=range.last.offset).contains(&offset))
     }
 
+    pub(super) fn ends_after(&self, other: &Self) -> bool {
+        self.end().time() > other.end().time()
+    }
+
+    /// Whether it has an offset that `other` had reached too, but from a time after `other` ends.
+    pub(super) fn may_have_rewritten(&self, other: &Self) -> bool {
+        let end = other.end();
+        let mut points = self.ranges().flat_map(|range| [range.first, range.last]);
+        points.any(|point| point.offset <= end.offset && point.time() > end.time())
+    }
+
     /// Whether it ends later than `other`, by more than clocks differ or a backup job takes.
     pub(super) fn ends_long_after(&self, other: &Self) -> bool {
         const HOUR_MS: i64 = 3_600_000;

@@ -18,6 +18,15 @@ impl Period {
         self.until.is_none()
     }
 
+    /// Whether the files allow that it ended before it began.
+    pub(crate) fn may_be_empty(&self) -> bool {
+        let Some((since, until)) = self.since.zip(self.until) else { return false };
+        match until.after {
+            Some(earliest_end) => earliest_end < since.time,
+            None => since.after.is_some() && until.offset == since.offset,
+        }
+    }
+
     pub(super) fn start_offset(&self) -> i64 {
         self.since.map_or(i64::MIN, |since| since.offset.0)
     }
@@ -40,6 +49,8 @@ impl Period {
             }
             if other.start_offset() > rest.start_offset() {
                 parts.push(Self { since: rest.since, until: other.since });
+            } else if let Some(part) = rest.possible_part_before(other) {
+                parts.push(part);
             }
             if other.end_offset() >= rest.end_offset() {
                 return parts;
@@ -48,5 +59,17 @@ impl Period {
         }
         parts.push(rest);
         parts
+    }
+
+    /// A start between two copies has the offset of the later one, but may have preceded a record
+    /// that was written between them.
+    fn possible_part_before(self, other: Self) -> Option<Self> {
+        let after = self.since?.after?;
+        let until = other.since?;
+        if !until.is_exact || until.time <= after {
+            return None;
+        }
+        let since = EventTime { is_exact: false, after: Some(after), ..until };
+        Some(Self { since: Some(since), until: Some(until) })
     }
 }

@@ -1,5 +1,6 @@
 //! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
 
+use super::caveats::Caveats;
 use super::color::Colorizer;
 use super::csv::quote_csv_cell;
 use super::json::JSON_OUTPUT_VERSION;
@@ -34,6 +35,8 @@ pub(crate) struct TableWriter<'s> {
     pub(crate) format: RowFormat,
     /// For a JSON document, the value of `kind` and the key of the row array.
     pub(crate) json_kind_and_key: [&'static str; 2],
+    /// Only a JSON document has a place for them.
+    pub(crate) caveats: Caveats<'s>,
     pub(crate) columns: &'s [Column],
     pub(crate) reveal: bool,
 }
@@ -157,9 +160,12 @@ impl TableWriter<'_> {
             RowFormat::Csv => writeln!(out, "{}", names.join(","))?,
             RowFormat::Json => {
                 let [kind, list] = self.json_kind_and_key;
+                let gaps = serde_json::to_string(self.caveats.gaps)?;
+                let contradictions = serde_json::to_string(self.caveats.contradictions)?;
                 write!(
                     out,
-                    "{{\"version\":{JSON_OUTPUT_VERSION},\"kind\":\"{kind}\",\"{list}\":["
+                    "{{\"version\":{JSON_OUTPUT_VERSION},\"kind\":\"{kind}\",\"gaps\":{gaps},\
+                     \"contradictions\":{contradictions},\"{list}\":["
                 )?;
                 writeln!(out, "{}", if row_count == 0 { "]}" } else { "" })?;
             }

@@ -120,10 +120,12 @@ fn table_schema_is_current() {
 "properties": {{
   "version": {{"const": 1}},
   "kind": {{"type": "string"}},
+  "gaps": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Gap"}}}},
+  "contradictions": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Contradiction"}}}},
   "rows": {{"type": "array"}},
   "counts": {counts}
 }},
-"required": ["version", "kind"],
+"required": ["version", "kind", "gaps", "contradictions"],
 "anyOf": [
   {{"properties": {{"kind": {{"const": "kinds"}}}}, "required": ["counts"]}},
 "#

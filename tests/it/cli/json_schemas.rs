@@ -377,21 +377,18 @@ fn jsonl_lines_equal_json_nodes() {
 fn schema_violations_are_detected() {
     let schema = Schema::read("nodes.json");
     for (answer, location, keyword) in [
-        (r#"{"version":2,"nodes":[]}"#, "/version", "const"),
-        (r#"{"version":1}"#, "/nodes", "required"),
-        (r#"{"version":1,"nodes":[],"more":0}"#, "/more", "additionalProperties"),
+        (r#""version":2,"nodes":[]"#, "/version", "const"),
+        (r#""version":1"#, "/nodes", "required"),
+        (r#""version":1,"nodes":[],"more":0"#, "/more", "additionalProperties"),
         (
-            r#"{"version":1,"nodes":[{"path":1,"kind":"root","directory":true}]}"#,
+            r#""version":1,"nodes":[{"path":1,"kind":"root","directory":true}]"#,
             "/nodes/0/path",
             "type",
         ),
-        (
-            r#"{"version":1,"nodes":[{"path":"/","kind":"topic"}]}"#,
-            "/nodes/0/directory",
-            "required",
-        ),
+        (r#""version":1,"nodes":[{"path":"/","kind":"topic"}]"#, "/nodes/0/directory", "required"),
     ] {
-        let checked = schema.check(&serde_json::from_str(answer).unwrap());
+        let answer = format!(r#"{{"gaps":[],"contradictions":[],{answer}}}"#);
+        let checked = schema.check(&serde_json::from_str(&answer).unwrap());
         assert_eq!(checked, Err((location.to_owned(), keyword)), "{answer}");
     }
 }

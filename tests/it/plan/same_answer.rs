@@ -79,15 +79,11 @@ fn differences(input: &Path) -> Vec<&'static str> {
         paths.sort_by(|a, b| b.cmp(a));
         answers.push(("separate paths", ask("audit", &paths)));
     }
-    // Only `verify` compares the older copies of a node.
-    let is_about_older_copies =
-        |problem: &Value| problem[0] == "contradiction" || problem[0] == "log-reset";
     let is_subset = |selected: &[(Vec<Value>, Value)]| {
         let mut pairs = selected.iter().zip(&expected);
         selected.len() == expected.len()
             && pairs.all(|(some, all)| {
-                let mut problems = some.0.iter().filter(|problem| !is_about_older_copies(problem));
-                some.1 == all.1 && problems.all(|problem| all.0.contains(problem))
+                some.1 == all.1 && some.0.iter().all(|problem| all.0.contains(problem))
             })
     };
     let unequal = answers.into_iter().filter(|(_, answer)| *answer != expected);

@@ -136,7 +136,8 @@ pub(crate) fn run(
     let period = if is_period { bounds } else { HistoryBounds::of_state(global.at) };
     let selects = |kind| matches!(kind, Kind::Acl | Kind::StaticConfig);
     let source = if is_period { &*log } else { &**state.image().log() };
-    review.contradictions = global.find_contradictions(&args.path, source, period, &selects);
+    review.contradictions =
+        global.find_contradictions(std::slice::from_ref(&args.path), source, period, &selects);
     if !review.contradictions.is_empty() {
         review.summary = format!("Unknown. In one version of the files: {}", review.summary);
         review.answer = None;

@@ -26,9 +26,9 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, Scope};
-use crate::evidence::series::{CopyReceipt, Receipt};
+use crate::evidence::series::{CopyReceipt, Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision};
-use crate::history::Gap;
+use crate::history::{ContradictionKind, Gap};
 use crate::image::State;
 use crate::log::{BaseSnapshot, ServerProperties};
 use crate::model::Replica;
@@ -96,17 +96,17 @@ impl<'a> CheckRequest<'a> {
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        let AssessedClusters { mut clusters, cluster_id_collisions, read_errors, .. } =
+        // The receipts come first, so that the older copies are read only once.
+        let mut receipts = Vec::new();
+        if self.command == CheckCommand::Verify && global.at.is_none() {
+            receipts = global.catalog(&self.check_args.paths).receipts(global.reveal);
+        }
+        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } =
             assess_paths(&self.check_args.paths, &self.options, global)?;
         let recovery_plan = match clusters.first() {
             Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
             None => None,
         };
-        let mut receipts = Vec::new();
-        if self.command == CheckCommand::Verify && global.at.is_none() {
-            receipts = global.catalog(&self.check_args.paths).receipts(global.reveal);
-            add_findings_of_older_copies(&mut clusters, &self.check_args.paths, global);
-        }
         Ok(CheckReport {
             request: self,
             recovery_plan,
@@ -157,7 +157,24 @@ pub(crate) struct AssessedClusters {
 /// Judges all paths together.
 pub(crate) fn assess_paths(
     paths: &[PathBuf],
+    options: &DiagnoseOptions,
+    global: &GlobalArgs,
+) -> Result<AssessedClusters, Failure> {
+    let mut assessed = assess_newest_copies(paths, options, global)?;
+    if global.at.is_none() {
+        add_findings_of_older_copies(&mut assessed.clusters, paths, global);
+    } else if let [assessment] = assessed.clusters.as_mut_slice() {
+        let caveats = global.check_state(paths, assessment.cluster.best_node().state(), &|_| true);
+        let mut contradictions = caveats.contradictions;
+        contradictions.retain(|it| it.kind != ContradictionKind::Clock);
+        assessment.add_findings(&Findings { contradictions, ..Findings::default() });
+    }
+    Ok(assessed)
+}
 
+/// The same without what older copies show, which has no effect on a prediction.
+fn assess_newest_copies(
+    paths: &[PathBuf],
     options: &DiagnoseOptions,
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
@@ -218,7 +235,7 @@ fn assess_paths_once(
 
 /// Reads all copies from earlier times, and adds their contradictions and resets to the diagnosis
 /// of the newest cluster with their id.
-pub(crate) fn add_findings_of_older_copies(
+fn add_findings_of_older_copies(
     clusters: &mut [Assessment],
     paths: &[PathBuf],
     global: &GlobalArgs,
@@ -229,8 +246,13 @@ pub(crate) fn add_findings_of_older_copies(
             (cluster.id() == id, cluster.best_node().state().image().provenance().time)
         });
         if let Some(assessment) = newest {
-            assessment.diagnosis.add_findings(&findings);
+            assessment.add_findings(&findings);
         }
+    }
+
+    for assessment in clusters {
+        let contradictions = Vec::from_iter(catalog.find_unseen_reset(&assessment.cluster));
+        assessment.add_findings(&Findings { contradictions, ..Findings::default() });
     }
 }
 

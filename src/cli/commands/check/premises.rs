@@ -1,6 +1,6 @@
 //! What `whatif` and `preflight` take from the diagnosis of the same files.
 
-use super::assess_paths;
+use super::assess_newest_copies;
 use crate::base::problem::Code;
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
@@ -20,7 +20,8 @@ pub(crate) struct CheckedCluster {
 /// Diagnoses the cluster at `path` that has records.
 pub(crate) fn assess_cluster(path: &Path, global: &GlobalArgs) -> Result<Assessment, Failure> {
     let global = without_given_files(global);
-    let all = assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), &global)?.clusters;
+    let all =
+        assess_newest_copies(&[path.to_owned()], &DiagnoseOptions::default(), &global)?.clusters;
     let main = all.into_iter().min_by_key(|each| !each.diagnosis.situation.has_cluster_state());
     main.ok_or_else(|| usage_error("there is no metadata here"))
 }

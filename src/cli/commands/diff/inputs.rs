@@ -178,7 +178,8 @@ impl<'a> DiffInputs<'a> {
         for DiffInput { path, state, at, .. } in [&self.before, &self.after] {
             let period = HistoryBounds::of_state(*at);
             let selects = |kind| selection.can_select(kind);
-            for found in global.find_contradictions(path, state.image().log(), period, &selects) {
+            let paths = [path.to_path_buf()];
+            for found in global.find_contradictions(&paths, state.image().log(), period, &selects) {
                 if !self.contradictions.contains(&found) {
                     self.contradictions.push(found);
                 }

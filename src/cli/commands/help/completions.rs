@@ -110,7 +110,7 @@ fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Vec<Pair> {
         Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
             match global.read_state(Path::new(path)) {
                 Ok(state) => complete::tree_path_candidates(
-                    WorkingDir::root(Tree::new(&state, global.secrets_mode())),
+                    WorkingDir::new(Tree::new(&state, global.secrets_mode()), "/"),
                     last,
                 ),
                 Err(_) => Vec::new(),

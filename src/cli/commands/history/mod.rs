@@ -177,7 +177,8 @@ fn check_contradictions(
         options.selection.can_select(kind)
             && args.object.as_ref().is_none_or(|object| object.can_match(kind))
     };
-    let found = global.find_contradictions(&args.path, log, options.bounds, &selects);
+    let found =
+        global.find_contradictions(std::slice::from_ref(&args.path), log, options.bounds, &selects);
     global.warn_of_contradictions(&found);
     found
 }

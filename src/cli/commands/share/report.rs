@@ -5,7 +5,6 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::commands::check::add_findings_of_older_copies;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
@@ -59,9 +58,7 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut assessed = assess_redacting_crcs(&args.paths, global)?;
-    add_findings_of_older_copies(&mut assessed.clusters, &args.paths, global);
-    let assessed = global.leak_if_exiting(assessed);
+    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed_if(true)) };
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());

@@ -59,7 +59,7 @@ impl<'a> NativeShell<'a> {
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {
         let tree = self.tree();
         let (nodes, is_missing) =
-            WorkingDir { tree, path: &self.cwd }.find_or_report_missing(target, "/", console);
+            WorkingDir::new(tree, &self.cwd).find_or_report_missing(target, "/", console);
         let mut status = LineStatus::from_failed(is_missing);
         for node in nodes {
             let path = tree.path(&node);
@@ -159,10 +159,14 @@ impl<'a> NativeShell<'a> {
         let failed = match line.command {
             Some(Command::Tree(command)) => {
                 let reread = (!global.reads_same_state(self.global))
-                    .then(|| global.read_state(&self.path))
+                    .then(|| global.read_unchecked_state(&self.path))
                     .transpose()?;
-                let tree = Tree::new(reread.as_ref().unwrap_or(self.state), global.secrets_mode());
-                command.show(WorkingDir { tree, path: &self.cwd }, &global, console)?.has_failed
+                let state = reread.as_ref().unwrap_or(self.state);
+                let caveats =
+                    global.check_state(std::slice::from_ref(&self.path), state, &|_| true);
+                let tree = Tree::new(state, global.secrets_mode());
+                let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
+                command.show(cwd, &global, console)?.has_failed
             }
             Some(command) => command.run(&global, console)?.has_failed,
             None => false,
@@ -225,10 +229,9 @@ impl Interpreter for NativeShell<'_> {
             CompletionTarget::Command => {
                 complete::name_candidates(self.command_names().into_iter(), &last)
             }
-            CompletionTarget::TreePath => complete::tree_path_candidates(
-                WorkingDir { tree: self.tree(), path: &self.cwd },
-                &last,
-            ),
+            CompletionTarget::TreePath => {
+                complete::tree_path_candidates(WorkingDir::new(self.tree(), &self.cwd), &last)
+            }
             CompletionTarget::File => {
                 return FilenameCompleter::new()
                     .complete_path(line, line.len())

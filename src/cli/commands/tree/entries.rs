@@ -5,6 +5,7 @@ use crate::cli::args::at_flag::AtArg;
 use crate::cli::output::console::{Console, Tone};
 use crate::model::{Fields, Id, selected_paths};
 use crate::query::tree::{Node, StatusMark, Tree, push_component};
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -73,9 +74,10 @@ impl<'a> TreeEntryJson<'a> {
 /// Starts the output of [`TreeEntryJson`] rows.
 pub(super) fn begin_tree_entry_rows(
     format: RowFormat,
+    caveats: Caveats<'_>,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
-    RowWriter::begin(format, (&(), "nodes"), "path,kind,directory,note", out)
+    RowWriter::begin(format, (&caveats, "nodes"), "path,kind,directory,note", out)
 }
 
 /// Visits a node and all below it with their paths, parents first. Paths are built on the way down:
@@ -105,11 +107,13 @@ pub(crate) struct WorkingDir<'a> {
     pub(crate) tree: Tree<'a>,
     /// A path as [`Tree::path`] writes it.
     pub(crate) path: &'a str,
+    /// What could make the tree wrong.
+    pub(crate) caveats: Caveats<'a>,
 }
 
 impl<'a> WorkingDir<'a> {
-    pub(crate) fn root(tree: Tree<'a>) -> Self {
-        Self { tree, path: "/" }
+    pub(crate) fn new(tree: Tree<'a>, path: &'a str) -> Self {
+        Self { tree, path, caveats: Caveats::default() }
     }
 
     /// Resolves a typed path against the working directory.
@@ -181,6 +185,8 @@ fn schema_matches_types() {
     /// With --format jsonl each line is one of the nodes.
     #[derive(Serialize, schemars::JsonSchema)]
     struct Document {
+        gaps: Vec<crate::history::Gap>,
+        contradictions: Vec<crate::history::Contradiction>,
         nodes: Vec<TreeEntryJson<'static>>,
     }
     crate::cli::json_schemas::check_shared_schema::<Document>("nodes", "ls, cat, find, tree");

@@ -47,8 +47,10 @@ impl TreeCommand {
     }
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        let state = global.leak_if_exiting(global.read_state(&self.entry_args().path)?);
-        let root = WorkingDir::root(Tree::new(&state, global.secrets_mode()));
+        let (state, caveats) = global.read_state_for(&self.entry_args().path, &|_| true)?;
+        let state = global.leak_if_exiting(state);
+        let tree = Tree::new(&state, global.secrets_mode());
+        let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
         let outcome = match self {
             // As in the browser, a page also knows the files beside the log directories.
             Self::Cat(args) => {

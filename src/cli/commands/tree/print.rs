@@ -100,8 +100,8 @@ pub(super) fn show(
         TreeFormat::Kafka => {
             nodes.iter().try_for_each(|node| write_kafka_tree(&tree, node, 0, console))?
         }
-        TreeFormat::Json => write_rows(&tree, &nodes, RowFormat::Json, console.out)?,
-        TreeFormat::Jsonl => write_rows(&tree, &nodes, RowFormat::Jsonl, console.out)?,
+        TreeFormat::Json => write_rows(cwd, &nodes, RowFormat::Json, console.out)?,
+        TreeFormat::Jsonl => write_rows(cwd, &nodes, RowFormat::Jsonl, console.out)?,
     }
     Ok(Outcome::failed_if(has_failed))
 }
@@ -332,12 +332,13 @@ fn write_kafka_tree(
 }
 
 fn write_rows(
-    tree: &Tree<'_>,
+    cwd: WorkingDir<'_>,
     nodes: &[Node],
     format: RowFormat,
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let mut rows = entries::begin_tree_entry_rows(format, out)?;
+    let tree = &cwd.tree;
+    let mut rows = entries::begin_tree_entry_rows(format, cwd.caveats, out)?;
     let derived = DerivedState::new(tree.state()).with_full_replay();
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {

@@ -141,10 +141,30 @@ fn during(day: u32) -> String {
     format!("--from {} --to {}", Rfc3339(time(day, 700)), Rfc3339(time(day, 740)))
 }
 
-fn verify_codes(dir: &Path) -> BTreeSet<String> {
-    let answer = ask(dir, "verify");
-    let all = items(&answer["clusters"]).iter().flat_map(codes);
-    all.map(|code| code.to_string()).collect()
+/// The codes of the warnings and errors, on which `info`, `audit` and `verify` must agree.
+fn problem_codes(dir: &Path) -> BTreeSet<String> {
+    let [info, audit, verify] = ["info", "audit", "verify"].map(|command| {
+        let answer = ask(dir, command);
+        let causes = items(&answer["clusters"]).iter().flat_map(|it| items(&it["problems"]));
+        let problems = causes.map(|cause| &cause["problem"]).filter(|it| it["severity"] != "info");
+        BTreeSet::from_iter(problems.map(|it| it["code"].as_str().unwrap().to_owned()))
+    });
+    assert_eq!(info, audit);
+    assert!(verify.is_subset(&audit), "{verify:?}, {audit:?}");
+    verify
+}
+
+fn set_node_id(parent: &Path, day: u32, id: u32) {
+    let identity = format!("version=1\ncluster.id=YW4tYXVkaXQtdHJhaWwtMQ\nnode.id={id}\n");
+    fs::write(parent.join(format!("day-{day}/meta.properties")), identity).unwrap();
+}
+
+/// The names of the events with which `history` reports resets.
+fn reset_events(dir: &Path) -> Vec<String> {
+    let history = ask(dir, "history --only acls");
+    assert_eq!(history["contradictions"], json!([]));
+    let names = items(&history["events"]).iter().map(|it| it["event"].as_str().unwrap());
+    names.filter(|name| name.starts_with("log-")).map(str::to_owned).collect()
 }
 
 #[test]
@@ -187,7 +207,7 @@ fn what_was_committed_before_a_reset_did_happen() {
         }
 
         let baseline = temp.path().join("baseline.json");
-        assert!(verify_codes(dir).contains("log-reset"), "seed {seed}");
+        assert!(problem_codes(dir).contains("log-reset"), "seed {seed}");
         assert_eq!(run(dir, &format!("verify --write-baseline {}", arg(&baseline))).status, 1);
         assert_eq!(run(dir, &format!("verify --baseline {}", arg(&baseline))).status, 0);
     }
@@ -195,23 +215,136 @@ fn what_was_committed_before_a_reset_did_happen() {
 
 #[test]
 fn a_reset_between_single_copies_of_each_node_is_in_doubt() {
-    for (is_wiped, status) in [(true, 2), (false, 0)] {
+    // The copies of the days 4 and 5 no longer have the offsets that a new log reaches in a day.
+    for (first_day, is_wiped) in [(1, true), (1, false), (4, true), (4, false)] {
         let temp = tempfile::tempdir().unwrap();
         let dir = temp.path();
         let mut random = Random::new(0);
         let mut cluster = Cluster::default();
-        for day in 1..=3 {
-            if is_wiped && day == 3 {
+        let last_day = first_day + 2;
+        for day in 1..=last_day {
+            if is_wiped && day == last_day {
                 cluster.log.clear();
             }
             cluster.live(day, &mut random);
-            write_copy(dir, &cluster.log);
-            let identity = format!("version=1\ncluster.id=YW4tYXVkaXQtdHJhaWwtMQ\nnode.id={day}\n");
-            fs::write(dir.join(format!("day-{day}/meta.properties")), identity).unwrap();
+            if day >= first_day {
+                write_copy(dir, &cluster.log);
+                set_node_id(dir, day, day);
+            }
         }
 
-        let output = run(dir, &format!("diff --from {} --fail-on never", Rfc3339(time(2, 1380))));
-        assert_eq!(output.status, status, "{}", output.err);
+        let diff = format!("diff --from {} --fail-on never", Rfc3339(time(last_day - 1, 1380)));
+        for question in [&diff, "list acls", "tree", "access User:1 topic:t"] {
+            let output = run(dir, question);
+            let status = if is_wiped { 2 } else { 0 };
+            assert_eq!(output.status, status, "day {first_day}, {question}: {}", output.err);
+        }
+        if first_day == 4 {
+            assert_eq!(problem_codes(dir).contains("contradiction"), is_wiped);
+        }
+    }
+}
+
+#[test]
+fn the_first_night_after_a_restore_is_no_split_brain() {
+    for last_node in [1, 2] {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path();
+        let mut random = Random::new(0);
+        let mut cluster = Cluster::default();
+        for day in 1..=5 {
+            if day == 5 {
+                cluster.log.retain(|entry| entry.day <= 3);
+            }
+            cluster.live(day, &mut random);
+            write_copy(dir, &cluster.log);
+        }
+        set_node_id(dir, 5, last_node);
+
+        assert_eq!(Vec::from_iter(problem_codes(dir)), ["log-reset"]);
+        assert_eq!(items(&ask(dir, "verify")["clusters"]).len(), 1);
+        assert_eq!(may_read(dir, "5", &at(5, 800)), (0, vec![]));
+    }
+}
+
+#[test]
+fn a_reset_between_frequent_copies_is_no_contradiction() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path();
+    let mut random = Random::new(0);
+    let mut cluster = Cluster::default();
+    for day in 1..=7 {
+        if day == 5 {
+            cluster.log.retain(|entry| entry.day <= 2);
+        }
+        let start = cluster.log.len();
+        cluster.live(day, &mut random);
+
+        // The first copy after the restore follows the last one before it by a quarter of an hour.
+        if day == 5 {
+            for (minute, entry) in (1..).zip(&mut cluster.log[start..]) {
+                entry.stamp = time(day, minute);
+            }
+        }
+        write_copy(dir, &cluster.log);
+    }
+
+    assert_eq!(reset_events(dir), ["log-rolled-back"]);
+    let found = problem_codes(dir);
+    assert!(found.contains("log-reset") && !found.contains("contradiction"), "{found:?}");
+    assert_eq!(may_read(dir, "4", &at(4, 800)), (0, vec![]));
+    assert_eq!(may_read(dir, "4", &at(6, 800)), (1, vec![]));
+}
+
+#[test]
+fn a_repair_is_an_event_if_the_copies_have_its_backup_directory() {
+    for has_backup in [true, false] {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path();
+        Cluster::live_and_copy(0, dir, |_, _| {});
+
+        // Like a repaired log, that of day 7 begins above the offsets of the previous copy.
+        for day in 4..=6 {
+            fs::remove_dir_all(dir.join(format!("day-{day}"))).unwrap();
+        }
+        if has_backup {
+            for day in 7..=DAYS {
+                let name = format!("day-{day}/__cluster_metadata-0.kraftlens-7f94ac6b-0-stray");
+                fs::create_dir(dir.join(name)).unwrap();
+            }
+        }
+
+        let expected: &[&str] = if has_backup { &["log-repaired"] } else { &[] };
+        assert_eq!(reset_events(dir), expected);
+        assert_eq!(problem_codes(dir).contains("log-reset"), has_backup);
+    }
+}
+
+#[test]
+fn a_setting_may_have_changed_before_an_acl_of_the_same_day() {
+    for (was_open, is_open, status) in [(false, true, 2), (true, true, 0), (false, false, 1)] {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path();
+        let mut random = Random::new(0);
+        let mut cluster = Cluster::default();
+        cluster.append(1, 1439, feature("metadata.version", 14));
+        for day in 1..=3 {
+            if day > 1 {
+                cluster.live(day, &mut random);
+            }
+            write_copy(dir, &cluster.log);
+            let text = format!(
+                "node.id=1\nallow.everyone.if.no.acl.found={}\nauthorizer.class.name=\
+                 org.apache.kafka.metadata.authorizer.StandardAuthorizer\n",
+                if day == 1 { was_open } else { is_open }
+            );
+            fs::write(dir.join(format!("day-{day}/server.properties")), text).unwrap();
+        }
+
+        // The topic gets its first ACL at 11:00 on day 2.
+        let morning = format!("--from {} --to {}", Rfc3339(time(2, 60)), Rfc3339(time(2, 700)));
+        assert_eq!(may_read(dir, "eve", &morning), (status, vec![]), "{was_open}, {is_open}");
+        assert_eq!(may_read(dir, "eve", &during(2)), (1, vec![]), "{was_open}, {is_open}");
     }
 }
 
@@ -238,15 +371,25 @@ fn a_forgery_puts_its_own_period_in_doubt_and_no_other() {
         });
 
         let dir = dir.path();
-        assert!(verify_codes(dir).contains("contradiction"), "seed {seed}");
+        assert!(problem_codes(dir).contains("contradiction"), "seed {seed}");
         for when in [at(day, 725), during(day)] {
             let (status, kinds) = may_read(dir, &user.to_string(), &when);
             assert!(status == 2 && kinds.iter().any(|it| it == kind), "seed {seed}: {kinds:?}");
         }
-        assert_eq!(run(dir, &format!("list acls {}", at(day, 725))).status, 2, "seed {seed}");
+        for command in ["list acls", "tree", "audit"] {
+            let output = run(dir, &format!("{command} {} -o json", at(day, 725)));
+            let answer: Value = serde_json::from_str(&output.out).unwrap();
+            let is_named = match command {
+                "audit" => codes(&answer["clusters"][0]).contains(&"contradiction"),
+                _ => items(&answer["contradictions"]).iter().any(|it| it["kind"] == kind),
+            };
+            assert!(output.status == 2 && is_named, "seed {seed}: {command}");
+        }
         assert_eq!(run(dir, "history --only acls").status, 2, "seed {seed}");
 
         assert_eq!(run(dir, "history --only topics").status, 0, "seed {seed}");
+        let topics = ask(dir, &format!("list topics {}", at(day, 725)));
+        assert_eq!(topics["contradictions"], json!([]), "seed {seed}");
         assert_eq!(may_read(dir, &visitor(1).to_string(), &during(1)), (0, vec![]), "seed {seed}");
         if kind == "records" {
             assert_eq!(may_read(dir, &user.to_string(), &at(day, 800)), (1, vec![]), "seed {seed}");
@@ -299,7 +442,7 @@ fn times_that_occur_twice_are_in_doubt() {
         );
         assert_eq!(may_read(dir, &user, &at(day, 800)), (0, vec![]), "seed {seed}");
         assert_eq!(may_read(dir, &user, &at(day - 1, 650)), (1, vec![]), "seed {seed}");
-        assert!(!verify_codes(dir).contains("contradiction"), "seed {seed}");
+        assert!(!problem_codes(dir).contains("contradiction"), "seed {seed}");
     }
 }
 

@@ -241,6 +241,10 @@ fn no_format_and_no_gate_passes_over_a_gap() {
     let in_gap = "2026-01-03T12:05:00Z";
     assert_eq!(run(&dir, &format!("audit --at {in_gap}")).status, 2);
     assert_eq!(run(&dir, "audit --at 2026-01-03T23:59:00Z").status, 0);
+    for command in ["list acls", "ls"] {
+        let answer = ask(&dir, &format!("{command} --at {in_gap}"));
+        assert!(is_time(&answer["gaps"][0]["from"], "2026-01-02T23:59"), "{answer}");
+    }
 
     let question = "access --from 2026-01-02T23:59:00Z --to 2026-01-03T23:59:00Z -o";
     let lines = text(&dir, &format!("{question} jsonl"));
