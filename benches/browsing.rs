@@ -1,7 +1,9 @@
-//! Measures the browser's key latency on 2,000,000 partitions, or on the path given as an argument.
+//! Measures the browser's key latency on the busy cluster and on 2,000,000 partitions, or on the
+//! path given as an argument. With `--pages` it stops after the pages of the busy cluster.
+//!
 //! Goals: the first screen within twice the time of reading, a frame within 16 ms of every key, a
-//! filter within 100 ms. Once the index of the history is built, a page is complete within 50 ms of
-//! a key, and building it takes at most twice as long as the history alone.
+//! filter within 100 ms. On the busy cluster, a page is complete within 50 ms of a key once the
+//! index is built, and building it takes at most twice as long as the history alone.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
@@ -67,50 +69,76 @@ fn measure(browser: &mut HeadlessApp, name: &str, [typed, last, undo]: [&str; 3]
     println!("{name:44} {:8.1} {worst:8.1} {:8.1} {first:8.1}", median(frames), median(filled));
 }
 
+/// The two take turns, so that a busy machine slows both.
 fn measure_index(log: &Log) {
     let log = Arc::new(log.reopen(None, BaseSnapshot::EarliestWithDeleted).unwrap());
     let options = HistoryOptions::default();
-    let started = Instant::now();
-    let _history = ClusterHistory::replay(&log, &options, &());
-    let history = started.elapsed();
+    let mut histories = Vec::new();
+    let mut indexes = Vec::new();
+    for _ in 0..3 {
+        let started = Instant::now();
+        let _history = ClusterHistory::replay(&log, &options, &());
+        histories.push(started.elapsed());
 
-    let started = Instant::now();
-    let _index = HistoryIndex::replay(&log, &options, &());
-    let index = started.elapsed();
-    let ratio = index.as_secs_f64() / history.as_secs_f64();
-    println!("history {history:.0?}, its index {index:.0?}: {ratio:.1} times as long (goal: 2)");
+        let started = Instant::now();
+        let _index = HistoryIndex::replay(&log, &options, &());
+        indexes.push(started.elapsed());
+    }
+
+    let history = median(histories);
+    let index = median(indexes);
+    let ratio = index / history;
+    println!("history {history:.0} ms, its index {index:.0} ms: {ratio:.1} times (goal: 2)");
 }
 
-/// The slowest of the pages that the cursor passes in the lists of topics and brokers.
+/// The pages that the cursor passes in the lists of topics and brokers.
 fn measure_pages(browser: &mut HeadlessApp) {
     for (name, tab) in [("topic", "13"), ("broker", "14")] {
-        // The first page waits for the index.
-        browser.press(tab).wait_for_screen();
-        let mut slowest = Duration::ZERO;
+        // The first page of a kind adds what all of them need to the index.
+        let started = Instant::now();
+        let mut previous = browser.press(tab).wait_for_screen();
+        let first = started.elapsed();
+
+        let mut times = Vec::new();
         for _ in 0..20 {
             let started = Instant::now();
-            browser.press("j").wait_for_screen();
-            slowest = slowest.max(started.elapsed());
+            let screen = browser.press("j").wait_for_screen();
+            // At the end of a short list, the key does nothing.
+            if screen != previous {
+                times.push(started.elapsed());
+            }
+            previous = screen;
         }
         browser.press("g").wait_for_screen();
-        println!("the page of the next {name} is complete after {slowest:.0?} (goal: 50ms)");
+
+        let Some(slowest) = times.iter().max().copied() else { continue };
+        println!(
+            "{name}s: the list and its first page {first:.0?}; the next page {:.0} ms, \
+             at worst {slowest:.0?} (goal: 50 ms)",
+            median(times)
+        );
     }
 }
 
-fn browse(path: &Path) {
+fn open_and_measure_pages(path: &Path) -> HeadlessApp {
     let started = Instant::now();
     let (timeline, point) = Timeline::open(path, LogOptions::default(), &()).unwrap();
-    println!("reading alone {:.0?}", started.elapsed());
+    println!("reading alone {:.1?}", started.elapsed());
     measure_index(point.state.image().log());
     drop((timeline, point));
 
     let started = Instant::now();
     let mut browser = HeadlessApp::open(path).unwrap();
     browser.press("");
-    println!("first screen {:.0?}", started.elapsed());
+    println!("first screen {:.1?}", started.elapsed());
     browser.wait_for_screen();
-    println!("all its panels {:.0?}", started.elapsed());
+    println!("all its panels {:.1?}", started.elapsed());
     measure_pages(&mut browser);
+    browser
+}
+
+fn browse(path: &Path) {
+    let mut browser = open_and_measure_pages(path);
     println!("{:44} {:>8} {:>8} {:>8} {:>8}", "ms", "frame", "worst", "filled", "worst");
     for tab in 2..=8 {
         measure(&mut browser, &format!("tab {tab}"), ["1", &tab.to_string(), ""]);
@@ -155,6 +183,17 @@ fn main() {
     if let Some(path) = std::env::args().skip(1).find(|argument| !argument.starts_with('-')) {
         return browse(Path::new(&path));
     }
+
+    println!("The busy cluster");
+    let busy = tempfile::tempdir().unwrap();
+    let metadata = busy.path().join("__cluster_metadata-0");
+    large::busy::write(&metadata);
+    open_and_measure_pages(&metadata);
+    if std::env::args().any(|argument| argument == "--pages") {
+        return;
+    }
+
+    println!("\n2,000,000 partitions");
     let dir = tempfile::tempdir().unwrap();
     large::write_snapshot(dir.path(), TOPICS, PARTITIONS);
     write_log(dir.path());
