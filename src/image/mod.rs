@@ -121,9 +121,16 @@ impl Image {
     /// The log that leads to this image from the oldest files. If they cannot be opened again, or
     /// would add nothing, that is [`Self::log`].
     pub(crate) fn longest_log(&self) -> Arc<Log> {
+        // The provenance does not count an election that follows the last metadata record.
+        let mut last_offset = self.provenance.offset;
+        if let Some(election) = self.quorum.leader_history().last()
+            && let Some(origin) = self.log.origin(election.record)
+        {
+            last_offset = last_offset.max(origin.offset);
+        }
+
         if self.log.may_have_unread_history()
-            && let Ok(log) =
-                self.log.reopen(Some(self.provenance.offset), BaseSnapshot::EarliestWithDeleted)
+            && let Ok(log) = self.log.reopen(Some(last_offset), BaseSnapshot::EarliestWithDeleted)
         {
             return Arc::new(log);
         }

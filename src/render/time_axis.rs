@@ -133,6 +133,14 @@ pub(crate) fn format_event_time(when: EventTime, format: impl Fn(Timestamp) -> S
     }
 }
 
+/// `since T`, `since at least T` or `since between S and T`.
+pub(crate) fn format_since(when: EventTime, format: impl Fn(Timestamp) -> String) -> String {
+    if when.time.0 >= 0 && !when.is_exact && when.after.is_none() {
+        return format!("since at least {}", format(when.time));
+    }
+    format!("since {}", format_event_time(when, format))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,9 +9,7 @@ impl Kind {
     /// Pairs of an alias and the name of its field.
     pub(super) fn field_aliases(self) -> &'static [(&'static str, &'static str)] {
         match self {
-            Self::Broker => {
-                &[("status", "state"), ("fencedSince", "downSince"), ("replicas", "replicaCount")]
-            }
+            Self::Broker => &[("status", "state"), ("replicas", "replicaCount")],
             Self::Topic => &[("rf", "replicationFactor"), ("replicas", "replicaCount")],
             Self::Acl => &[
                 ("access", "permissionType"),

@@ -3,7 +3,7 @@
 use super::{Field, FieldType as T};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
-use crate::image::{Broker, Controller, METADATA_VERSION};
+use crate::image::{Broker, BrokerState, Controller, METADATA_VERSION};
 use crate::kafka::decommission_marker::{DECOMMISSIONED_FEATURE, MARKER_VERSION_RANGE};
 use crate::kafka::levels;
 use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeRewrite};
@@ -58,6 +58,8 @@ pub(super) static BROKER: &[Field] = &[
         .one_of(|| vec!["up", "down", "shutting down"])
         .default_column()
         .derive(|o, to| to.put(broker(o).map(|b| b.state().name()))),
+    Field::time("since", "when it entered that state; null in JSON if only a snapshot shows it")
+        .derive_from_state(|o, d, to| to.put(d.broker_state_since(o))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
     Field::flag("inControlledShutdown", "controlled shutdown in progress")
@@ -98,12 +100,6 @@ pub(super) static BROKER: &[Field] = &[
                 .map(|dirs| Vec::from_iter(dirs.iter().map(DirectoryId))),
         )
     }),
-    Field::time("downSince", "when it was fenced; null in JSON if only a snapshot shows it")
-        .derive_from_state(|o, d, to| {
-            to.put(d.time_of_record(o, |o| {
-                Some(o.broker().filter(|b| b.broker.fenced)?.broker.fenced_change_record)
-            }))
-        }),
     Field::time(
         "registeredSince",
         "when it last registered; null in JSON if only a snapshot shows it",
@@ -223,6 +219,19 @@ pub(super) static CONTROLLER: &[Field] = &[
     METADATA_VERSION_MAX,
     FEATURE_RANGES,
 ];
+
+impl<'a> DerivedState<'a> {
+    /// When a broker entered its state. `None` for any other object.
+    pub(crate) fn broker_state_since(&self, object: &Object<'a>) -> Option<EventTime> {
+        self.time_of_record(object, |object| {
+            let broker = broker(object)?;
+            Some(match broker.state() {
+                BrokerState::ShuttingDown => broker.shutdown_change_record,
+                _ => broker.fenced_change_record,
+            })
+        })
+    }
+}
 
 fn broker<'a>(object: &Object<'a>) -> Option<&'a Broker> {
     extract!(object.data(), ObjectData::Broker(broker) => broker)

@@ -97,6 +97,9 @@ impl ControllerLifecycle {
             .copied()
             .collect();
         let level = image.features().metadata_version().map(|(level, _)| level);
+        // The image may know of a later election than the history, or of none.
+        let elected = history.leader_changes.last().map(|(leader, _)| *leader);
+        let last_leader = image.last_leader().or(elected);
         let lifecycle = |id: i32| {
             let controller = registered.get(&id);
             let leadership =
@@ -107,9 +110,7 @@ impl ControllerLifecycle {
             ) {
                 (Some(true), true) => ControllerState::DecommissionedVoter,
                 (Some(true), false) => ControllerState::Decommissioned,
-                (_, true) if leadership.is_some() || image.last_leader() == Some(NodeId(id)) => {
-                    ControllerState::Leader
-                }
+                (_, true) if last_leader == Some(NodeId(id)) => ControllerState::Leader,
                 (_, true) => ControllerState::Voter,
                 (Some(false), false) if voters.is_empty() => ControllerState::RoleUnknown,
                 (Some(false), false) => ControllerState::NotAVoter,

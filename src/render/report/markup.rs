@@ -132,8 +132,11 @@ pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
 /// The objects of a kind with the usual columns of `list`, except those that are empty in every
 /// row.
 pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
-    let ids = derived.ids(kind);
-    let mut fields: Vec<&Field> = kind.fields().filter(|field| field.is_default_column).collect();
+    let mut ids = derived.ids(kind);
+    // The fold must not hide a broker that is down.
+    ids.sort_by_key(|id| matches!(id, Id::Broker(id) if derived.is_broker_unfenced(*id)));
+
+    let mut fields: Vec<&Field> = kind.fields().filter(|field| has_column(kind, field)).collect();
     let values = |id: &Id| {
         let object = derived.object(id.clone())?;
         Some(fields.iter().map(|field| (field.name, field.value(&object, Some(derived)))).collect())
@@ -168,7 +171,18 @@ pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
     }
 }
 
+fn has_column(kind: Kind, field: &Field) -> bool {
+    match (kind, field.name) {
+        (Kind::Broker, "since") => true,
+        (Kind::Broker, "epoch") => false,
+        _ => field.is_default_column,
+    }
+}
+
 /// `replicaCount` becomes `Replica count`.
 fn column_heading(field: &str) -> String {
+    if field == "id" {
+        return "ID".to_owned();
+    }
     capitalize(&snake_case(field).replace('_', " "))
 }

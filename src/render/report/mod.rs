@@ -10,7 +10,7 @@ mod markup;
 mod timeline;
 
 use super::pages::info::cluster_summary_rows;
-use super::{Page, Row, loss_on_start_rows, step_rows};
+use super::{Page, Row, describe_not_checked, loss_on_start_rows, step_rows, stopped_cluster_note};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::text::{
@@ -19,6 +19,7 @@ use crate::base::text::{
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds};
+use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
@@ -123,7 +124,7 @@ impl Report<'_> {
         });
         html! {
             header { p.kicker { "Metadata report" } h1 { (title) } }
-            (table(&["Cluster", "Id", "Verdict"], rows))
+            (table(&["Cluster", "ID", "Verdict"], rows))
             @for note in &self.id_collision_notes { p.notice { (text_to_html(note)) } }
         }
     }
@@ -205,6 +206,7 @@ impl ClusterReport<'_> {
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 h3 { "Controllers" } (objects(Kind::Controller))
                 h3 { "Brokers" } (objects(Kind::Broker))
+                h3 { "Partitions" } (partition_counts(state.image()))
                 h3 { "Copies of the metadata" } (page_to_html(&copies))
             },
             html! {
@@ -359,7 +361,8 @@ impl ClusterReport<'_> {
             } @else {
                 p.intro {
                     "In the period of the timeline, the log has "
-                    (counted(Thousands(changes.len() as u64), "change", "changes"))
+                    @if changes.is_empty() { "no changes" }
+                    @else { (counted(changes.len(), "change", "changes")) }
                     " to ACLs, SCRAM users, delegation tokens and quotas."
                 }
                 @if !changes.is_empty() { (table(head, rows)) }
@@ -370,8 +373,7 @@ impl ClusterReport<'_> {
     /// What these files cannot show, a sentence each.
     fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let mut gaps: Vec<String> =
-            diagnosis.not_checked.iter().map(|what| format!("Not checked: {what}.")).collect();
+        let mut gaps = Vec::from_iter(describe_not_checked(&diagnosis.not_checked));
         for (nodes, history) in &self.histories_by_lineage {
             let source = if self.histories_by_lineage.len() > 1 {
                 format!("On {}: ", cluster.node_names(nodes))
@@ -390,6 +392,23 @@ impl ClusterReport<'_> {
         );
         gaps.push("Times come from the clock of the controller that was the leader.".to_owned());
         gaps
+    }
+}
+
+/// A verdict has these counts only if they are part of its problem.
+fn partition_counts(image: &Image) -> Markup {
+    let counts = image.topics().partition_counts();
+    let row = |label: &str, count: usize| Row::new(label, Thousands(count as u64).to_string());
+    let rows = [
+        row("Total", counts.total),
+        row("Offline", counts.offline),
+        row("Under-replicated", counts.under_replicated),
+    ];
+    html! {
+        (markup::rows_to_html(&rows))
+        @if let Some(note) = stopped_cluster_note(image) {
+            p.intro { (text_to_html(&to_sentence(&note))) }
+        }
     }
 }
 

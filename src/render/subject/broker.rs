@@ -5,17 +5,18 @@ use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
 use crate::evidence::IncompleteState;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
-use crate::image::{Broker, BrokerState, ConfigResource, State};
+use crate::image::{Broker, BrokerState, ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::effective_configs::{ConfigAgreement, ConfigSource, ConfigValue, KeyComparison};
-use crate::model::{DerivedState, Id, Object, ObjectData, Value};
+use crate::model::{DerivedState, Id, Object, Value};
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Outage};
 use crate::render::lanes::{Lane, LaneState};
 use crate::render::pages::whatif::{describe_impact, describe_shutdown, outage_summary_rows};
 use crate::render::{Link, Page, Row, Tone};
-use crate::source::RecordRef;
 use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 const BAR_WIDTH: u64 = 12;
 
@@ -54,8 +55,107 @@ pub(crate) fn simulate_stop<'a>(
     premises: &'a Premises,
 ) -> Option<Outage<'a>> {
     let cluster = premises.serving_cluster(state);
-    let failed = FailedComponents::resolve(cluster.image, &[], &[Component::Node(broker)]).ok()?;
-    Some(Outage::simulate(&cluster, failed))
+    Some(Outage::simulate(&cluster, node_failure(broker, cluster.image)?))
+}
+
+fn node_failure(broker: i32, image: &Image) -> Option<FailedComponents> {
+    FailedComponents::resolve(image, &[], &[Component::Node(broker)]).ok()
+}
+
+/// What stopping each broker of one state would do.
+///
+/// A simulation reads every partition, which is too slow for each move of the cursor. So the first
+/// page simulates all brokers in one pass, and keeps only the text.
+#[derive(Debug)]
+pub(crate) struct StopPredictions {
+    pub(crate) premises: Premises,
+    sections_by_broker: OnceLock<BTreeMap<i32, StopSection>>,
+}
+
+#[derive(Debug)]
+struct StopSection {
+    title: &'static str,
+    body: Page,
+}
+
+impl StopPredictions {
+    pub(crate) fn new(premises: Premises) -> Self {
+        Self { premises, sections_by_broker: OnceLock::new() }
+    }
+
+    fn section(&self, broker: i32, derived: &DerivedState<'_>) -> Option<&StopSection> {
+        self.sections_by_broker.get_or_init(|| self.simulate_all(derived)).get(&broker)
+    }
+
+    fn simulate_all(&self, derived: &DerivedState<'_>) -> BTreeMap<i32, StopSection> {
+        let cluster = self.premises.serving_cluster(derived.state());
+        let mut ids = Vec::new();
+        let mut failures = Vec::new();
+        for &id in derived.state().image().cluster().brokers().keys() {
+            if let Some(failed) = node_failure(id, cluster.image) {
+                ids.push(id);
+                failures.push(failed);
+            }
+        }
+
+        let mut sections = BTreeMap::new();
+        for (id, outage) in ids.into_iter().zip(Outage::simulate_each(&cluster, &failures)) {
+            let is_down = outage.includes_fenced_broker();
+            let title = if is_down { "If its data is lost" } else { "If it stops" };
+            let body = describe_stop(id, &outage, &self.premises, derived);
+            sections.insert(id, StopSection { title, body });
+        }
+        sections
+    }
+}
+
+fn describe_stop(
+    broker: i32,
+    outage: &Outage<'_>,
+    premises: &Premises,
+    derived: &DerivedState<'_>,
+) -> Page {
+    let mut body = Page::default();
+    if let Some(reason) = &premises.unknown_because {
+        body.note(format!("No prediction is possible. {reason}"));
+        return body;
+    }
+    if let Some(reason) = &premises.unsafe_because {
+        body.line(format!("Repair this cluster first. {reason}"), Tone::Error);
+        return body;
+    }
+
+    let mut effect = Row::new("Effect", describe_impact(outage));
+    // A higher value in the brokers' files would make more partitions refuse writes.
+    let (_, source) = derived.min_isr().resolve(None, broker);
+    if source == ConfigSource::Default
+        && !derived.broker_configs().knows_static_configs(broker)
+        && derived.server_properties().is_empty()
+    {
+        effect.text.push_str(" (if min.insync.replicas defaults to 1)");
+    }
+    if outage.is_harmful() {
+        effect = effect.with_tone(Tone::Warning);
+    }
+    let mut rows = Vec::new();
+    if outage.affected_partitions.is_empty() {
+        rows.push(effect);
+    } else {
+        rows.push(effect.with_link(Link::Outage(broker)));
+        rows.push(Row::new("Topics", describe_topics(outage)));
+    }
+    rows.extend(outage_summary_rows(outage));
+    let state = derived.state();
+    if state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some() {
+        let text = "some records, which are missing or cannot be read";
+        rows.push(Row::new("Not checked", text).with_tone(Tone::Warning));
+    }
+
+    body = rows.into();
+    if let Some(note) = describe_shutdown(premises) {
+        body.note(note);
+    }
+    body
 }
 
 impl<'a> PageBuilder<'_, 'a> {
@@ -65,7 +165,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let history = self.read_history();
 
         let mut page = Page::default();
-        let since = self.since(self.derived.time_of_record(&object, state_record));
+        let since = self.since(self.derived.broker_state_since(&object));
         let (state, tone) = match (broker.state(), history.as_ref().and_then(last_phase)) {
             (BrokerState::Active, _) => ("● Up", Tone::Added),
             (BrokerState::ShuttingDown, _) => ("! Shutting down", Tone::Warning),
@@ -80,13 +180,10 @@ impl<'a> PageBuilder<'_, 'a> {
         if !differences.is_empty() {
             page.wide_section("Configs that differ", differences.into());
         }
-        if let Some(premises) = self.options.premises
-            && !self.is_removed
-            && let Some(outage) = simulate_stop(id, self.derived.state(), premises)
+        if let Some(predictions) = self.options.stop_predictions
+            && let Some(section) = predictions.section(id, self.derived)
         {
-            let is_down = outage.includes_fenced_broker();
-            let title = if is_down { "If its data is lost" } else { "If it stops" };
-            page.section(title, self.stop_prediction(id, &outage, premises));
+            page.section(section.title, section.body.clone());
         }
         page.section("Load", self.load_rows(broker).into());
         page.section("Node", self.node_rows(id, &object).into());
@@ -153,50 +250,6 @@ impl<'a> PageBuilder<'_, 'a> {
         Some(if is_in_log { self.link_to_object(row, id) } else { row })
     }
 
-    fn stop_prediction(&self, broker: i32, outage: &Outage<'_>, premises: &Premises) -> Page {
-        let mut body = Page::default();
-        if let Some(reason) = &premises.unknown_because {
-            body.note(format!("No prediction is possible. {reason}"));
-            return body;
-        }
-        if let Some(reason) = &premises.unsafe_because {
-            body.line(format!("Repair this cluster first. {reason}"), Tone::Error);
-            return body;
-        }
-
-        let mut effect = Row::new("Effect", describe_impact(outage));
-        // A higher value in the brokers' files would make more partitions refuse writes.
-        let (_, source) = self.derived.min_isr().resolve(None, broker);
-        if source == ConfigSource::Default
-            && !self.derived.broker_configs().knows_static_configs(broker)
-            && self.derived.server_properties().is_empty()
-        {
-            effect.text.push_str(" (if min.insync.replicas defaults to 1)");
-        }
-        if outage.is_harmful() {
-            effect = effect.with_tone(Tone::Warning);
-        }
-        let mut rows = Vec::new();
-        if outage.affected_partitions.is_empty() {
-            rows.push(effect);
-        } else {
-            rows.push(effect.with_link(Link::Outage(broker)));
-            rows.push(Row::new("Topics", describe_topics(outage)));
-        }
-        rows.extend(outage_summary_rows(outage));
-        let state = self.derived.state();
-        if state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some() {
-            let text = "some records, which are missing or cannot be read";
-            rows.push(Row::new("Not checked", text).with_tone(Tone::Warning));
-        }
-
-        body = rows.into();
-        if let Some(note) = describe_shutdown(premises) {
-            body.note(note);
-        }
-        body
-    }
-
     fn load_rows(&self, broker: &Broker) -> Vec<Row> {
         let id = broker.id;
         let load = self.derived.broker_load(id);
@@ -250,15 +303,6 @@ fn describe_topics(outage: &Outage<'_>) -> String {
         parts.push(format!("{} more", Thousands(more as u64)));
     }
     join_and(parts)
-}
-
-/// The record that put a broker into its state.
-fn state_record(object: &Object<'_>) -> Option<RecordRef> {
-    let ObjectData::Broker(broker) = object.data() else { return None };
-    Some(match broker.state() {
-        BrokerState::ShuttingDown => broker.shutdown_change_record,
-        _ => broker.fenced_change_record,
-    })
 }
 
 /// `■■■■········ 4,000; the median is 4,000`.

@@ -12,12 +12,12 @@ mod topic;
 mod user;
 mod warnings;
 
-pub(crate) use broker::{LeaderBalance, simulate_stop};
+pub(crate) use broker::{LeaderBalance, StopPredictions, simulate_stop};
 pub(crate) use history::build_history_index;
 pub(crate) use name::Subject;
 pub(crate) use warnings::TopicWarnings;
 
-use super::time_axis::{format_event_time, short_time};
+use super::time_axis::{format_event_time, format_since, short_time};
 use super::{Link, Page, Row, Tone, stopped_cluster_note};
 use crate::base::ids::Timestamp;
 use crate::base::text::HumanTime;
@@ -28,7 +28,6 @@ use crate::kafka::codes::SecurityProtocol;
 use crate::log::BaseSnapshot;
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Id, Object};
-use crate::plan::Premises;
 use crate::query::tree::{Secrets, Tree};
 use std::sync::Arc;
 
@@ -44,8 +43,8 @@ pub(crate) struct PageOptions<'a> {
     pub(crate) lists_all_rows: bool,
     /// The date is shown above the page, as in the browser, so times may leave it out.
     pub(crate) has_date_heading: bool,
-    /// With these, the page of a broker says what stopping it would do.
-    pub(crate) premises: Option<&'a Premises>,
+    /// With those of the same state, the page of a broker says what stopping it would do.
+    pub(crate) stop_predictions: Option<&'a StopPredictions>,
     pub(crate) topic_warnings: Option<&'a TopicWarnings>,
 }
 
@@ -120,6 +119,7 @@ impl<'a> PageBuilder<'_, 'a> {
             derived: &derived,
             options: PageOptions {
                 history: history.as_ref(),
+                stop_predictions: None,
                 topic_warnings: None,
                 ..self.options
             },
@@ -186,12 +186,10 @@ impl<'a> PageBuilder<'_, 'a> {
     /// ` since 10:52:40`, or nothing if the time is unknown.
     fn since(&self, time: Option<EventTime>) -> String {
         match time {
-            Some(time) if time.time.0 < 0 => String::new(),
-            Some(time) if !time.is_exact && time.after.is_none() => {
-                format!(" since at least {}", self.timestamp(time.time))
+            Some(time) if time.time.0 >= 0 => {
+                format!(" {}", format_since(time, |time| self.timestamp(time)))
             }
-            Some(time) => format!(" since {}", self.time(time)),
-            None => String::new(),
+            _ => String::new(),
         }
     }
 

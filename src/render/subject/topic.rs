@@ -53,10 +53,12 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut lagging_brokers = BTreeSet::new();
         for partition in topic.partitions() {
             let health = self.health(topic, partition);
-            if health != Health::InSync {
+            if health < Health::UnderReplicated {
                 *counts.entry(health).or_default() += 1;
             }
-            if health == Health::UnderReplicated {
+            // As in every table, this count includes the partitions that are worse off.
+            if partition.is_under_replicated() {
+                *counts.entry(Health::UnderReplicated).or_default() += 1;
                 lagging_brokers.extend(self.lagging_brokers(partition));
             }
         }

@@ -14,13 +14,13 @@ impl Browser {
         let Some(following) = &self.time_travel.following else {
             return self.ctx.input.is_running.then_some(Liveness::Paused);
         };
-        let last_record = self.ctx.log_position.time?;
+        let last_record = self.last_record_time()?;
         let is_overdue = |time: Timestamp| time.millis_since(last_record) > MAX_SILENCE_MS;
         if !is_overdue(now?) {
             return Some(Liveness::Live);
         }
         // Only a poll that found nothing shows silence. None is made while the user types.
-        if !following.read_time.is_some_and(is_overdue) {
+        if following.has_grown || !following.read_time.is_some_and(is_overdue) {
             return Some(Liveness::Behind);
         }
 
@@ -28,6 +28,12 @@ impl Browser {
         let has_stopped = self.ctx.input.is_running
             && self.ctx.diagnosis.as_ref().is_some_and(|diagnosis| !diagnosis.is_node_running);
         Some(if has_stopped { Liveness::Stopped } else { Liveness::Silent })
+    }
+
+    /// The time from which the age of the screen counts.
+    pub(crate) fn last_record_time(&self) -> Option<Timestamp> {
+        let following = self.time_travel.following.as_ref();
+        following.and_then(|following| following.arrival_time).or(self.ctx.log_position.time)
     }
 
     pub(super) fn follow(&mut self) {

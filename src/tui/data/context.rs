@@ -243,7 +243,12 @@ impl Context {
         let _guard = self.replay_lock.lock();
         progress
             .continue_unless_canceled()
-            .map(|()| self.derived.with_dependent(|_, derived| read(derived)))
+            .map(|()| self.derived.with_dependent(|_, derived| read(&derived.with_replay)))
+    }
+
+    /// Reads values that need no replay, and so does not wait for one.
+    pub(crate) fn with_state_alone<T>(&self, read: impl FnOnce(&DerivedState<'_>) -> T) -> T {
+        self.derived.with_dependent(|_, derived| read(&derived.without_replay))
     }
 
     /// The index that pages take their history from. The first call replays the log, so call it
@@ -277,12 +282,17 @@ impl Context {
     }
 }
 
+struct DerivedStates<'a> {
+    with_replay: DerivedState<'a>,
+    without_replay: DerivedState<'a>,
+}
+
 self_cell::self_cell!(
     /// What is derived from a state, shared by all tasks.
     struct DerivedCache {
         owner: (Arc<State>, Arc<Inputs>),
         #[not_covariant]
-        dependent: DerivedState,
+        dependent: DerivedStates,
     }
 );
 
@@ -290,7 +300,11 @@ impl DerivedCache {
     fn build(state: &Arc<State>, input: &Arc<Inputs>) -> Arc<Self> {
         let owner = (state.clone(), input.clone());
         Arc::new(Self::new(owner, |(state, input)| {
-            DerivedState::with_server_properties(state, &input.server_properties).with_full_replay()
+            let files = &input.server_properties;
+            DerivedStates {
+                with_replay: DerivedState::with_server_properties(state, files).with_full_replay(),
+                without_replay: DerivedState::with_server_properties(state, files),
+            }
         }))
     }
 }

@@ -7,8 +7,9 @@ use crate::base::text::{Thousands, capitalize};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
+use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
-use crate::render::subject::TopicWarnings;
+use crate::render::subject::{StopPredictions, TopicWarnings};
 use crate::render::{
     Link, Page, Row, consequence_row, describe_not_checked, evidence_rows, fix_rows,
     loss_on_start_rows, partition_filter_for, step_rows,
@@ -33,8 +34,7 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) is_node_running: bool,
     /// Whether the state lacks records that could not be decoded.
     pub(crate) lacks_newer_kafka_records: bool,
-    /// For what stopping a broker would do.
-    pub(crate) premises: Premises,
+    pub(crate) stop_predictions: StopPredictions,
     pub(crate) topic_warnings: TopicWarnings,
 }
 
@@ -64,6 +64,7 @@ impl DiagnosisSummary {
             Some(summary) => (Status::Error, summary.clone()),
             None => verdict(&assessment, ctx),
         };
+        let premises = Premises::new(&assessment, &ctx.input.server_properties);
         let causes = assessment.diagnosis.causes.iter().enumerate();
         Some(Self {
             is_node_running: is_node_running(&assessment, ctx),
@@ -75,7 +76,7 @@ impl DiagnosisSummary {
                 .unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
             is_cluster_stopped,
-            premises: Premises::new(&assessment, &ctx.input.server_properties),
+            stop_predictions: StopPredictions::new(premises),
             topic_warnings: TopicWarnings::new(&assessment),
         })
     }
@@ -106,7 +107,15 @@ fn assess_moment(
         let cluster = ctx.input.load_cluster_at(&ctx.state, ctx.log_position.is_end);
         assess(cluster, &options, progress).ok_or(())
     };
-    assess_until_confirmed(&ctx.input.options.log, read_and_assess, std::slice::from_ref).ok()
+    let mut assessment =
+        assess_until_confirmed(&ctx.input.options.log, read_and_assess, std::slice::from_ref)
+            .ok()?;
+
+    let position = &ctx.log_position;
+    let at = if position.is_end { None } else { Some(Moment::Offset(position.offset)) };
+    let findings = ctx.input.compare_copies(&assessment.cluster, at);
+    assessment.add_findings(&findings);
+    Some(assessment)
 }
 
 /// Diagnoses the state again, to list up to `max` objects of a problem. None if canceled.

@@ -3,10 +3,11 @@
 use crate::base::error::Error;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
-use crate::evidence::series::Catalog;
+use crate::evidence::series::{Catalog, Findings};
 use crate::evidence::{Cluster, Evidence, Node};
+use crate::history::HistoryBounds;
 use crate::image::{State, Timeline, TimelinePoint};
-use crate::log::{LogOptions, ReadDepth, ServerProperties};
+use crate::log::{LogOptions, Moment, ReadDepth, ServerProperties};
 use crate::tui::task::TaskProgress;
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
@@ -157,6 +158,24 @@ impl Inputs {
             },
             point,
         ))
+    }
+
+    /// What comparing the copies of a cluster from different times shows. With `at`, only the
+    /// contradictions that put that moment in doubt. The first call reads all copies.
+    pub(super) fn compare_copies(&self, cluster: &Cluster, at: Option<Moment>) -> Findings {
+        let Some(catalog) = &self.catalog else { return Findings::default() };
+        let mut compared = catalog.compare_all_copies().into_iter();
+        let of_cluster = compared.find(|(id, _)| id.is_none() || *id == cluster.id());
+        let mut findings = of_cluster.map(|(_, findings)| findings).unwrap_or_default();
+
+        if at.is_some() {
+            let period = HistoryBounds::of_state(at);
+            findings.contradictions.retain(|it| it.affects(period, &|_| true));
+            findings.resets.clear();
+        } else {
+            findings.contradictions.extend(catalog.find_unseen_reset(cluster));
+        }
+        findings
     }
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only

@@ -1,7 +1,7 @@
 //! A moment of the log, and the change that led to it.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
-use crate::base::text::{BareTime, Thousands, escape};
+use crate::base::text::{BareTime, escape};
 use crate::diff::{Action, Difference, for_each_record_diff};
 use crate::history::record_type_name;
 use crate::image::{State, TimelinePoint};
@@ -69,9 +69,9 @@ impl LogPosition {
         }
     }
 
-    /// `2026-01-01 14:00:03 (offset 1,234)`
+    /// `2026-01-01 14:00:03 (offset 1234)`
     pub(crate) fn describe(&self) -> String {
-        let offset = Thousands(self.offset.0.unsigned_abs());
+        let offset = self.offset;
         match self.time {
             _ if self.offset.0 < 0 => "before the first record".to_owned(),
             Some(time) => format!("{} (offset {offset})", BareTime(time)),

@@ -52,13 +52,30 @@ impl StateUpdate {
 }
 
 /// What is known of a log that is followed.
+#[derive(Default)]
 pub(crate) struct FollowState {
     task: Option<Task<StateUpdate>>,
     /// When the last poll began, by the clock.
     poll_time: Option<Timestamp>,
     /// The same for the last poll whose result is on the screen.
     pub(crate) read_time: Option<Timestamp>,
+    /// Whether that poll found new records.
+    pub(crate) has_grown: bool,
+    /// When the newest record arrived, by the clock.
+    pub(crate) arrival_time: Option<Timestamp>,
     was_readable: bool,
+}
+
+impl FollowState {
+    /// `record_time` is the timestamp of the newest record.
+    fn finish_poll(&mut self, has_grown: bool, record_time: Option<Timestamp>) {
+        // The leader's clock may differ from ours, but a new record arrived between two polls.
+        if has_grown || self.arrival_time.is_none() {
+            self.arrival_time = record_time.max(self.read_time).min(self.poll_time);
+        }
+        self.has_grown = has_grown;
+        self.read_time = self.poll_time;
+    }
 }
 
 pub(crate) struct TimeTravel {
@@ -127,6 +144,7 @@ impl TimeTravel {
             self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task),
         )?;
         self.pending_moves.clear();
+        let previous_offset = self.log_position.offset;
         match &update {
             StateUpdate::Changed { loaded, range_after_log_replaced } => {
                 self.log_position = loaded.log_position.clone();
@@ -144,7 +162,8 @@ impl TimeTravel {
             if let StateUpdate::ReadabilityChanged { is_readable, .. } = update {
                 following.was_readable = is_readable;
             }
-            following.read_time = following.poll_time;
+            let has_grown = self.log_position.offset != previous_offset;
+            following.finish_poll(has_grown, self.log_position.time);
             self.offset_range.1 = self.offset_range.1.max(self.log_position.offset);
         }
         Some(update)
@@ -153,8 +172,7 @@ impl TimeTravel {
     /// Goes to the end of the log and stays there, from the next [`Self::poll`] on.
     pub(crate) fn follow(&mut self) {
         self.try_cancel_travel();
-        self.following =
-            Some(FollowState { task: None, poll_time: None, read_time: None, was_readable: true });
+        self.following = Some(FollowState { was_readable: true, ..FollowState::default() });
     }
 
     /// Looks for new records in the background, unless the last result has not been taken yet.

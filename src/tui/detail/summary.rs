@@ -40,7 +40,7 @@ pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Cont
                 history: None,
                 lists_all_rows: false,
                 has_date_heading: ctx.time_with_obvious_date().is_some(),
-                premises: None,
+                stop_predictions: None,
                 topic_warnings: None,
             };
             subject_page(subject, &derived, options).unwrap_or_default()

@@ -104,7 +104,7 @@ fn title_parts(browser: &Browser, now: Option<Timestamp>) -> Vec<(String, Style)
     ));
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
         if let (Some(liveness), Some(now)) = (liveness, now) {
-            let (status, text) = liveness.describe(time, now);
+            let (status, text) = liveness.describe(browser.last_record_time().unwrap_or(time), now);
             parts.push((format!("{} {text}", status.symbol()), status.symbol_style()));
         }
         parts.push((

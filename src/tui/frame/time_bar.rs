@@ -1,7 +1,7 @@
 //! The time bar: the moment being shown, where it is in the log, and what happened there.
 //!
 //! ```text
-//! 2026-01-01 14:00:03 (offset 1,234) · led by 3001        ├───────●────┼─┤
+//! 2026-01-01 14:00:03 (offset 1234) · led by 3001         ├───────●────┼─┤
 //! ~ partition orders-3 leader 1 → 2, isr 1,2,3 → 2,3   and 4 more: D
 //! ```
 
@@ -52,8 +52,7 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
         }
         writer.write(if log_position.is_end { " · the end" } else { "" }, theme::TEXT);
         if let Some(mark) = mark {
-            let mark = format!(" · mark at {}", Thousands(mark.0.unsigned_abs()));
-            writer.write(&mark, theme::ACCENT);
+            writer.write(&format!(" · mark at {mark}"), theme::ACCENT);
         }
     }
     let mut writer = LineWriter::new(buffer, Rect { y: area.bottom() - 1, height: 1, ..area });

@@ -24,8 +24,8 @@ fn row_count(model: &Model) -> usize {
     browser(model).active_view().list_cursor().len()
 }
 
-/// Opens a log that begins at midnight, with an hour between its batches.
-fn open_log(batches: &[Vec<RecordBuilder>], size: (u16, u16)) -> (Model, TempDir) {
+/// Writes a log that begins at midnight, with an hour between its batches.
+fn write_log(dir: &std::path::Path, batches: &[Vec<RecordBuilder>]) {
     let level = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     let first = vec![level.set("FeatureLevel", 14i16)];
 
@@ -41,8 +41,12 @@ fn open_log(batches: &[Vec<RecordBuilder>], size: (u16, u16)) -> (Model, TempDir
         batch.write(&mut bytes);
     }
 
+    std::fs::write(dir.join(segment_name(Offset(0))), bytes).unwrap();
+}
+
+fn open_log(batches: &[Vec<RecordBuilder>], size: (u16, u16)) -> (Model, TempDir) {
     let dir = tempfile::tempdir().unwrap();
-    std::fs::write(dir.path().join(segment_name(Offset(0))), bytes).unwrap();
+    write_log(dir.path(), batches);
     (open_overview(dir.path().to_str().unwrap(), size), dir)
 }
 
@@ -199,6 +203,52 @@ fn counts_in_a_problem_open_their_lists() {
         keys(&mut model, ":broker-down<Enter>");
         click_on(&mut model, label, true);
         assert_eq!(row_count(&model), count, "{}", text(&model));
+    }
+}
+
+#[test]
+fn topic_page_counts_offline_partitions_as_under_replicated_too() {
+    let (mut model, _dir) = open_log(&[busy_cluster(50, 3)], (120, 40));
+    keys(&mut model, "3");
+    line_with(&model, &["events", " 20 ", " 100 "]);
+    line_with(&model, &["20 partitions are offline"]);
+    line_with(&model, &["100 partitions are under-replicated"]);
+}
+
+/// The newest snapshot is from 17:00, but the older files have this config too.
+#[test]
+fn dynamic_config_is_as_old_as_the_files_show() {
+    let mut model = open_overview(DEMO, (120, 40));
+    keys(&mut model, "5j");
+    line_with(&model, &["dynamic, all brokers", "2, since at least 09:00:00"]);
+}
+
+#[test]
+fn copies_that_contradict_each_other_are_a_problem() {
+    for (name_in_second_copy, is_contradiction) in [("a", false), ("b", true)] {
+        let dir = tempfile::tempdir().unwrap();
+        for (day, name) in [(1, "a"), (2, name_in_second_copy)] {
+            let copy = dir.path().join(format!("day-{day}"));
+            let metadata = copy.join("__cluster_metadata-0");
+            std::fs::create_dir_all(&metadata).unwrap();
+            let meta = "version=1\nnode.id=1\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n";
+            std::fs::write(copy.join("meta.properties"), meta).unwrap();
+
+            let mut batches = vec![vec![record("NoOpRecord", 0)]; day * 24];
+            batches[5] = vec![record("TopicRecord", 0).set("Name", name).set("TopicId", TOPIC)];
+            write_log(&metadata, &batches);
+        }
+
+        let mut model = open_overview(dir.path().to_str().unwrap(), (120, 40));
+        let is_shown = |model: &Model| {
+            let problems = &browser(model).ctx.diagnosis.as_ref().unwrap().problems;
+            problems.iter().any(|problem| problem.code == "contradiction")
+        };
+        assert_eq!(is_shown(&model), is_contradiction, "{}", text(&model));
+        keys(&mut model, ":@6<Enter>");
+        assert_eq!(is_shown(&model), is_contradiction, "{}", text(&model));
+        keys(&mut model, ":@1<Enter>");
+        assert!(!is_shown(&model), "{}", text(&model));
     }
 }
 

@@ -39,6 +39,8 @@ struct Node {
     machine: Arc<Machine>,
     dir: TempDir,
     next_offset: i64,
+    /// How far the leader's clock is ahead of the machine's.
+    skew_ms: i64,
     model: Model,
 }
 
@@ -53,7 +55,8 @@ impl Node {
             clock_ms: AtomicI64::new(1_767_225_600_000),
             is_kafka_running: AtomicBool::new(is_running),
         });
-        let mut node = Self { machine, dir, next_offset: 0, model: loading_model((80, 24)) };
+        let mut node =
+            Self { machine, dir, next_offset: 0, skew_ms: 0, model: loading_model((80, 24)) };
 
         let level = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
         node.append(&level.set("FeatureLevel", 14i16));
@@ -70,7 +73,8 @@ impl Node {
 
     fn append(&mut self, record: &RecordBuilder) {
         let mut bytes = Vec::new();
-        let batch = BatchWriter::new(Offset(self.next_offset), Epoch(1), self.machine.now());
+        let time = Timestamp(self.machine.now().0 + self.skew_ms);
+        let batch = BatchWriter::new(Offset(self.next_offset), Epoch(1), time);
         batch.record(None, Some(&record.to_bytes().unwrap())).write(&mut bytes);
         self.next_offset += 1;
 
@@ -130,6 +134,31 @@ fn node_is_followed_from_the_start_and_turns_red_when_it_dies() {
     node.idle_for_seconds(1);
     line_with(&node.model, &["● live"]);
     assert!(!text(&node.model).contains("has stopped"));
+}
+
+#[test]
+fn age_counts_from_when_the_log_grew_whatever_the_leaders_clock_says() {
+    for skew_ms in [-30_000, 30_000] {
+        let mut node = Node::open(true);
+        node.skew_ms = skew_ms;
+        node.idle_for_seconds(10);
+        line_with(&node.model, &["● live"]);
+
+        node.wait_seconds(10);
+        line_with(&node.model, &["! no record for 1"]);
+    }
+}
+
+#[test]
+fn old_records_that_are_read_after_a_pause_are_no_sign_of_life() {
+    let mut node = Node::open(true);
+    keys(&mut node.model, "F");
+    node.idle_for_seconds(2);
+    node.wait_seconds(29);
+
+    keys(&mut node.model, "F");
+    node.wait_seconds(0);
+    line_with(&node.model, &["! no record for 30s"]);
 }
 
 #[test]

@@ -104,7 +104,7 @@ fn rows_keep_their_subject_at_80_columns() {
 /// The demo has a topic of Kafka Streams, and the principal of a certificate.
 #[test]
 fn long_names_lose_their_middle_and_cost_no_column() {
-    for (size, last_column) in [((80, 24), "under replicated"), ((120, 40), "reassigning")] {
+    for (size, last_column) in [((80, 24), "under-replicated"), ((120, 40), "reassigning")] {
         let mut model = open_overview(DEMO, size);
         keys(&mut model, "3/search<Enter>");
         line_with(&model, &["name", "offline", last_column]);

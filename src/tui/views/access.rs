@@ -122,10 +122,11 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     };
     let user = Subject::User(right.scope.principal.to_string().into());
     let details = right_details(right, &user, notes);
+    let title = format!("{} on {}", cells[2], cells[1]);
     ListRow::new(status, &cells)
         .with_saved_time(3, right.period.since)
         .with_saved_time(4, right.period.until)
-        .with_details(&cells[2], details, acl.as_ref().map(|node| (node, ctx)))
+        .with_details(&title, details, acl.as_ref().map(|node| (node, ctx)))
         .with_target(Target::Page(user))
 }
 

@@ -19,7 +19,7 @@ use crate::model::effective_configs::{
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
-use crate::render::time_axis::short_event_time;
+use crate::render::time_axis::{format_since, short_event_time, short_time};
 use crate::render::{self, Page, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
@@ -103,7 +103,7 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
         rows.push(key_row(key, &layer_renderer));
     }
     if !shows_all && keys.len() > differing {
-        rows.push(ListRow::hint(&format!("a shows {} more", keys.len() - differing)));
+        rows.push(ListRow::hint(&format!("Press a to show {} more.", keys.len() - differing)));
     }
     let brokers = image.cluster().brokers();
     let unknown: Vec<i32> = brokers
@@ -138,13 +138,15 @@ pub(super) struct ConfigLayerRenderer<'w> {
     pub(super) configs: BrokerConfigs<'w>,
     history: &'w NodeHistory,
     ctx: &'w Context,
+    progress: TaskProgress,
 }
 
 impl<'w> ConfigLayerRenderer<'w> {
     /// None if canceled.
     pub(super) fn new(ctx: &'w Context, progress: &TaskProgress) -> Option<Self> {
         let configs = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties);
-        Some(Self { configs, history: ctx.kafka_node_history(progress)?, ctx })
+        let history = ctx.kafka_node_history(progress)?;
+        Some(Self { configs, history, ctx, progress: progress.clone() })
     }
 
     /// A chain for each value, the rarest first.
@@ -215,10 +217,14 @@ impl<'w> ConfigLayerRenderer<'w> {
                     }
                 }
             }
-            _ => format!(
-                "since {}",
-                since(EventTime::from(&self.ctx.state.image().log().origin(setting.record?)?))
-            ),
+            _ => {
+                let id = setting_node(setting, "", broker)?.object_id()?;
+                let lifetime = self.ctx.with_derived_state(&self.progress, |derived| {
+                    derived.lifetime(&derived.object(id)?)
+                })??;
+                let today = self.ctx.time_with_obvious_date();
+                format_since(lifetime.changed, |time| short_time(time, today))
+            }
         })
     }
 }

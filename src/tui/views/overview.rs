@@ -4,7 +4,7 @@ use super::list_view::{ListRow, ListView, Listing};
 use super::nodes::broker_grid;
 use super::{ScreenId, Target, View, controllers, problems, render_bar, round_duration, timeline};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{ByteSize, Thousands, counted};
+use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
 use crate::image::{Broker, BrokerState, Topic};
 use crate::model::DerivedState;
@@ -188,7 +188,6 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
         .features()
         .metadata_version()
         .map_or("unknown".into(), |(level, _)| metadata_version_name(level));
-    let bytes = ByteSize(log.files().iter().map(|file| file.size).sum());
     let copies = ctx.input.copies_if_several.len();
     let copies = if copies > 1 {
         format!("{copies}; C opens the next")
@@ -202,7 +201,7 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
     let facts = [
         ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ScreenId::Files),
         ("version", format!("metadata.version {level}"), ScreenId::Features),
-        ("files", format!("to offset {}, {bytes:#}", ctx.log_position.offset), ScreenId::Files),
+        ("files", format!("up to offset {}", ctx.log_position.offset), ScreenId::Files),
         ("copies", copies, ScreenId::Copies),
     ];
     let row = |(label, text, view): (&str, String, _)| {

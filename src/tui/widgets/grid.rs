@@ -334,7 +334,7 @@ impl Grid {
     }
 
     pub(crate) fn wrap_empty_message(message: &str, width: usize) -> Vec<Cow<'_, str>> {
-        let options = textwrap::Options::new(width.saturating_sub(SYMBOL_WIDTH));
+        let options = textwrap::Options::new(width.saturating_sub(SYMBOL_WIDTH + 1));
         // An option such as --server-properties stays in one piece.
         let mut lines =
             textwrap::wrap(message, options.word_splitter(textwrap::WordSplitter::NoHyphenation));

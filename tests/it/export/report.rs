@@ -131,7 +131,7 @@ fn snapshot_has_no_timeline_and_no_count_of_changes() {
     )]);
     assert!(
         !page.contains("<svg")
-            && !page.contains("0 changes")
+            && !page.contains("no changes")
             && section(&page, 5).contains("User:billing")
     );
 }
@@ -259,6 +259,8 @@ fn many_healthy_brokers_share_a_lane() {
     records.push(record("FenceBrokerRecord", 0).set("Id", 17).set("Epoch", 10i64));
     builder::write(dir.path(), &records);
 
-    let lanes = captures(r#"class="lane"[^>]*>([^<]*roker[^<]*)"#, &report(&[arg(dir.path())]));
+    let page = report(&[arg(dir.path())]);
+    let lanes = captures(r#"class="lane"[^>]*>([^<]*roker[^<]*)"#, &page);
     assert_eq!(lanes, ["Broker 17", "19 brokers"].repeat(2));
+    assert_eq!(captures(r"<tr><td>([0-9]+)</td>", &page)[..2], ["17", "1"]);
 }

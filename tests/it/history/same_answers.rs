@@ -3,10 +3,18 @@
 use crate::cli::{arg, items, kraftlens};
 use crate::support::large::nights::{self, write_night};
 use crate::support::{samples, sweep};
+use kraftlens::internal::base::ids::Epoch;
+use kraftlens::internal::log::writer::{BatchWriter, segment_name};
+use kraftlens::internal::record::record;
 use kraftlens::internal::tui::HeadlessApp;
 use regex::Regex;
 use serde_json::Value;
 use std::path::Path;
+use std::sync::LazyLock;
+
+static TIME: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?:[0-9]{4}-[0-9-]{5} )?[0-9]{2}:[0-9:]{5}").unwrap());
+static TAGS: LazyLock<Regex> = LazyLock::new(|| Regex::new("(<[^>]*>)+").unwrap());
 
 /// The four surfaces of one input. `list` is the one that the others are compared with.
 struct Surfaces<'a> {
@@ -28,91 +36,168 @@ impl<'a> Surfaces<'a> {
         items(&serde_json::from_str::<Value>(&ran.out).unwrap()["rows"]).to_vec()
     }
 
+    /// The ID, state and "since" of each node. JSON would leave out a time that is only a bound.
+    fn list_nodes(&self, kind: &str) -> Vec<[String; 3]> {
+        let table = kraftlens(["list", self.path, kind, "--columns", "id,state,since"]).out;
+        let mut nodes = Vec::new();
+        for node in self.list(kind) {
+            let id = node["id"].to_string();
+            let row = table.lines().find(|row| row.split_whitespace().next() == Some(&id));
+            let state = node["state"].as_str().unwrap();
+            let (_, since) = row.and_then(|row| row.split_once(state)).expect(&table);
+            nodes.push([id, state.to_owned(), since.to_owned()]);
+        }
+        nodes
+    }
+
     fn screen(&mut self, line: &str) -> String {
         self.browser.press(&format!("1:{line}")).wait_for_screen();
         self.browser.press("<Enter>").wait_for_screen()
     }
 
-    /// The first line of a page, which `cat` and the browser must share.
-    fn state_line(&mut self, subject: &str) -> String {
+    /// The first line of a page, from `cat` and from the browser.
+    fn state_lines(&mut self, subject: &str) -> [String; 2] {
         let page = kraftlens(["cat", self.path, subject]).out;
-        let line = page.lines().nth(1).unwrap_or_else(|| panic!("{} {subject}", self.path));
+        let printed = page.lines().nth(1).unwrap_or_else(|| panic!("{} {subject}", self.path));
         let screen = self.screen(subject);
-        // The browser leaves out the date in its header, if the log has no other.
-        let without_date = Regex::new(r"\d{4}-\d\d-\d\d | UTC").unwrap().replace_all(line, "");
-        assert!(screen.contains(line) || screen.contains(&*without_date), "{line}\n{screen}");
-        line.to_lowercase()
+        let shown = screen.lines().skip_while(|line| !line.contains('┏')).nth(1).expect(&screen);
+        [printed.to_lowercase(), shown.to_lowercase()]
     }
 
-    /// The row of a node in the report, with `|` between its cells.
-    fn report_row(&self, heading: &str, id: &Value) -> String {
-        let (_, table) = self.report.split_once(&format!("<h3>{heading}</h3>")).unwrap();
-        let row = table.lines().find(|row| row.starts_with(&format!("<tr><td>{id}</td>"))).unwrap();
-        Regex::new("(<[^>]*>)+").unwrap().replace_all(row, "|").into_owned()
+    /// The lines of the report after a heading, with `|` between their cells.
+    fn report_lines(&self, heading: &str) -> impl Iterator<Item = String> {
+        let (_, rest) = self.report.split_once(&format!("<h3>{heading}</h3>")).unwrap();
+        let (part, _) = rest.split_once("<h3>").unwrap();
+        part.lines().map(|line| TAGS.replace_all(line, "|").into_owned())
     }
 
-    fn check_controllers(&mut self) {
-        for controller in self.list("controllers") {
-            let id = &controller["id"];
-            let state = controller["state"].as_str().unwrap();
-            let since = controller["since"].as_str().map_or("", |time| &time[11..19]);
-            let screen = self.screen("controllers");
-            let row = screen.lines().find(|line| line.contains(&format!(" {id}  {state}  ")));
-            assert!(row.is_some_and(|row| row.contains(since)), "{controller}\n{screen}");
+    /// `kind` is `controller` or `broker`. Returns the "since" of each node.
+    fn check_nodes(&mut self, kind: &str, heading: &str) -> Vec<String> {
+        let mut all_since = Vec::new();
+        let table = self.screen(if kind == "broker" { "nodes" } else { "controllers" });
+        let nodes = self.list_nodes(&format!("{kind}s"));
+        assert!(nodes.iter().filter(|[_, state, _]| state == "leader").count() <= 1, "{nodes:?}");
+        for [id, state, since] in nodes {
+            let node = format!("{} {kind} {id}", self.path);
 
-            let line = self.state_line(&format!("controller:{id}"));
-            assert!(
-                line.contains(&format!(" {state}")) && line.contains(since),
-                "{line} {controller}"
-            );
-            let row = self.report_row("Controllers", id);
-            assert!(row.contains(&format!("|{state}|")) && row.contains(since), "{row}");
+            let cells = Regex::new(&format!(" {id}  +{state}  ")).unwrap();
+            let row = table.lines().find(|line| cells.is_match(line));
+            let row = row.unwrap_or_else(|| panic!("{node} is {state}\n{table}"));
+            // The time of a broker is on its page, below the table.
+            if kind == "controller" {
+                assert_same_since(row, &since, &node);
+            }
+
+            for line in self.state_lines(&format!("{kind}:{id}")) {
+                // A page also says why a broker is fenced.
+                let is_starting = state == "down" && line.contains("starting");
+                assert!(line.contains(&format!(" {state}")) || is_starting, "{node}: {line}");
+                assert_same_since(&line, &since, &node);
+            }
+
+            let start = format!("|{id}|{state}|");
+            let row = self.report_lines(heading).find(|row| row.starts_with(&start));
+            assert_same_since(&row.expect(&node), &since, &node);
+            all_since.push(since);
         }
+        all_since
     }
 
-    fn check_brokers(&mut self) {
-        let screen = self.screen("nodes");
-        for broker in self.list("brokers") {
-            let id = &broker["id"];
-            let state = broker["state"].as_str().unwrap();
-            let is_listed = screen.lines().any(|line| line.contains(&format!(" {id}  {state} ")));
-            assert!(is_listed, "{broker}\n{screen}");
-            assert!(self.report_row("Brokers", id).contains(&format!("|{state}|")), "{broker}");
+    /// `field` is the name of a state in `list`, and `words` its name in a sentence. Returns the
+    /// number of partitions that have it.
+    fn check_partition_count(&mut self, field: &str, words: &str) -> u64 {
+        let what = format!("{} {field}", self.path);
+        let count = self.list("partitions").iter().filter(|it| it[field] == true).count() as u64;
+        let mut topics = self.list("topics");
+        let of_topic = |topic: &Value| topic[field].as_u64().unwrap();
+        assert_eq!(topics.iter().map(of_topic).sum::<u64>(), count, "{what}");
 
-            // A page also says why a broker is fenced.
-            let line = self.state_line(&format!("broker:{id}"));
-            let is_starting = state == "down" && line.contains("starting");
-            assert!(line.contains(state) || is_starting, "{line} {broker}");
-        }
-    }
-
-    /// Returns how many counts the verdict has.
-    fn check_partition_counts(&mut self) -> usize {
-        let partitions = self.list("partitions");
+        let sentence = format!("([0-9,]+) (?:partitions? )?(?:is|are) {words}");
+        let sentence = Regex::new(&sentence).unwrap();
+        let stated = |text: &str| -> Option<u64> {
+            Some(sentence.captures(text)?[1].replace(',', "").parse().unwrap())
+        };
+        // A verdict has a count only if that is part of its problem. A shutdown takes the other
+        // partitions offline too, but is no problem.
         let overview = self.screen("overview");
-        let mut stated = 0;
-        for (field, pattern) in [
-            ("offline", r"(\d+) partitions? (?:is|are) offline"),
-            ("underReplicated", r"(\d+) (?:partitions? )?(?:is|are) under-replicated"),
-        ] {
-            let count = partitions.iter().filter(|partition| partition[field] == true).count();
-            let topics = self.list("topics");
-            let sum: u64 = topics.iter().map(|topic| topic[field].as_u64().unwrap()).sum();
-            assert_eq!(sum, count as u64, "{} {field}", self.path);
-
-            if count > 0 {
-                self.screen("list partitions");
-                let filtered = self.browser.press(&format!("/{field}<Enter>")).wait_for_screen();
-                assert!(filtered.contains(&format!(": {count} of ")), "{filtered}");
-            }
-            for text in [&overview, &self.report] {
-                if let Some(found) = Regex::new(pattern).unwrap().captures(text) {
-                    assert_eq!(found[1], count.to_string(), "{} {field}", self.path);
-                    stated += 1;
-                }
-            }
+        let is_shutdown_left_out = field == "offline" && overview.contains("cluster was shut down");
+        for stated in [&overview, &self.report].into_iter().filter_map(|text| stated(text)) {
+            let is_right = if is_shutdown_left_out { stated <= count } else { stated == count };
+            assert!(is_right, "{what}: {stated} in a verdict, {count} in `list`");
         }
-        stated
+        let counts = self.report_lines("Partitions").collect::<String>().replace(',', "");
+        assert!(counts.to_lowercase().contains(&format!("|{words}|{count}|")), "{what} {counts}");
+
+        topics.sort_by_key(of_topic);
+        let Some(worst) = topics.last() else { return count };
+        let pages: Vec<String> = topics.iter().map(topic_selector).collect();
+        let mut args = vec!["cat", self.path];
+        args.extend(pages.iter().map(String::as_str));
+        let printed = kraftlens(args).out;
+        let printed: Vec<&str> = printed.split("\n\ntopic ").collect();
+        assert_eq!(printed.len(), topics.len(), "{what}");
+        for (topic, page) in topics.iter().zip(printed) {
+            assert_eq!(stated(page).unwrap_or(0), of_topic(topic), "{what}\n{page}");
+        }
+
+        let page = self.screen(&topic_selector(worst));
+        assert_eq!(stated(&page).unwrap_or(0), of_topic(worst), "{what}\n{page}");
+        self.screen("list partitions");
+        let filtered = self.browser.press(&format!("/{field}<Enter>")).wait_for_screen();
+        let has_count = filtered.replace(',', "").contains(&format!(": {count} of "));
+        assert!(has_count, "{what}\n{filtered}");
+        count
+    }
+}
+
+fn topic_selector(topic: &Value) -> String {
+    format!("topic:{}", topic["name"].as_str().unwrap())
+}
+
+/// Both texts must have the same times, and agree on whether those are exact.
+fn assert_same_since(text: &str, listed: &str, node: &str) {
+    let message = format!("{node}: `list` has {listed:?}, but there is also {text:?}");
+    let is_bound = |text: &str| text.contains("before ") || text.contains("at least ");
+    assert_eq!(is_bound(text), is_bound(listed), "{message}");
+
+    assert_eq!(TIME.find_iter(text).count(), TIME.find_iter(listed).count(), "{message}");
+    for (time, listed) in TIME.find_iter(text).zip(TIME.find_iter(listed)) {
+        // The browser leaves out the date in its header, if the log has no other.
+        assert!(listed.as_str().ends_with(time.as_str()), "{message}");
+    }
+}
+
+/// Five nights. A controller registers in the last one, but only the first shows its election.
+fn write_nights(dir: &Path) {
+    let days: Vec<_> = nights::days(4).take(5).collect();
+    let mut last_copy = dir.to_owned();
+    for number in 1..=days.len() {
+        last_copy = write_night(dir, number, &days[..number]);
+    }
+
+    let end = days[4].end;
+    let registration = record("RegisterControllerRecord", 0).set("ControllerId", 3002);
+    let mut segment = Vec::new();
+    let batch = BatchWriter::new(end, Epoch(1), nights::time(6, 0));
+    batch.record(None, Some(&registration.to_bytes().unwrap())).write(&mut segment);
+    let path = last_copy.join("__cluster_metadata-0").join(segment_name(end));
+    std::fs::write(path, segment).unwrap();
+}
+
+fn check_surfaces(path: &Path) {
+    let mut surfaces = Surfaces::open(path);
+    let controllers = surfaces.check_nodes("controller", "Controllers");
+    let brokers = surfaces.check_nodes("broker", "Brokers");
+    let offline = surfaces.check_partition_count("offline", "offline");
+    let under_replicated = surfaces.check_partition_count("underReplicated", "under-replicated");
+
+    // The answers themselves: see `nights`, and the README of the demo.
+    if path.ends_with("nights") {
+        assert!(controllers[0].contains("2026-01-01 00:00:00"), "{controllers:?}");
+        assert!(brokers[0].contains("2026-01-01 00:00:00"), "{brokers:?}");
+    } else if path.ends_with("demo") {
+        assert!(brokers[1].contains("2026-12-07 16:57:02"), "{brokers:?}");
+        assert_eq!([offline, under_replicated], [1, 112]);
     }
 }
 
@@ -120,21 +205,21 @@ impl<'a> Surfaces<'a> {
 fn nodes_and_counts_are_the_same_on_all_surfaces() {
     let temp = tempfile::tempdir().unwrap();
     let nights = temp.path().join("nights");
-    let days: Vec<_> = nights::days(4).take(5).collect();
-    for number in 1..=days.len() {
-        write_night(&nights, number, &days[..number]);
-    }
+    write_nights(&nights);
 
+    // Besides each copy by itself, the samples that are a directory of nodes.
+    let clusters = ["broken", "kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"];
+    let mut others = Vec::from(clusters.map(|name| samples().join(name)));
+    others.extend(crate::support::small_trees().into_iter().map(|golden| golden.sample));
     let mut paths = vec![nights, samples().join("demo")];
-    let others = crate::support::small_trees().into_iter().map(|golden| golden.sample);
-    paths.extend(sweep::one_in(8, others));
+    paths.extend(sweep::one_in(12, others));
 
-    let mut stated_counts = 0;
+    // Each runs to its end, so that one failure hides no other.
+    let mut failed = Vec::new();
     for path in &paths {
-        let mut surfaces = Surfaces::open(path);
-        surfaces.check_controllers();
-        surfaces.check_brokers();
-        stated_counts += surfaces.check_partition_counts();
+        if std::panic::catch_unwind(|| check_surfaces(path)).is_err() {
+            failed.push(path);
+        }
     }
-    assert!(stated_counts >= 4, "the demo alone states both counts twice");
+    assert!(failed.is_empty(), "{failed:?}");
 }

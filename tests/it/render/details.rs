@@ -132,7 +132,7 @@ fn snapshot_alone_gives_only_upper_bound_on_time() {
     assert_eq!(
         json!([
             hidden["leaderSince"],
-            broker["downSince"],
+            broker["since"],
             broker["registeredSince"],
             hidden["originInSnapshot"]
         ]),

@@ -14,7 +14,7 @@ use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::fields_page;
 use crate::render::formats::rows::RowFormat;
 use crate::render::subject::{
-    PageOptions, Subject, TopicWarnings, build_history_index, subject_page,
+    PageOptions, StopPredictions, Subject, TopicWarnings, build_history_index, subject_page,
 };
 use clap::{Args, ValueEnum};
 use std::cell::LazyCell;
@@ -128,7 +128,7 @@ fn show_text<'a>(
         history: None,
         lists_all_rows: args.verbose,
         has_date_heading: false,
-        premises: None,
+        stop_predictions: None,
         topic_warnings: None,
     };
     let history = LazyCell::new(|| {
@@ -137,7 +137,7 @@ fn show_text<'a>(
     let findings = LazyCell::new(|| {
         let assessment = assess_cluster(&args.entries.path, global).ok()?;
         let premises = Premises::new(&assessment, &global.server_properties);
-        Some((premises, TopicWarnings::new(&assessment)))
+        Some((StopPredictions::new(premises), TopicWarnings::new(&assessment)))
     });
     let mut printer = TextPrinter {
         tree,
@@ -214,7 +214,7 @@ struct TextPrinter<'p, 'a> {
     /// It takes a replay, so it is built only when a page asks.
     history: &'p dyn Deref<Target = Option<HistoryIndex>>,
     /// They take a diagnosis, so they are made only when the page of a broker or topic asks.
-    findings: &'p dyn Deref<Target = Option<(Premises, TopicWarnings)>>,
+    findings: &'p dyn Deref<Target = Option<(StopPredictions, TopicWarnings)>>,
     prints_complete_pages: bool,
     is_first: bool,
     has_printed_page: bool,
@@ -236,9 +236,9 @@ impl TextPrinter<'_, '_> {
         }
         if self.prints_complete_pages
             && matches!(subject, Subject::Broker(_) | Subject::Topic(_))
-            && let Some((premises, topic_warnings)) = self.findings.as_ref()
+            && let Some((stop_predictions, topic_warnings)) = self.findings.as_ref()
         {
-            options.premises = Some(premises);
+            options.stop_predictions = Some(stop_predictions);
             options.topic_warnings = Some(topic_warnings);
         }
         let Some(mut page) = subject_page(subject, self.derived, options) else {

@@ -93,7 +93,12 @@ fn state_outliers(cells: &[BrokerCell]) -> Vec<Outliers> {
     for status in [Status::Error, Status::Warning] {
         let members = cells.iter().filter(|cell| cell.status == status);
         let ids: Vec<i32> = members.clone().map(|cell| cell.id).collect();
-        let text = members.map(|cell| cell.state.as_str()).unique().join(", ");
+        let mut states: Vec<&str> = members.map(|cell| cell.state.as_str()).unique().collect();
+        // Brokers rarely go down at the same time, and their pages say when each did.
+        if status == Status::Error && states.len() > 1 {
+            states = vec!["down"];
+        }
+        let text = states.join(", ");
         if !ids.is_empty() {
             outliers.push(Outliers { status, ids, text });
         }

@@ -53,7 +53,7 @@ impl PageLoader {
                 history: if is_final { ctx.history_index(progress) } else { None },
                 lists_all_rows: false,
                 has_date_heading: ctx.time_with_obvious_date().is_some(),
-                premises: diagnosis.as_ref().map(|diagnosis| &diagnosis.premises),
+                stop_predictions: diagnosis.as_ref().map(|diagnosis| &diagnosis.stop_predictions),
                 topic_warnings: diagnosis.as_ref().map(|diagnosis| &diagnosis.topic_warnings),
             };
             subject_page(&subject, derived, options)
@@ -67,9 +67,7 @@ impl PageLoader {
     {
         let build_preview = build.clone();
         let preview_task = ctx.spawn(move |ctx, progress| {
-            let files = &ctx.input.server_properties;
-            let derived = DerivedState::with_server_properties(&ctx.state, files);
-            Some(build_preview(&derived, ctx, progress))
+            Some(ctx.with_state_alone(|derived| build_preview(derived, ctx, progress)))
         });
         let final_task = ctx.spawn(move |ctx, progress| {
             ctx.with_derived_state(progress, |derived| LoadedPage {

@@ -4,6 +4,7 @@ use crate::base::text::humanize_config_value;
 use crate::image::{BrokerState, Image, Partition};
 use crate::model::{Field, Id, Object, ObjectData, Value, ValueFormat, ValueWriter};
 use crate::query::table::Table;
+use crate::render::subject::LeaderBalance;
 use crate::tui::data::context::Context;
 use crate::tui::theme;
 use ratatui::style::Style;
@@ -89,10 +90,19 @@ pub(super) fn cell<'a>(
         _ if !is_running => theme::TEXT,
         "offline" | "underMinIsr" if !is_nothing => theme::ERROR,
         "underReplicated" if !is_nothing => theme::WARNING,
+        "leads" if has_uneven_load(object, table) => theme::WARNING,
         "isr" | "state" => health(object, table).style(),
         _ => theme::TEXT,
     };
     Span::styled(text, style).into()
+}
+
+/// Whether it is a broker that the overview names for leading too much or too little.
+fn has_uneven_load(object: &Object<'_>, table: &Table<'_>) -> bool {
+    let ObjectData::Broker(broker) = object.data() else { return false };
+    let leader_count = table.derived().broker_load(broker.id).leader_count;
+    broker.state() == BrokerState::Active
+        && LeaderBalance::new(table.derived()).is_outlier(leader_count)
 }
 
 impl Health {

@@ -205,6 +205,7 @@ fn is_quantity(field: &Field) -> bool {
 fn column_title(field: &Field) -> String {
     let title = match field.name {
         "replicationFactor" => return "RF".to_owned(),
+        "underReplicated" => "under-replicated",
         "permissionType" => "access",
         "resourceType" => "type",
         "resourceName" => "name",
