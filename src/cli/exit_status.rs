@@ -3,7 +3,10 @@
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defects, Severity};
 use crate::base::text::{Escaped, Thousands, shell_quote, without_errno};
+use crate::evidence::log_dirs::UNFINISHED_APPLY_MARKER;
+use crate::log::{BACKUP_DIR_PREFIX, file_name};
 use crate::recover::Refusal;
+use crate::source::Storage;
 use itertools::Itertools as _;
 use std::io::{self, Write};
 use std::path::Path;
@@ -175,6 +178,10 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
             let path = error.location().file.as_deref().unwrap_or(Path::new("")).to_string_lossy();
             &format!("`kraftlens verify {}` shows how they differ", shell_quote(&path))
         }
+        ErrorKind::NoMetadata if error.location().file.as_deref().is_some_and(is_half_applied) => {
+            "`kraftlens apply` was interrupted here. Run it again, with or without --undo. Do not \
+             format this directory or change any files manually"
+        }
         ErrorKind::NoMetadata => {
             "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of \
              its log.dirs. If the volume is empty, it is unformatted or not mounted"
@@ -186,6 +193,20 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
         _ => return,
     };
     let _ = writeln!(err, "help: {hint}");
+}
+
+/// Whether a log directory, or one right below it, is without metadata because `apply` has moved
+/// the old files away and has not put the new ones in place.
+fn is_half_applied(path: &Path) -> bool {
+    let storage = Storage::Disk;
+    let mut dirs = storage.list(path).unwrap_or_default();
+    dirs.push(path.to_owned());
+
+    let mut entries = dirs.iter().flat_map(|dir| storage.list(dir).unwrap_or_default());
+    entries.any(|entry| {
+        file_name(&entry).starts_with(BACKUP_DIR_PREFIX)
+            && storage.is_file(&entry.join(UNFINISHED_APPLY_MARKER))
+    })
 }
 
 /// Prints one line with the worst damage and how much more there is. Returns whether there was any.

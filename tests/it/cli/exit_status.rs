@@ -430,3 +430,17 @@ fn effective_configs_are_listed() {
          3  4      cluster-default            70  yes\n"
     );
 }
+
+#[test]
+fn controller_in_the_middle_of_an_apply_is_no_empty_volume() {
+    let temp = tempfile::tempdir().unwrap();
+    let new_files = temp.path().join("data/__cluster_metadata-0.kraftlens-0123-stray/new");
+    fs::create_dir_all(&new_files).unwrap();
+    assert!(!kraftlens(["audit", arg(temp.path())]).err.contains("--undo"));
+
+    fs::write(new_files.join("meta.properties"), "").unwrap();
+    for path in [temp.path().to_owned(), temp.path().join("data")] {
+        let ran = kraftlens(["audit", arg(&path)]);
+        assert!(ran.status == 2 && ran.err.contains("--undo"), "{}", ran.err);
+    }
+}
