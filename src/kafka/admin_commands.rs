@@ -62,6 +62,8 @@ pub(crate) enum AdminCommand {
     ReassignPartitions {
         json_file: String,
     },
+    /// Lists the open transactions on a broker that no coordinator will end (KIP-664).
+    FindHangingTransactions(NodeId),
     CreateTopic(String, TopicLayout),
     /// Grows a topic to `partitions`. The assignment, as in [`TopicLayout::Assignment`], covers the
     /// old partitions too.
@@ -234,6 +236,9 @@ impl AdminCommand {
             Self::ReassignPartitions { json_file } => tool("kafka-reassign-partitions.sh")
                 .args(&["--execute", "--additional"])
                 .option("--reassignment-json-file", json_file),
+            Self::FindHangingTransactions(id) => {
+                tool("kafka-transactions.sh").args(&["find-hanging"]).option("--broker-id", id)
+            }
             Self::CreateTopic(topic, layout) => {
                 let argv = topics("--create").option("--topic", topic);
                 match layout {

@@ -4,7 +4,7 @@
 //! so the plan has only their places and hashes.
 
 use super::plan_file::CopiedBatches;
-use super::{Reason, Refusal};
+use super::{Reason, RecoveryPlan, Refusal};
 use crate::base::ids::Offset;
 use crate::base::text::{Hex, without_errno};
 use crate::evidence::log_dirs::find_batches;
@@ -93,12 +93,45 @@ impl Messages {
     }
 }
 
-/// Returns the SHA-256 of the bytes, in hex. There are fewer if the file is too short.
-pub(super) fn copy_and_hash(
-    file: &FileReader,
-    bytes: &Range<u64>,
+impl RecoveryPlan {
+    /// Checks that the file of messages beside the plan at `path` has all that any node needs.
+    pub(crate) fn check_messages_beside(&self, path: &Path) -> Result<(), Refusal> {
+        let messages = Messages::path_beside(path);
+        for batches in self.disks.iter().flat_map(|disk| disk.copied_batches.values()).flatten() {
+            copy_batches(Some(&messages), batches, &mut io::sink())?;
+        }
+        Ok(())
+    }
+}
+
+/// Copies batches from the file of messages, and checks that they are those of the plan.
+pub(super) fn copy_batches(
+    messages: Option<&Path>,
+    batches: &CopiedBatches,
     out: &mut dyn Write,
-) -> io::Result<String> {
+) -> Result<(), Refusal> {
+    const NEED: &str = "the plan copies messages between replicas";
+    const HINT: &str = "`kraftlens recover` saved them as PLAN.messages. Put that file next to the \
+         plan, or pass it to `apply` with --messages";
+    let Some(path) = messages else { return Err(Reason::NeedsOption.refuse(NEED, HINT)) };
+    let file = Storage::Disk.reader(path).map_err(|error| {
+        let message = format!("{NEED}, but {} cannot be read: {}", path.display(), error.kind());
+        Reason::NeedsOption.refuse(message, HINT)
+    })?;
+
+    let sha256 = copy_and_hash(&file, &batches.bytes, out).map_err(|error| {
+        let message = format!("cannot copy from {}: {}", path.display(), without_errno(&error));
+        Reason::WriteFailed.refuse(message, "check that the log directory has free space")
+    })?;
+    if sha256 != batches.sha256 {
+        let message = format!("{} does not have the messages of this plan", path.display());
+        return Err(Reason::BadPlan.refuse(message, HINT));
+    }
+    Ok(())
+}
+
+/// Returns the SHA-256 of the bytes, in hex. There are fewer if the file is too short.
+fn copy_and_hash(file: &FileReader, bytes: &Range<u64>, out: &mut dyn Write) -> io::Result<String> {
     const CHUNK_BYTES: u64 = 1 << 20;
     let mut hash = Sha256::new();
     for position in (bytes.start..bytes.end.min(file.size())).step_by(CHUNK_BYTES as usize) {

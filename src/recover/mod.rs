@@ -8,18 +8,20 @@
 pub mod apply;
 mod checksums;
 mod disk_plan;
+mod lockout;
 mod messages;
 mod plan_file;
 mod proof;
 mod snapshot;
 
 pub use crate::plan::repair::{
-    Note, NoteCode, NoteItem, NoteSection, Reason, RecoverOptions, Refusal, SimplerRepair,
-    SourceCopy,
+    Certainty, Note, NoteCode, NoteItem, NoteSection, Reason, RecoverOptions, Refusal,
+    SimplerRepair, SourceCopy,
 };
 pub use messages::Messages;
 pub use plan_file::{CopiedBatches, DiskPlan, RecoveryPlan};
 
+use crate::base::problem::{Code, Severity};
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::Evidence;
 use crate::plan::assess_by_hand;
@@ -34,7 +36,7 @@ pub struct Recovery {
     pub source: Option<SourceCopy>,
     /// The size of the repaired cluster.
     pub repaired_cluster: RepairedCluster,
-    /// By section, losses first.
+    /// New voters first, then by section, beginning with the losses.
     pub notes: Vec<Note>,
     /// What `apply` needs.
     pub plan: RecoveryPlan,
@@ -42,6 +44,8 @@ pub struct Recovery {
     pub messages: Messages,
     /// Whether the operator has asked to remove a config or a node.
     follows_wishes: bool,
+    /// What `audit` would report about the repaired cluster.
+    remaining_problems: Vec<(Code, Severity)>,
 }
 
 /// The cluster after a repair.
@@ -69,15 +73,23 @@ impl Recovery {
         self.notes.iter().any(|note| note.section == NoteSection::Lost)
     }
 
-    /// A way without this repair that loses nothing, according to the diagnosis of the same files.
+    /// A way without this repair that loses nothing more, according to the diagnosis of the same
+    /// files.
     pub fn simpler_repair(&self, evidence: &Evidence) -> Option<SimplerRepair> {
         let [cluster] = evidence.clusters.as_slice() else { return None };
         // The diagnosis does not know the operator's wishes.
-        if self.follows_wishes || self.may_have_losses() {
+        if self.follows_wishes {
             return None;
         }
+
         let options = DiagnoseOptions { is_only_for_plan: true, ..DiagnoseOptions::default() };
-        assess_by_hand(cluster.clone(), &options, &())?.simpler_repair()
+        let assessment = assess_by_hand(cluster.clone(), &options, &())?;
+        if !self.may_have_losses()
+            && let Some(repair) = assessment.simpler_repair()
+        {
+            return Some(repair);
+        }
+        assessment.gains_nothing(&self.remaining_problems).then_some(SimplerRepair::NoEffect)
     }
 }
 
@@ -95,7 +107,7 @@ pub fn recover(
     check_exact(backups)?;
     let mut repair = choose_repair(&evidence.clusters, &backups.clusters, options)?;
     let (plan, messages) = write_plan(&mut repair, options)?;
-    proof::prove(&plan, &mut repair)?;
+    let remaining_problems = proof::prove(&plan, &mut repair)?;
 
     let repaired_cluster = RepairedCluster {
         metadata_version: plan.metadata_version,
@@ -112,6 +124,7 @@ pub fn recover(
         plan,
         messages,
         follows_wishes: !options.drop_configs.is_empty() || !options.lost_nodes.is_empty(),
+        remaining_problems,
     })
 }
 

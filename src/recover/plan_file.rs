@@ -8,7 +8,9 @@ use crate::base::ids::{Epoch, Offset};
 use crate::base::text::Hex;
 use crate::log::writer::snapshot_name;
 use crate::log::{DAMAGED_PLAN_MESSAGE, Log, PlanContainer};
-use crate::plan::repair::{META_PROPERTIES, name_without_suffix, refuse_unreadable};
+use crate::plan::repair::{
+    META_PROPERTIES, escape_cluster_id, name_without_suffix, refuse_unreadable,
+};
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -145,6 +147,12 @@ impl DiskPlan {
         self.restore.iter().filter_map(|name| Some((name.as_str(), name_without_suffix(name)?)))
     }
 
+    /// Whether the directory had no identity, metadata or partitions. `apply` then needs the node's
+    /// `server.properties`.
+    pub(crate) fn is_for_empty_dir(&self) -> bool {
+        self.checksum == super::checksums::combine_checksums(&BTreeMap::new())
+    }
+
     /// The segments that it writes.
     pub fn written_segments(&self) -> impl Iterator<Item = &String> {
         let mended = self.invalid_bytes.keys().merge(self.corrected_epochs.keys());
@@ -155,6 +163,7 @@ impl DiskPlan {
     /// node and a directory.
     fn writes_other_identity(&self, cluster_id: &str) -> bool {
         let Some(text) = self.files.get(META_PROPERTIES) else { return false };
+        let cluster_id = escape_cluster_id(cluster_id);
         let expected = format!("version=1\ncluster.id={cluster_id}\nnode.id={}\n", self.node);
         let Some(rest) = text.strip_prefix(&expected) else { return true };
         !rest.split_terminator(['\n', '\r']).all(|line| line.starts_with("directory.id="))

@@ -1,12 +1,13 @@
-//! Judges the disks as they will be after a repair, before anybody can apply it.
+//! Diagnoses the disks as they will be after a repair, before anybody can apply it. The verdict is
+//! the one that `audit` would give then.
 
-use super::{NoteCode, Reason, RecoveryPlan, Refusal};
+use super::{NoteCode, Reason, RecoveryPlan, Refusal, lockout};
 use crate::base::problem::{Code, Severity};
-use crate::diagnosis::{DiagnoseOptions, Scope, diagnose};
+use crate::diagnosis::{DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, Node};
-use crate::log::{Log, LogOptions, METADATA_DIR};
-use crate::plan::repair::{Assignment, Repair, list_offsets};
-use crate::predict::{Obstacle, Outcome, PartitionOutcome, Scenario, StartCondition, outcome};
+use crate::log::{BACKUP_DIR_PREFIX, Log, LogOptions, METADATA_DIR};
+use crate::plan::repair::{Repair, list_offsets};
+use crate::predict::{Obstacle, Outcome, PartitionOutcome, Safety, StartCondition, verdict};
 use crate::source::Overlay;
 use std::fmt::Display;
 use std::path::Path;
@@ -28,19 +29,34 @@ impl RecoveryPlan {
     }
 }
 
-/// Refuses if the repaired nodes would not start, or would lose what no note announces.
-pub(super) fn prove(plan: &RecoveryPlan, repair: &mut Repair<'_>) -> Result<(), Refusal> {
-    let log = plan.open_snapshot().map_err(refuse)?;
-    let metadata = Arc::new(Node::from_log(Arc::new(log)));
-    check_state(&metadata, repair)?;
+/// Refuses if the repaired nodes would not start, or would lose what no note announces. Returns the
+/// problems that remain.
+pub(super) fn prove(
+    plan: &RecoveryPlan,
+    repair: &mut Repair<'_>,
+) -> Result<Vec<(Code, Severity)>, Refusal> {
+    let metadata = read_snapshot_back(plan, repair)?;
+    let cluster = repaired_cluster(&metadata, plan, repair);
+    let options = DiagnoseOptions { is_only_for_plan: true, ..DiagnoseOptions::default() };
+    let diagnosis =
+        diagnose(&cluster, &options, &()).ok_or_else(|| refuse("it was not simulated"))?;
 
-    let cluster = repaired_cluster(&metadata, repair);
-    let outcome = outcome(&cluster, &Scenario::default());
-    check_starts(&cluster, &outcome)?;
-    for partition in &outcome.partitions {
-        check_messages(partition, repair)?;
+    check_nodes_start(&cluster, &diagnosis)?;
+    match verdict(&diagnosis.outcome).safety() {
+        Safety::Safe => {}
+        Safety::Unknown => _ = repair.notes.add(NoteCode::UnprovenStart, "cluster", ""),
+        Safety::DoNotStart => {
+            let first = diagnosis.actionable_causes().next();
+            let title = first.map(|cause| cause.title(&cluster));
+            return Err(refuse(title.as_deref().unwrap_or("a startup could lose data")));
+        }
     }
-    Ok(())
+    check_losses_are_announced(&diagnosis.outcome, repair)?;
+
+    lockout::note_lockouts(metadata.state().image(), &diagnosis, repair);
+    note_remaining_problems(&diagnosis, repair);
+    let causes = diagnosis.actionable_causes();
+    Ok(causes.map(|cause| (cause.problem.code, cause.problem.severity)).collect())
 }
 
 fn refuse(why: impl Display) -> Refusal {
@@ -48,72 +64,65 @@ fn refuse(why: impl Display) -> Refusal {
     Reason::WouldNotStart.refuse(format!("the recovery would not work: {why}"), hint)
 }
 
-/// Reads the new snapshot back, and runs the rules on it.
-fn check_state(metadata: &Arc<Node>, repair: &mut Repair<'_>) -> Result<(), Refusal> {
-    let alone = Cluster::new(vec![Arc::clone(metadata)]);
-    let diagnosis = diagnose(&alone, &DiagnoseOptions::default(), &());
+fn read_snapshot_back(plan: &RecoveryPlan, repair: &Repair<'_>) -> Result<Node, Refusal> {
+    let metadata = Node::from_log(Arc::new(plan.open_snapshot().map_err(refuse)?));
 
-    let mut defects = metadata.defects().stored().iter();
-    if let Some(defect) = defects.find(|defect| defect.severity == Severity::Error) {
+    // A controller removes that mark when it registers again.
+    let mut errors = metadata.defects().stored().iter().filter(|defect| {
+        defect.severity == Severity::Error && defect.code != Code::DecommissionedVoter
+    });
+    if let Some(defect) = errors.next() {
         return Err(refuse(&defect.summary));
     }
+
     let topics = metadata.state().image().topics();
     if topics.len() != repair.topics.len() || topics.partition_count() != repair.partition_count() {
         return Err(refuse("the new snapshot lacks partitions"));
     }
-
-    let causes = diagnosis.iter().flat_map(|diagnosis| diagnosis.actionable_causes());
-    for cause in causes.filter(|cause| cause.scope == Scope::State) {
-        if let Some(problem) = cause.fatal_config() {
-            let hint = "remove the config with --drop-config KEY; `kraftlens audit` names it";
-            return Err(Refusal { hint: hint.to_owned(), ..refuse(&problem.summary) });
-        }
-        // Replicas that are behind have their own note, and catch up by themselves.
-        let transient = [Code::UNDER_REPLICATED_PARTITION, Code::UNDER_MIN_ISR, Code::AT_MIN_ISR];
-        if !transient.contains(&cause.problem.code) {
-            repair.notes.add(NoteCode::Problem, cause.problem.code, &cause.problem.summary);
-        }
-    }
-    Ok(())
+    Ok(metadata)
 }
 
-/// All nodes get the same snapshot, so it is replayed only once.
-fn repaired_cluster(metadata: &Node, repair: &Repair<'_>) -> Cluster {
+/// The nodes as `apply` leaves them. All get the same snapshot, so it is replayed only once.
+fn repaired_cluster(metadata: &Node, plan: &RecoveryPlan, repair: &Repair<'_>) -> Cluster {
+    let plan_id = plan.id();
     let mut nodes = Vec::new();
     for id in repair.disks.node_ids() {
         let mut log_dirs = repair.disks.edited_log_dirs(id);
         for disk in &mut log_dirs {
-            // `apply` makes sure of that.
+            let backup = disk.path.join(format!("{BACKUP_DIR_PREFIX}{plan_id}"));
+            disk.recovery_backup_dirs = vec![(plan_id.clone(), backup)];
             disk.is_locked = false;
         }
+
         let config = repair.disks.server_properties(id).cloned();
-        nodes.push(Arc::new(metadata.with_log_dirs(log_dirs, config)));
+        let mut node = metadata.with_log_dirs(log_dirs, config);
+        node.has_shared_log = !nodes.is_empty();
+        nodes.push(Arc::new(node));
     }
     Cluster::new(nodes)
 }
 
-fn check_starts(cluster: &Cluster, outcome: &Outcome) -> Result<(), Refusal> {
-    for (node, start) in cluster.nodes.iter().zip(&outcome.nodes) {
-        if let Some(event) = start.metadata.events.first() {
-            return Err(refuse(event.description.trim_end_matches('.').to_owned()));
-        }
-        if let Some(obstacle) = start.obstacles.iter().find(|obstacle| is_certain(obstacle)) {
-            return Err(refuse(format!(
-                "in {}, {}",
-                node.path().display(),
-                obstacle.defect.summary
-            )));
-        }
+/// A node that does not start loses nothing, so the verdict does not cover this.
+fn check_nodes_start(cluster: &Cluster, diagnosis: &Diagnosis) -> Result<(), Refusal> {
+    if let Some(problem) = diagnosis.actionable_causes().find_map(|cause| cause.fatal_config()) {
+        let hint = "remove the config with --drop-config KEY; `kraftlens audit` names it";
+        return Err(Refusal { hint: hint.to_owned(), ..refuse(&problem.summary) });
     }
 
-    if outcome.quorum.has_majority == Some(false) {
+    for (index, start) in diagnosis.outcome.nodes.iter().enumerate() {
+        let Some(obstacle) = start.obstacles.iter().find(|obstacle| is_certain(obstacle)) else {
+            continue;
+        };
+        let node = cluster.node_name(index);
+        let mut refusal = refuse(format!("on {node}, {}", obstacle.defect.summary));
+        if obstacle.condition == StartCondition::Configuration {
+            refusal.hint = "correct its server.properties, and create the plan again".to_owned();
+        }
+        return Err(refusal);
+    }
+
+    if diagnosis.outcome.quorum.has_majority == Some(false) {
         return Err(refuse("too few voters would start to elect a leader"));
-    }
-    if let Some(ahead) = outcome.data_ahead.first() {
-        return Err(refuse(format!("{} would be newer than the metadata", ahead.path.display())));
-    }
-    if let Some(replica) = outcome.loss.replicas.first() {
-        return Err(refuse(format!("Kafka would stop using {}", replica.path.display())));
     }
     Ok(())
 }
@@ -125,27 +134,44 @@ fn is_certain(obstacle: &Obstacle) -> bool {
         && obstacle.defect.code != Code::UnexpectedDirectory
 }
 
-/// What the disks had before decides which messages count. With fewer replicas in sync, the trace
-/// of a tail that was never committed can look like a loss.
-fn check_messages(partition: &PartitionOutcome, repair: &Repair<'_>) -> Result<(), Refusal> {
-    let name = partition.name();
-    let Some(assignment) = find_assignment(partition, repair) else {
-        return Err(refuse(format!("{name} is not in the plan")));
-    };
+/// A safe start loses nothing that is in use. It does not know what the repair has set aside.
+fn check_losses_are_announced(outcome: &Outcome, repair: &Repair<'_>) -> Result<(), Refusal> {
+    if let Some(replica) = outcome.loss.replicas.first() {
+        return Err(refuse(format!("Kafka would stop using {}", replica.path.display())));
+    }
 
-    let unannounced = partition.gone.union(&partition.at_risk).intersection(&assignment.promised);
-    if !unannounced.is_empty() {
-        return Err(refuse(format!("{name} would lose {}", list_offsets(&unannounced))));
+    for partition in &outcome.partitions {
+        let PartitionOutcome { topic, partition: number, gone, at_risk, .. } = partition;
+        let index = repair.topics.binary_search_by(|planned| planned.name.cmp(topic)).ok();
+        let Some(planned) = index.and_then(|index| repair.topics[index].partitions.get(number))
+        else {
+            return Err(refuse(format!("{} is not in the plan", partition.name())));
+        };
+
+        // What the disks had before decides which messages count. With fewer replicas in sync, the
+        // trace of a tail that was never committed can look like a loss.
+        let unannounced = gone.union(at_risk).intersection(&planned.promised);
+        if !unannounced.is_empty() {
+            let offsets = list_offsets(&unannounced);
+            return Err(refuse(format!("{} would lose {offsets}", partition.name())));
+        }
     }
     Ok(())
 }
 
-fn find_assignment<'r>(
-    partition: &PartitionOutcome,
-    repair: &'r Repair<'_>,
-) -> Option<&'r Assignment> {
-    let index = repair.topics.binary_search_by(|topic| topic.name.cmp(&partition.topic)).ok()?;
-    repair.topics[index].partitions.get(&partition.partition)
+fn note_remaining_problems(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
+    // These have notes of their own.
+    let announced = [
+        Code::UNDER_REPLICATED_PARTITION,
+        Code::UNDER_MIN_ISR,
+        Code::AT_MIN_ISR,
+        lockout::MISSING_USER,
+    ];
+    for cause in diagnosis.actionable_causes() {
+        if cause.scope == Scope::State && !announced.contains(&cause.problem.code) {
+            repair.notes.add(NoteCode::Problem, cause.problem.code, &cause.problem.summary);
+        }
+    }
 }
 
 #[cfg(test)]

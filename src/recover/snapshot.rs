@@ -15,6 +15,9 @@ use crate::record::{Fields, KRaftVersionRecord, RecordBuilder, VotersRecord, fie
 use crate::source::RecordRef;
 use std::collections::BTreeSet;
 
+/// The first version of `RegisterBrokerRecord` with `StaticConfigs`.
+const STATIC_CONFIGS_VERSION: i16 = 5;
+
 // Kafka: MetadataImage.write has this order.
 pub(super) fn write_snapshot(
     repair: &mut Repair<'_>,
@@ -113,16 +116,27 @@ fn config_record(kind: ConfigResourceType, name: &str, key: &str, value: &str) -
 /// start.
 fn broker_record(repair: &Repair<'_>, id: i32) -> RecordBuilder {
     let level = repair.features.metadata_version;
-    let mut new = record("RegisterBrokerRecord", level.broker_record_version)
-        .set("BrokerId", id)
-        .set("Fenced", false);
+    let image = repair.source_image;
+    let view = image.and_then(|image| image.broker_view(image.cluster().brokers().get(&id)?));
+    let old = view.map(|view| view.registration);
+
+    // No metadata.version has reported configs yet (KIP-1326). Nodes that wrote them can read them.
+    let reported = old.as_ref().and_then(|old| old.static_configs.present());
+    let version =
+        if reported.is_some() { STATIC_CONFIGS_VERSION } else { level.broker_record_version };
+    let mut new = record("RegisterBrokerRecord", version).set("BrokerId", id).set("Fenced", false);
+    if let Some(reported) = reported {
+        let configs = reported.iter().map(|config| {
+            let value = config.value.map(|value| value.to_str().into_owned());
+            fields().set("Name", &*config.name.to_str()).set("Value", value)
+        });
+        new = new.set("StaticConfigs", configs.collect::<Vec<_>>());
+    }
     if level.level >= levels::DIRECTORY_ASSIGNMENT {
         new = new.set("LogDirs", repair.disks.data_dir_ids(id));
     }
 
-    let image = repair.source_image;
-    let view = image.and_then(|image| image.broker_view(image.cluster().brokers().get(&id)?));
-    let Some(old) = view.map(|view| view.registration) else {
+    let Some(old) = old else {
         return new.set("Features", finalized_ranges(repair)).set("Rack", None::<&str>);
     };
 
@@ -189,7 +203,8 @@ fn records_to_copy(
 ) -> Vec<RecordRef> {
     let mut handles = Vec::new();
     for controller in image.cluster().controllers().values() {
-        if !options.lost_nodes.contains(&controller.id) {
+        let is_decommissioned = controller.decommission_record.is_some();
+        if is_decommissioned || !options.lost_nodes.contains(&controller.id) {
             handles.push(controller.registration);
         }
     }

@@ -68,7 +68,8 @@ pub struct PartitionSummary {
     /// An offset before its first segment that the name of an index has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_start: Option<Offset>,
-    /// The base offset of the oldest segment that Kafka has renamed to `.deleted`.
+    /// The base offset of the oldest segment that Kafka has renamed to `.deleted`. `None` if those
+    /// segments end before the offsets that the log lacks at its start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_from: Option<Offset>,
     /// An offset beyond its end that the name of an index or a producer snapshot has, or the
@@ -93,6 +94,10 @@ pub struct PartitionSummary {
     /// else that is no file. Kafka loads the log without it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ignored_segment: Option<Offset>,
+    /// The name of a segment, index or producer snapshot that was read through a symbolic link.
+    /// Such a summary must not get into a plan or a bundle.
+    #[serde(skip)]
+    pub linked_file: Option<Box<str>>,
     /// Set if the oldest segment has a much later timestamp than those after it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub late_first_segment: Option<Box<LateSegment>>,
@@ -216,7 +221,7 @@ impl PartitionSummary {
         let end = summary.end_after_corrupt_batch.unwrap_or(summary.end_offset);
         summary.former_start = files.indexes.first().copied().filter(|base| *base < start_offset);
         summary.ignored_segment = files.ignored_segments.first().copied();
-        summary.deleted_from = files.deleted_segments.first().copied();
+        summary.linked_file.clone_from(&files.linked_file);
         let reached = summary.former_end.max(files.highest_named_offset());
         summary.former_end = reached.filter(|reached| *reached > end);
         summary.max_producer_id = summary.max_producer_id.max(files.max_producer_id(storage)?);
@@ -228,6 +233,12 @@ impl PartitionSummary {
             }
             Err(SideFileError::Denied(_)) => return Err(io::ErrorKind::PermissionDenied.into()),
         };
+        summary.deleted_from = files.deleted_segments.first().copied();
+        if let Some(lost) = summary.lost_prefix()
+            && files.deleted_segments_end_by(storage, dir, &lost)
+        {
+            summary.deleted_from = None;
+        }
         summary.wrong_epochs = find_wrong_epochs(&epoch_runs, &summary.epochs);
         if !summary.epochs.is_empty() {
             summary.batch_epochs = Vec::new();
@@ -352,6 +363,7 @@ pub(super) struct PartitionFiles {
     indexes: BTreeSet<Offset>,
     deleted_segments: BTreeSet<Offset>,
     ignored_segments: BTreeSet<Offset>,
+    linked_file: Option<Box<str>>,
     /// Complete segments that were about to replace others. They are not read.
     // Kafka: LogLoader.load finishes the swap.
     swap_segments: BTreeSet<Offset>,
@@ -368,6 +380,11 @@ impl PartitionFiles {
                 files.deleted_segments.insert(Offset(base));
             }
             let Some(Ok(offset)) = parse_log_file_offset(&name) else { continue };
+            // A link in an archive cannot leave it.
+            if entry.kind == EntryKind::Link && !is_ignored && storage.archive().is_none() {
+                files.linked_file = Some(Box::from(&*name));
+            }
+
             if name.ends_with(".log") && is_ignored {
                 files.ignored_segments.insert(offset);
                 // Like an index, its name proves that there was a segment.
@@ -414,6 +431,19 @@ impl PartitionFiles {
             length: 0,
             offsets,
         })
+    }
+
+    /// Whether the segments that Kafka has renamed to `.deleted` are known to have none of the
+    /// `lost` offsets. They are then left from an earlier deletion, and do not explain this one.
+    fn deleted_segments_end_by(&self, storage: &Storage, dir: &Path, lost: &Range<Offset>) -> bool {
+        let Some(&base) = self.deleted_segments.range(..lost.end).next_back() else { return false };
+        let path = dir.join(format!("{:020}.log.deleted", base.0));
+        if base >= lost.start || storage.is_link(&path) {
+            return false;
+        }
+        let segment = Segment { path: &path, base, next_base: Some(lost.end) };
+        let scan = segment.scan(storage, ReadDepth::SegmentEnds);
+        scan.is_ok_and(|scan| scan.last_epoch.is_some() && scan.end <= lost.start)
     }
 
     // Kafka: a producer snapshot is named after the end of the log at that time, and a truncation

@@ -15,7 +15,9 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::text::Rfc3339;
-use crate::evidence::log_dirs::{LogDir, TopicIdFile, UNFINISHED_APPLY_MARKER};
+use crate::evidence::log_dirs::{
+    LogDir, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_APPLY_MARKER,
+};
 use crate::evidence::series::BUNDLE_PERIODS;
 use crate::evidence::{Manifest, Sighting, find_denied_partitions, reread_mismatches};
 use crate::image::Progress;
@@ -191,6 +193,14 @@ impl Packer<'_> {
                 .with_hint("to pack the metadata, give the link's target".into())
                 .into());
         }
+        for path in self.storage.list(dir).unwrap_or_default() {
+            let is_loaded = path.extension().is_some_and(|end| end == "log" || end == "checkpoint");
+            if is_loaded && self.is_live_link(&path) {
+                let error = Error::io(io::Error::other(LinkError::Refused), &path);
+                return Err(error.with_hint("replace it with a copy of its target".into()).into());
+            }
+        }
+
         let mut loaded = self.load_dir(dir);
         if let Some(probe) = self.live_probe() {
             reread_mismatches(
@@ -221,6 +231,10 @@ impl Packer<'_> {
             }
         }
         Ok(())
+    }
+
+    fn is_live_link(&self, path: &Path) -> bool {
+        self.storage.is_link(path) && self.storage.is_file(path)
     }
 
     /// `None` unless Kafka is running on the current part.
@@ -287,6 +301,8 @@ impl Packer<'_> {
             || METADATA_DIR_SIDE_FILES.contains(&&*name);
         if self.storage.is_non_regular(path) {
             return Err(Error::io(io::Error::other("not a regular file"), path));
+        } else if self.is_live_link(path) {
+            return Err(Error::io(io::Error::other(LinkError::Refused), path));
         } else if may_be_log_file(path) {
             return self.load_log(path);
         } else if !is_known {
@@ -328,7 +344,7 @@ impl Packer<'_> {
                 if reveal && is_metadata {
                     return Ok(self.archive.add_file(name, permissions, file.bytes())?);
                 }
-                // What a link leads to is copied only if it proves to be metadata.
+                // A file that was given through a link is copied only if it proves to be metadata.
                 if reveal
                     && is_named
                     && let Ok(bytes) = self.storage.read(path, file.size, Links::Refuse)
@@ -365,6 +381,11 @@ impl Packer<'_> {
     }
 
     fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
+        if ServerProperties::is_link_in_log_dir(&self.storage, path) {
+            self.summary.warnings.push(Error::io(io::Error::other(LinkError::Refused), path));
+            return Ok(());
+        }
+
         let mut bytes = ServerProperties::read_bytes(&self.storage, path)?;
         let config = ServerProperties::parse(path, &bytes)?;
         let is_exact =
@@ -444,7 +465,8 @@ impl Packer<'_> {
         self.progress.set_total(dir.partitions.len() * PROGRESS_BYTES_PER_PARTITION);
         let mut lines = Vec::new();
         for chunk in dir.partitions.chunks(256) {
-            let logs: Vec<_> = chunk.par_iter().map(|partition| partition.summarize(dir)).collect();
+            let logs = chunk.par_iter().map(|partition| summarize_without_links(partition, dir));
+            let logs: Vec<_> = logs.collect();
             for (partition, log) in chunk.iter().zip(logs) {
                 if let Err(reason) = &log {
                     let path = dir.path.join(&*partition.name);
@@ -480,5 +502,20 @@ impl Packer<'_> {
             )?;
         }
         Ok(())
+    }
+}
+
+/// The summary of a partition, or why the bundle cannot have it.
+fn summarize_without_links(
+    partition: &PartitionDir,
+    dir: &LogDir,
+) -> std::result::Result<PartitionSummary, String> {
+    if partition.is_link() {
+        return Err(LinkError::Refused.to_string());
+    }
+    let summary = partition.summarize(dir)?;
+    match &summary.linked_file {
+        Some(name) => Err(format!("{name}: {}", LinkError::Refused)),
+        None => Ok(summary),
     }
 }

@@ -70,6 +70,17 @@ impl ServerProperties {
         read.map_err(|error| Error::new(ErrorKind::Io(error), Location::file(path)))
     }
 
+    /// Whether `path` is a link that the owner of a log directory could have put there. A ConfigMap
+    /// is mounted outside of it.
+    pub(crate) fn is_link_in_log_dir(files: &Storage, path: &Path) -> bool {
+        let mut dirs = path.ancestors().skip(1).take(2);
+        files.is_link(path)
+            && dirs.any(|dir| {
+                files.is_file(&dir.join("meta.properties"))
+                    || files.is_dir(&dir.join(crate::log::METADATA_DIR))
+            })
+    }
+
     /// Parses the content of the file at `path`.
     ///
     /// # Errors

@@ -194,6 +194,11 @@ impl<'a> Disk<'a> {
             let reason = "the segments of its partitions are missing from this copy";
             return Err(refuse_unreadable(&dir.path, reason));
         }
+        if let Some(file) = &node.config
+            && ServerProperties::is_link_in_log_dir(&dir.storage, &file.path)
+        {
+            return Err(refuse_link(&file.path));
+        }
         read_summaries(dir)?;
         Ok(Self { node_id, node, dir, edits: DiskEdits::default() })
     }
@@ -238,6 +243,9 @@ pub(crate) fn read_summaries(disk: &LogDir) -> Result<Vec<&PartitionSummary>, Re
             let reason = reason.as_deref().unwrap_or("its segments were not read");
             return Err(refuse_unreadable(&disk.path.join(&*dir.name), reason));
         };
+        if let Some(name) = &summary.linked_file {
+            return Err(refuse_link(&disk.path.join(&*dir.name).join(&**name)));
+        }
         if let Some(name) = summary.ignored_segment_name() {
             let path = disk.path.join(&*dir.name).join(name);
             let message = format!("{} is a broken link, or not a regular file", path.display());

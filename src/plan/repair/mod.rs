@@ -6,6 +6,7 @@
 //! safely a [`Refusal`].
 
 mod disks;
+mod earlier_brokers;
 mod edits;
 mod features;
 mod nodes;
@@ -21,12 +22,11 @@ mod topics;
 
 pub(crate) use disks::{Disk, META_PROPERTIES, read_summaries};
 pub(crate) use edits::{BatchCopy, DiskEdits, PartitionEdits, name_without_suffix};
-pub(crate) use nodes::identity_lines;
-pub use notes::{Note, NoteCode, NoteItem, NoteSection};
+pub(crate) use nodes::{escape_cluster_id, identity_lines};
+pub use notes::{Certainty, Note, NoteCode, NoteItem, NoteSection};
 pub(crate) use notes::{Notes, list_offsets};
 pub use offer::SimplerRepair;
 pub(super) use offer::offer_repair;
-pub(crate) use partitions::Assignment;
 pub use preparation::Preparation;
 pub use refusal::{Reason, Refusal};
 pub(crate) use refusal::{refuse_link, refuse_unreadable};
@@ -152,7 +152,7 @@ fn choose_repair_after_preparations<'a>(
         copies.source_image(),
         &mut notes,
     );
-    members.plan_quorum(&disks, copies.source_image(), level, &mut notes)?;
+    members.plan_quorum(&disks, &copies, level, &mut notes)?;
 
     let mut planner = TopicPlanner {
         copies: &copies,

@@ -2,7 +2,7 @@
 
 use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{Code, Defect};
+use crate::base::problem::{Code, Command, Defect};
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -25,8 +25,22 @@ pub enum NoteSection {
     Remaining,
 }
 
+/// How much the files show of a loss, the least alarming first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Certainty {
+    /// The files show what is at stake, but there is also a harmless explanation.
+    MayBeLost,
+    /// The files show neither whether anything is lost, nor how much.
+    Unknown,
+    /// It is missing after the recovery.
+    Lost,
+}
+
 macro_rules! note_codes {
-    ($($section:ident $code:ident $headline:literal $($detail:literal)?;)*) => {
+    ($($section:ident $(($certainty:ident))? $code:ident $headline:literal $($detail:literal)?;)*)
+    => {
         /// What a note is about.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
         #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -36,6 +50,14 @@ macro_rules! note_codes {
         }
 
         impl NoteCode {
+            /// `None` unless it announces a loss.
+            fn certainty(self) -> Option<Certainty> {
+                let given: &[Certainty] = match self {
+                    $(Self::$code => &[$(Certainty::$certainty)?],)*
+                };
+                given.first().copied()
+            }
+
             fn note(self, items: Vec<NoteItem>) -> Note {
                 match self {
                     $(Self::$code => Note {
@@ -53,56 +75,66 @@ macro_rules! note_codes {
 }
 
 note_codes! {
-    Lost NoReplica "No node has these partitions." "They will be recreated empty.";
-    Lost VanishedPartition
+    Changed NewVoter
+        "The plan makes these controllers voters."
+        "They were not voters before, but the new quorum needs them.";
+    Lost(Unknown) NoReplica "No node has these partitions." "They will be recreated empty.";
+    Lost(MayBeLost) VanishedPartition
         "Nothing is left of these partitions."
         "They once held messages, and will not be restored.";
-    Lost ShortLog
+    Lost(Lost) ShortLog
         "These messages are lost."
         "The brokers once had them, but the new leader's log ends earlier.";
-    Lost MissingSegments
+    Lost(Lost) MissingSegments
         "These messages are missing from the new leader's log."
         "Retention did not remove them, and there is no sign of compaction.";
-    Lost CorruptBatch "These messages are damaged in the new leader's log.";
-    Lost OnlyInOtherReplica
+    Lost(Lost) CorruptBatch "These messages are damaged in the new leader's log.";
+    Lost(Lost) OnlyInOtherReplica
         "The new leader lacks these messages, and bundles do not contain them."
         "To keep them, copy each directory here from its broker, and add --replica DIR.";
-    Lost LastReplica
-        "No in-sync replica of these partitions has its data."
-        "Any messages newer than these are lost.";
-    Lost UnknownReplicas
+    Lost(MayBeLost) UnconfirmedEnd
+        "These messages may be lost."
+        "A high watermark covers them, but it may belong to a deleted topic with the same name.";
+    Lost(Unknown) LastReplica
+        "These partitions may have lost an unknown number of their newest messages."
+        "None of the remaining replicas is known to be up to date.";
+    Lost(Unknown) UnknownReplicas
         "These nodes are lost or have no partition data."
         "The metadata is too old to show which partitions only they had.";
-    Lost DivergedMessages
+    Lost(MayBeLost) DivergedMessages
         "These replicas have messages that the new leader lacks."
         "Their directories will be set aside.";
-    Lost DeletedTopic
-        "These topics were deleted."
-        "Their directories will be set aside. To restore one, use --undelete.";
-    Lost NameTaken
+    Lost(Lost) NameTaken
         "These topics are replaced by another with the same name."
         "Their directories will be set aside.";
-    Lost UnknownDirectory
+    Lost(MayBeLost) UnknownDirectory
         "These directories have messages but no topic ID."
         "Kafka will not use them.";
-    Lost SetAsideEarlier
+    Lost(MayBeLost) SetAsideEarlier
         "An earlier plan set these aside, and this plan does not use them."
         "To put them back, run `apply --undo` with the earlier plan.";
-    Lost GroupOffsets
+    Lost(Unknown) UnprovenStart
+        "The simulated startup could not rule out a further loss."
+        "After applying the plan, run `kraftlens audit` before you start any node.";
+    Lost(MayBeLost) GroupOffsets
         "Consumer group offsets may be lost."
         "Reset them before the consumers start.";
-    Lost NoMetadata
+    Lost(Lost) NoMetadata
         "No metadata of this cluster is left."
         "All configs, ACLs, users, quotas and tokens are lost.";
-    Lost MissingRecords
+    Lost(Unknown) MissingRecords
         "The plan skips records that cannot be read."
         "Any config, ACL, user or quota change in them is lost.";
-    Lost LaterChanges
+    Lost(Unknown) LaterChanges
         "The partition data is newer than the metadata."
         "Any later config, ACL, user, quota or feature change is lost.";
-    Lost OnlyInOtherCopy
+    Lost(MayBeLost) OnlyInOtherCopy
         "Another copy has these objects, or different values for them."
         "To start from that copy, use --source.";
+    Unwanted OpenAccess
+        "Every user will have access to everything."
+        "No ACLs are left, and allow.everyone.if.no.acl.found is true. Create them again before \
+         clients connect.";
     Unwanted RevokedAccess
         "The plan keeps permissions and credentials that may be outdated."
         "The lost records may have revoked them. Review them before clients connect.";
@@ -135,9 +167,15 @@ note_codes! {
     Guessed BrokerList
         "No metadata lists the brokers."
         "If you left out a broker, its partitions are missing from the plan.";
+    Guessed VoterList
+        "No file shows which controllers were voters."
+        "The plan makes all of these voters. If one of them had been removed, leave it out.";
     Guessed VoterAddress
         "These voters keep their old addresses."
         "No server.properties shows where they listen now.";
+    Changed DeletedTopic
+        "These topics were deleted, and will stay deleted."
+        "Their directories will be set aside. To restore one, use --undelete.";
     Changed RetentionOff
         "The plan disables retention for these topics."
         "The lost records may have extended it. Set it again after the recovery, or the disks \
@@ -151,6 +189,9 @@ note_codes! {
         "These topics are restored from another copy, or from before their deletion.";
     Changed LostNode "The plan removes these nodes." "Never start them with their old data.";
     Changed Voters "The voters get these directory IDs and addresses.";
+    Changed Observer
+        "These controllers are not voters, and will only observe the quorum."
+        "You can add them with kafka-metadata-quorum.sh after the recovery.";
     Changed Identity "These log directories get a new identity in meta.properties.";
     Changed Replicas
         "The plan changes the replicas of these partitions, or cancels their reassignment.";
@@ -160,6 +201,9 @@ note_codes! {
     Changed IncompleteReplica
         "These replicas will be set aside and fetched again from the leader."
         "They have a damaged batch, or they or their leaders lack segments.";
+    Changed DiscardedMessages
+        "These old replicas have messages that the cluster had already discarded."
+        "A later leader replaced them. The directories will be set aside.";
     Changed LogStart
         "The plan resets the log start offset of these replicas."
         "It is beyond their log end offset, so Kafka would delete them.";
@@ -186,6 +230,26 @@ note_codes! {
     Remaining RunningNode
         "These directories are in use by Kafka, so the plan will not match them."
         "If the cluster is broken, stop all nodes and create a new plan.";
+    Remaining MissingNodeAcls
+        "The nodes may lock each other out, because no ACLs are left."
+        "Before the startup, make sure that super.users on every node has an administrator, and \
+         each principal that connects to the controller listener. Afterwards, brokers that are not \
+         super users need the ClusterAction ACL again.";
+    Remaining MissingControllerLogin
+        "The nodes cannot log in to the controllers, because these SCRAM users are lost."
+        "Before the startup, switch the controller listener to another mechanism on all nodes. \
+         Switch back once you have created the users.";
+    Remaining MissingLogin
+        "The brokers cannot replicate, because their SCRAM user is lost."
+        "Unless an administrator can still log in, give one broker a temporary listener before the \
+         startup. It must work without SCRAM, for example with TLS client certificates, and your \
+         principal must be in super.users. After the startup, run these commands through that \
+         listener, in this order. The password is in server.properties.";
+    Remaining HangingTransactions
+        "Transactions may hang, because their markers or their state may be lost."
+        "Consumers with read_committed would get no further messages from those partitions. \
+         Check each broker 15 minutes after the startup, and end what you find with \
+         `kafka-transactions.sh abort`.";
     Remaining UnprovenLevel
         "Recovery has not been tested with this metadata.version."
         "It was tested on Kafka 3.9.2, 4.0.2 and 4.4.0. Try the plan on a copy first.";
@@ -220,6 +284,10 @@ pub struct NoteItem {
     pub subject: String,
     /// More about it, for people; may be empty.
     pub detail: String,
+    /// Whether it is lost. Null outside of the section `lost`.
+    pub certainty: Option<Certainty>,
+    /// What to run once the cluster has started; may be null.
+    pub command: Option<Command>,
     /// The offset of the batch, if the item is one that failed its CRC check.
     #[serde(skip)]
     pub damaged_batch: Option<Offset>,
@@ -228,22 +296,52 @@ pub struct NoteItem {
 #[derive(Default)]
 pub(crate) struct Notes(BTreeMap<NoteCode, Vec<NoteItem>>);
 
+impl NoteCode {
+    /// Whether a loss with this code is one of metadata, and not of messages.
+    pub(crate) fn is_about_metadata(self) -> bool {
+        matches!(
+            self,
+            Self::NoMetadata | Self::MissingRecords | Self::LaterChanges | Self::OnlyInOtherCopy
+        )
+    }
+}
+
 impl Notes {
-    pub(crate) fn add(&mut self, code: NoteCode, subject: impl Display, detail: impl Display) {
-        self.0.entry(code).or_default().push(NoteItem {
+    /// Returns the new item, which has the usual certainty of its code.
+    pub(crate) fn add(
+        &mut self,
+        code: NoteCode,
+        subject: impl Display,
+        detail: impl Display,
+    ) -> &mut NoteItem {
+        let items = self.0.entry(code).or_default();
+        let index = items.len();
+        items.push(NoteItem {
             subject: subject.to_string(),
             detail: detail.to_string(),
+            certainty: code.certainty(),
+            command: None,
             damaged_batch: None,
         });
+        &mut items[index]
     }
 
     pub(crate) fn add_defect(&mut self, code: NoteCode, defect: &Defect) {
-        let is_batch = defect.code == Code::CrcMismatch;
-        self.0.entry(code).or_default().push(NoteItem {
-            subject: defect.location.to_string(),
-            detail: defect.summary.clone(),
-            damaged_batch: if is_batch { defect.location.offset } else { None },
-        });
+        let item = self.add(code, &defect.location, &defect.summary);
+        if defect.code == Code::CrcMismatch {
+            item.damaged_batch = defect.location.offset;
+        }
+    }
+
+    pub(crate) fn has(&self, code: NoteCode) -> bool {
+        self.0.contains_key(&code)
+    }
+
+    /// Whether any partition is or may be missing messages.
+    pub(crate) fn may_lose_messages(&self) -> bool {
+        // Group offsets also go with a deleted topic, while no log loses anything.
+        let mut losses = self.0.keys().filter(|code| code.certainty().is_some());
+        losses.any(|code| !code.is_about_metadata() && *code != NoteCode::GroupOffsets)
     }
 
     pub(crate) fn finish(self) -> Vec<Note> {

@@ -21,6 +21,8 @@ pub enum SimplerRepair {
     PlainStart,
     /// Follow the steps of `audit`.
     ByHand,
+    /// The plan fixes none of the problems that `audit` reports, and a start loses nothing more.
+    NoEffect,
 }
 
 /// Adds `recover` to a plan whose steps lose data or do not bring the cluster back, if a repair can
@@ -50,6 +52,8 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     }
 
     match result {
+        // It would only create an empty cluster, as a start does.
+        Ok(repair) if repair.source.is_none() && repair.topics.is_empty() => {}
         Ok(repair) => insert_step(&mut assessment.plan.steps, &options, repair),
         Err(Refusal { reason: Reason::MissingNodeOrDisk, .. }) => {
             let gap = "the remaining log directories of all nodes (they may allow a more complete \
@@ -150,6 +154,18 @@ impl Assessment {
             return None;
         }
         Some(SimplerRepair::ByHand)
+    }
+
+    /// Whether the cluster can do without new metadata, and would still have each of its problems.
+    /// `remaining` are those of the repaired cluster.
+    pub(crate) fn gains_nothing(&self, remaining: &[(Code, Severity)]) -> bool {
+        if self.steps_fall_short() || self.diagnosis.worst_severity().is_none() {
+            return false;
+        }
+        self.diagnosis.actionable_causes().all(|cause| {
+            let problem = &cause.problem;
+            remaining.iter().any(|&(code, level)| code == problem.code && level >= problem.severity)
+        })
     }
 
     fn steps_fall_short(&self) -> bool {

@@ -49,6 +49,9 @@ pub(super) fn refuse_io(path: &Path, error: impl Into<io::Error>) -> Refusal {
     let hint = match error.kind() {
         io::ErrorKind::PermissionDenied => "run this as Kafka's user or as root",
         io::ErrorKind::NotFound | io::ErrorKind::NotADirectory => "check the path",
+        io::ErrorKind::CrossesDevices | io::ErrorKind::ResourceBusy => {
+            "it is on another mount than its log directory: put a copy of it in its place"
+        }
         _ => "check that the disk is writable and has room",
     };
     Reason::WriteFailed.refuse(format!("{}: {}", path.display(), without_errno(&error)), hint)
@@ -152,6 +155,20 @@ impl DirHandle {
             Err(Errno::NOENT) => Ok(None),
             Err(error) => Err(self.refuse(relative, error)),
         }
+    }
+
+    /// The mount that has an entry, which may be `.`. A bind mount has the device of its source, so
+    /// only this shows it. `None` where the system does not tell.
+    #[cfg(target_os = "linux")]
+    pub(super) fn mount_id(&self, name: &str) -> Option<u64> {
+        let wanted = sys::StatxFlags::MNT_ID;
+        let stat = sys::statx(&self.file, name, AtFlags::SYMLINK_NOFOLLOW, wanted).ok()?;
+        (stat.stx_mask & wanted.bits() != 0).then_some(stat.stx_mnt_id)
+    }
+
+    #[cfg(not(target_os = "linux"))]
+    pub(super) fn mount_id(&self, _name: &str) -> Option<u64> {
+        None
     }
 
     pub(super) fn has(&self, relative: &str) -> Result<bool, Refusal> {

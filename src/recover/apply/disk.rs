@@ -57,6 +57,11 @@ fn flat_name(relative: &str) -> String {
     }
 }
 
+fn refuse_mount_point(path: &Path) -> Refusal {
+    let message = format!("{} is a mount point, so its files cannot be moved", path.display());
+    Reason::Unsupported.refuse(message, "unmount it, and put a copy of it in its place")
+}
+
 impl DiskRepair<'_> {
     pub(super) fn dir(&self) -> &DirHandle {
         &self.lock.dir
@@ -212,6 +217,10 @@ impl DiskRepair<'_> {
         }
         let (parent, name) = self.dir().parent_and_name(relative)?;
         parent.check_writable()?;
+        let mount = self.dir().mount_id(".");
+        if parent.mount_id(".") != mount {
+            return Err(refuse_mount_point(&parent.path));
+        }
         let Some(entry) = parent.stat(name)? else { return Ok(()) };
 
         let parent_stat = parent.stat_self()?;
@@ -219,15 +228,14 @@ impl DiskRepair<'_> {
         if is_sticky && ![0, entry.st_uid, parent_stat.st_uid].contains(&current_uid()) {
             return Err(refuse_io(&parent.path.join(name), Errno::PERM));
         }
-        if file_type(&entry) != FileType::Directory {
+        let is_dir = file_type(&entry) == FileType::Directory;
+        if parent.mount_id(name) != mount || (is_dir && entry.st_dev != parent_stat.st_dev) {
+            return Err(refuse_mount_point(&parent.path.join(name)));
+        }
+        if !is_dir {
             return Ok(());
         }
 
-        if entry.st_dev != parent_stat.st_dev {
-            let path = parent.path.join(name);
-            let message = format!("{} is a mount point, and cannot be moved", path.display());
-            return Err(Reason::Unsupported.refuse(message, "put a copy of it in its place"));
-        }
         // Moving a directory rewrites its `..`.
         parent.subdir(name)?.check_writable()
     }

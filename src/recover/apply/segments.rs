@@ -4,15 +4,12 @@ use super::dir_handle::{DirHandle, current_uid, refuse_changed, refuse_io};
 use super::disk::DiskRepair;
 use super::owner::Owner;
 use crate::base::ids::{Epoch, Offset};
-use crate::base::text::without_errno;
 use crate::log::{BatchHeader, HEADER_SIZE};
-use crate::recover::messages::copy_and_hash;
-use crate::recover::plan_file::CopiedBatches;
+use crate::recover::messages::copy_batches;
 use crate::recover::{Reason, Refusal};
-use crate::source::Storage;
 use rustix::fs::OFlags;
 use std::fs::File;
-use std::io::{self, Read as _, Seek as _, SeekFrom, Write};
+use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::ops::Range;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::Path;
@@ -127,29 +124,4 @@ fn open_segment(
         return Err(Reason::WrongOwner.refuse(message, "make the Kafka user its owner with chown"));
     }
     Ok(file)
-}
-
-fn copy_batches(
-    messages: Option<&Path>,
-    batches: &CopiedBatches,
-    out: &mut dyn Write,
-) -> Result<(), Refusal> {
-    const NEED: &str = "this node gets messages from other replicas";
-    const HINT: &str = "`kraftlens recover` saved them as PLAN.messages. Put that file next to the \
-         plan, or pass it with --messages";
-    let Some(path) = messages else { return Err(Reason::NeedsOption.refuse(NEED, HINT)) };
-    let file = Storage::Disk.reader(path).map_err(|error| {
-        let message = format!("{NEED}, but {} cannot be read: {}", path.display(), error.kind());
-        Reason::NeedsOption.refuse(message, HINT)
-    })?;
-
-    let sha256 = copy_and_hash(&file, &batches.bytes, out).map_err(|error| {
-        let message = format!("cannot copy from {}: {}", path.display(), without_errno(&error));
-        Reason::WriteFailed.refuse(message, "check that the log directory has free space")
-    })?;
-    if sha256 != batches.sha256 {
-        let message = format!("{} does not have the messages of this plan", path.display());
-        return Err(Reason::BadPlan.refuse(message, HINT));
-    }
-    Ok(())
 }

@@ -5,7 +5,8 @@ use crate::base::text::{
 };
 use crate::query::tree::metadata_version_name;
 use crate::recover::{
-    DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan, SimplerRepair,
+    Certainty, DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan,
+    SimplerRepair,
 };
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
@@ -16,8 +17,9 @@ const MAX_LISTED_LOSSES: usize = 20;
 
 impl Page {
     fn add_recovery_note(&mut self, note: &Note, recovery: &Recovery, verbose: bool) {
-        let is_warning =
-            note.section != NoteSection::Changed || note.code == NoteCode::RetentionOff;
+        use NoteCode::{DeletedTopic, NewVoter, RetentionOff};
+        let is_warning = note.section != NoteSection::Changed
+            || matches!(note.code, NewVoter | DeletedTopic | RetentionOff);
         let label = if is_warning { "warning" } else { "note" };
         let tone = is_warning.then_some(Tone::Warning);
 
@@ -77,8 +79,8 @@ fn summarize_note(note: &Note, recovery: &Recovery) -> Option<(String, String)> 
 }
 
 fn item_rows(note: &Note, verbose: bool) -> Vec<Row> {
-    let max =
-        if note.section == NoteSection::Lost { MAX_LISTED_LOSSES } else { MAX_LISTED_NOTE_ITEMS };
+    let is_urgent = note.section == NoteSection::Lost || note.code == NoteCode::MissingLogin;
+    let max = if is_urgent { MAX_LISTED_LOSSES } else { MAX_LISTED_NOTE_ITEMS };
     let shown = if verbose || note.items.len() <= max + 1 { note.items.len() } else { max };
 
     let mut rows = Vec::new();
@@ -87,6 +89,9 @@ fn item_rows(note: &Note, verbose: bool) -> Vec<Row> {
             "" => item.subject.clone(),
             detail => format!("{} ({detail})", item.subject),
         }));
+        if let Some(command) = &item.command {
+            rows.push(Row { prose_indent: Some(6), ..Row::command("", command) });
+        }
     }
     if shown < note.items.len() {
         let hidden = Thousands((note.items.len() - shown) as u64);
@@ -105,7 +110,8 @@ fn command_step(label: &str, command: String) -> Row {
 }
 
 /// What to do with a saved plan. `path` is quoted.
-fn next_step_rows(Recovery { plan, source, .. }: &Recovery, path: &str, verbose: bool) -> Vec<Row> {
+fn next_step_rows(recovery: &Recovery, path: &str, verbose: bool) -> Vec<Row> {
+    let Recovery { plan, source, notes, .. } = recovery;
     let mut rows = vec![command_step("1. Review it", format!("kraftlens verify {path}"))];
     if verbose {
         rows.push(command_step("   Its ACLs", format!("kraftlens list {path} acls")));
@@ -125,6 +131,14 @@ fn next_step_rows(Recovery { plan, source, .. }: &Recovery, path: &str, verbose:
         let text = format!("on nodes {}, without starting any yet, run", join_all(node_ids(plan)));
         rows.extend(Row::instruction("2.", &text, vec![command]));
         rows.push(Row::prose("3.", "Start all nodes together, then restart the clients."));
+    }
+
+    use NoteCode::{MissingControllerLogin, MissingLogin, MissingNodeAcls};
+    if notes
+        .iter()
+        .any(|it| matches!(it.code, MissingControllerLogin | MissingLogin | MissingNodeAcls))
+    {
+        rows.push(Row::note("before step 3, prepare server.properties as the warnings describe"));
     }
 
     let receivers = plan.disks.iter().filter(|disk| !disk.copied_batches.is_empty());
@@ -164,16 +178,17 @@ fn recovery_fact_rows(recovery: &Recovery, verbose: bool) -> Vec<Row> {
     rows
 }
 
-/// Says whether it is messages that are lost, or only metadata.
+/// The worst that the files show, messages before metadata.
 fn describe_losses(notes: &[Note]) -> &'static str {
-    use NoteCode::{LaterChanges, MissingRecords, NoMetadata, OnlyInOtherCopy};
-    let mut losses = notes.iter().filter(|note| note.section == NoteSection::Lost);
-    if losses
-        .all(|it| matches!(it.code, LaterChanges | MissingRecords | NoMetadata | OnlyInOtherCopy))
-    {
-        "Some metadata may be lost."
-    } else {
-        "Some messages may be lost."
+    let of_messages = notes.iter().filter(|note| !note.code.is_about_metadata());
+    let worst = of_messages.flat_map(|note| &note.items).filter_map(|item| item.certainty).max();
+    let has_no_metadata = notes.iter().any(|note| note.code == NoteCode::NoMetadata);
+    match worst {
+        Some(Certainty::Lost) => "Some messages are lost.",
+        Some(Certainty::Unknown) => "An unknown number of messages may be lost.",
+        Some(Certainty::MayBeLost) => "Some messages may be lost.",
+        None if has_no_metadata => "All configs, ACLs and users are lost.",
+        None => "Some metadata may be lost.",
     }
 }
 
@@ -195,6 +210,10 @@ pub(crate) fn recovery_page(
         SimplerRepair::ByHand => format!(
             "Consider a smaller manual repair first, which would lose nothing. For the manual \
              steps, run `{audit_command}`."
+        ),
+        SimplerRepair::NoEffect => format!(
+            "This plan fixes none of the problems that `{audit_command}` reports. Follow its \
+             advice instead."
         ),
     });
     page.optional_line(advice, Some(Tone::Heading));
@@ -285,6 +304,12 @@ impl Page {
                 format!("log directory {}", disk.name),
             )];
             rows.extend(change_rows(plan, disk));
+            if disk.is_for_empty_dir() {
+                rows.push(Row::new("Needs", "--server-properties, because the directory is empty"));
+            }
+            if !disk.copied_batches.is_empty() {
+                rows.push(Row::new("Needs", "the .messages file of this plan"));
+            }
             self.paragraph(rows);
         }
         self.blank_line();

@@ -270,6 +270,26 @@ fn time_index_distinguishes_a_cut_segment_from_a_compacted_one() {
     assert!(repair.has_note("compacted"));
 }
 
+#[test]
+fn joined_messages_are_not_also_guessed() {
+    let mut disaster = Disaster::undamaged("static-combined", "stopped");
+    for (node, segment) in [("node-1", "070."), ("node-2", "080."), ("node-3", "080.")] {
+        dir(&mut disaster, node, "orders-1").retain(|name, _| !name.contains(segment));
+    }
+    let (_, repair) = ask(&disaster);
+    assert!(repair.has_note("joined-log") && !repair.has_note("compacted"));
+}
+
+/// No CRC covers the epoch of a batch, so a flipped bit makes two logs look like a split brain.
+#[test]
+fn damaged_epoch_in_the_metadata_costs_no_replica() {
+    let mut disaster = Disaster::undamaged("static-combined", "stopped");
+    dir(&mut disaster, "node-2", METADATA).get_mut("00000000000000000000.log").unwrap()[2779] ^= 16;
+    let (answer, repair) = ask(&disaster);
+    assert_eq!(answer.causes_on("node-2")[0]["problem"]["code"], "damaged-header");
+    assert_eq!(repair.losses().count(), 0);
+}
+
 fn set_log_start(disaster: &mut Disaster, offset: i64) {
     let text = format!("0\n1\norders 1 {offset}\n");
     disk(disaster, "node-1").files.insert("log-start-offset-checkpoint".into(), text.into());

@@ -249,10 +249,16 @@ impl Repair {
 
     /// The offsets of a partition whose loss it announces.
     pub(super) fn announced(&self, partition: &str) -> Offsets {
+        self.announced_as(&["lost", "may-be-lost", "unknown"], partition)
+    }
+
+    /// The same for the items with one of these certainties.
+    pub(super) fn announced_as(&self, certainties: &[&str], partition: &str) -> Offsets {
         let mut announced = Offsets::new();
         for note in self.losses() {
             for item in items(&note["items"]) {
-                if text(&item["subject"]).ends_with(partition) {
+                let is_wanted = certainties.contains(&text(&item["certainty"]));
+                if is_wanted && text(&item["subject"]).ends_with(partition) {
                     announced.extend(offsets_in_note(text(&note["code"]), text(&item["detail"])));
                 }
             }

@@ -28,6 +28,34 @@ fn repair_joins_replicas_that_each_lack_other_messages() {
     check_law(15, |seed| Some(Disaster::generate_scattered(seed)).filter(needs_join), check_repair);
 }
 
+/// No loss is invented. What the plan calls lost is missing afterwards, and a partition that no
+/// fault has struck neither is nor may be short of messages.
+#[test]
+fn what_the_plan_calls_lost_is_missing() {
+    let generate = |seed| match seed % 3 {
+        0 => Some(Disaster::generate_scattered(seed)),
+        _ => Some(Disaster::generate(seed)).filter(is_repairable),
+    };
+    check_law(20, generate, |disaster, site| {
+        let repair = site.recover(&disaster.damaged)?;
+        let repaired = site.apply(&disaster.damaged)?;
+
+        let rows = site.planned_partitions()?;
+        for partition in disaster.partitions() {
+            let served = served_by_any_leader(disaster, &repaired, &rows, partition);
+            let invented = &repair.announced_as(&["lost"], partition) & &served;
+            require_none(&invented, partition, "are called lost, but are served")?;
+
+            let mut names = disaster.damaged.nodes.keys();
+            if names.all(|name| disaster.is_dir_unchanged(name, partition)) {
+                let doubted = &repair.announced_as(&["may-be-lost"], partition) & &served;
+                require_none(&doubted, partition, "are undamaged, but may be lost")?;
+            }
+        }
+        Ok(())
+    });
+}
+
 /// The original keeps its directory id, whether its node id is the lower or the higher one.
 #[test]
 fn repair_gives_a_cloned_disk_a_new_directory_id() {

@@ -42,3 +42,18 @@ fn cluster_id_is_written_as_on_most_disks() {
         assert_eq!(subjects(&recovery, NoteCode::Identity).len(), rewritten);
     }
 }
+
+#[test]
+fn carriage_return_stays_in_the_cluster_id() {
+    let drill = Drill::new("backup-only");
+    let escaped = format!("{ID}\\r");
+    for node in 1..=2 {
+        drill.edit(&format!("node-{node}/data/meta.properties"), |text| text.replace(ID, &escaped));
+    }
+    let plan = drill.recover(&none()).plan;
+    assert_eq!(plan.cluster_id, format!("{ID}\r"));
+
+    drill.apply(&plan);
+    let rewritten = fs::read_to_string(drill.path("node-3/data/meta.properties")).unwrap();
+    assert!(rewritten.contains(&format!("cluster.id={escaped}\n")), "{rewritten}");
+}

@@ -78,6 +78,24 @@ fn only_the_messages_of_the_plan_are_installed() {
 }
 
 #[test]
+fn verify_checks_the_messages_beside_the_plan() {
+    let (drill, _) = scattered_damage();
+    let out = tempfile::tempdir().unwrap();
+    let plan = out.path().join("plan");
+    let messages = out.path().join("plan.messages");
+    kraftlens(["recover", arg(drill.root()), "--out", arg(&plan)]);
+    let verify = || kraftlens(["verify", arg(&plan)]).status;
+    assert_eq!(verify(), 0);
+
+    let mut bytes = fs::read(&messages).unwrap();
+    bytes[70] ^= 1;
+    fs::write(&messages, bytes).unwrap();
+    assert_eq!(verify(), 2);
+    fs::remove_file(messages).unwrap();
+    assert_eq!(verify(), 2);
+}
+
+#[test]
 fn bundles_and_the_replica_that_they_ask_for_give_the_same_plan() {
     let (drill, _) = scattered_damage();
     let bundles = drill.bundles();

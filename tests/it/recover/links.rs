@@ -124,6 +124,36 @@ fn repair_takes_no_metadata_or_messages_through_a_link() {
 }
 
 #[test]
+fn valid_file_behind_a_link_is_neither_planned_nor_bundled() {
+    let drill = Drill::healthy();
+    let node = drill.path("broker-4");
+    // A summary has this field only if the segments were read.
+    let summaries = || memchr::memmem::find_iter(&bundle(&node), "startOffset").count();
+    let all = summaries();
+
+    let partition = node.join("data/orders-1");
+    let mut paths = walk(&partition);
+    // The summary takes nothing from this file.
+    paths.retain(|path| !path.ends_with("partition.metadata"));
+    paths.push(partition);
+    for path in paths {
+        with_link(&path, |_| {
+            assert!(drill.try_recover(&none()).is_err(), "{path:?}");
+            assert_eq!(summaries(), all - 1, "{path:?}");
+        });
+    }
+
+    drill.edit("broker-4/server.properties", |text| format!("{text}\n# {SECRET}\n"));
+    let inside = node.join("data/server.properties");
+    fs::rename(node.join("server.properties"), &inside).unwrap();
+    assert!(has(&bundle(&node), SECRET));
+    with_link(&inside, |_| {
+        assert_eq!(drill.refusal(&none()), Reason::Link);
+        assert!(!has(&bundle(&node), SECRET));
+    });
+}
+
+#[test]
 fn bundle_does_not_enter_linked_directories() {
     let drill = Drill::healthy();
     let node = drill.path("broker-4");

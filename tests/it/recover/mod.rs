@@ -1,7 +1,9 @@
 //! `recover` and `apply`, on the broken real clusters of `tests/drills`.
 
 mod apply;
+mod certainty;
 mod cluster_identity;
+mod consequences;
 mod damaged_files;
 mod drills;
 mod interference;
@@ -13,6 +15,7 @@ mod refusals;
 mod review;
 mod several_disks;
 mod shared_logs;
+mod voters;
 
 use crate::support::{project, subdirs, walk};
 use kraftlens::internal::evidence::{Evidence, collect};

@@ -38,6 +38,26 @@ fn assert_usable_by(drill: &Drill, user: &str) {
 
 #[test]
 #[ignore = "needs root"]
+fn bind_mount_is_refused_before_anything_moves() {
+    let drill = prepare("");
+    let before = contents(&drill.path("broker-4/data").join(METADATA));
+    // A container may not allow mounts, even for root.
+    if shell(&drill, "unshare -m mount --bind broker-4 broker-4") != Some(0) {
+        return;
+    }
+
+    for entry in [METADATA, "meta.properties"] {
+        let path = format!("broker-4/data/{entry}");
+        let user = format!("unshare -m sh -c 'mount --bind {path} {path} && exec \"$@\"' sh");
+        assert_eq!(apply_as(&drill, &user, "--yes"), Some(2));
+        assert_eq!(shell(&drill, "! ls broker-4/data | grep kraftlens"), Some(0));
+    }
+    assert!(contents(&drill.path("broker-4/data").join(METADATA)) == before);
+    assert_eq!(apply_as(&drill, ROOT, "--yes"), Some(0));
+}
+
+#[test]
+#[ignore = "needs root"]
 fn volume_of_a_group_stays_usable_by_all_its_members() {
     for user in [KAFKA, ROOT] {
         let drill = prepare("chown -R 0:1002 .; chmod -R g+w,o= .");

@@ -107,6 +107,11 @@ impl<'a> CheckRequest<'a> {
             Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
             None => None,
         };
+        if let Some(plan) = &recovery_plan
+            && self.command == CheckCommand::Verify
+        {
+            plan.check_messages_beside(clusters[0].cluster.best_node().log.path())?;
+        }
         Ok(CheckReport {
             request: self,
             recovery_plan,

@@ -96,13 +96,13 @@ pub(crate) struct RecoverArgs {
 struct Document<'a> {
     /// The first 32 hex digits of the SHA-256 of the plan's file. `apply` shows them too.
     plan_id: String,
-    /// A simpler way that loses nothing; null if there is none.
+    /// A simpler way that loses nothing more; null if there is none.
     alternative: Option<SimplerRepair>,
     /// The copy that the plan starts from; null if no metadata is left.
     source: &'a Option<SourceCopy>,
     /// The cluster afterwards.
     cluster: &'a RepairedCluster,
-    /// What is lost, may come back, is guessed, is changed and remains, in this order.
+    /// New voters, then what is lost, may come back, is guessed, is changed and remains.
     notes: &'a [Note],
 }
 

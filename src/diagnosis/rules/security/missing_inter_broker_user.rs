@@ -24,6 +24,23 @@ pub(crate) const RULE: Rule = rule!("missing-inter-broker-user",
 /// A mechanism code and a user name.
 type Credential = (i8, Arc<str>);
 
+/// A SCRAM user as which a node connects to others.
+pub(crate) struct Login {
+    pub mechanism: ScramMechanism,
+    pub user: Arc<str>,
+    /// Whether it is for the controller listener, and not for the inter-broker listener.
+    pub is_for_controllers: bool,
+    /// The key of its JAAS entry.
+    key: String,
+}
+
+impl Login {
+    /// Its key in [`Image::scram`](crate::image::Image::scram).
+    pub(crate) fn credential(&self) -> Credential {
+        (self.mechanism.0, Arc::clone(&self.user))
+    }
+}
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // Until then, the users are in bootstrap.checkpoint or in ZooKeeper.
     let migration = context.image().zk_migration().map(|(state, _)| state);
@@ -33,7 +50,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     let mut missing: BTreeMap<Credential, Vec<i32>> = BTreeMap::new();
     for (id, file) in context.configs_by_node().filter(|(_, file)| file.is_broker()) {
-        for credential in find_logins(context, id, file) {
+        // A dynamic config replaces the login.
+        let mut logins = find_logins(file);
+        logins.retain(|login| {
+            let broker = id.to_string();
+            context.configs.dynamic_setting(ConfigSource::Broker, &broker, &login.key, 1).is_none()
+        });
+
+        for credential in logins.iter().map(Login::credential).collect::<BTreeSet<_>>() {
             if !context.image().scram().contains_key(&credential) {
                 missing.entry(credential).or_default().push(id);
             }
@@ -67,31 +91,30 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
-/// The credentials with which a broker connects to other nodes.
-fn find_logins(context: &Context<'_>, id: i32, file: &ServerProperties) -> BTreeSet<Credential> {
+/// The logins of a node, according to its `server.properties`.
+pub(crate) fn find_logins(file: &ServerProperties) -> Vec<Login> {
     let to_brokers =
         file.get("inter.broker.listener.name").or(file.get("security.inter.broker.protocol"));
     let to_controllers =
         file.get_list("controller.listener.names").and_then(|names| names.first().copied());
     let connections = [
-        (to_brokers, "sasl.mechanism.inter.broker.protocol"),
-        (to_controllers, "sasl.mechanism.controller.protocol"),
+        (to_brokers, "sasl.mechanism.inter.broker.protocol", false),
+        (to_controllers, "sasl.mechanism.controller.protocol", true),
     ];
 
-    let logins = connections.into_iter().filter_map(|(listener, mechanism_key)| {
-        find_login(context, id, file, listener?.trim(), file.get(mechanism_key)?.trim())
+    let logins = connections.into_iter().filter_map(|(listener, key, is_for_controllers)| {
+        find_login(file, listener?.trim(), file.get(key)?.trim(), is_for_controllers)
     });
     logins.collect()
 }
 
 // Kafka: JaasContext.loadServerContext reads only the key with the listener and the mechanism.
 fn find_login(
-    context: &Context<'_>,
-    id: i32,
     file: &ServerProperties,
     listener: &str,
     mechanism_name: &str,
-) -> Option<Credential> {
+    is_for_controllers: bool,
+) -> Option<Login> {
     let mechanism = [ScramMechanism::SHA_256, ScramMechanism::SHA_512]
         .into_iter()
         .find(|mechanism| mechanism.name() == Some(mechanism_name))?;
@@ -99,15 +122,14 @@ fn find_login(
         return None;
     }
 
-    // A custom handler may find its users elsewhere, and a dynamic config replaces the login.
+    // A custom handler may find its users elsewhere.
     let prefix = format!("listener.name.{listener}.{mechanism_name}").to_lowercase();
-    let key = format!("{prefix}.sasl.jaas.config");
-    if file.get(&format!("{prefix}.sasl.server.callback.handler.class")).is_some()
-        || context.configs.dynamic_setting(ConfigSource::Broker, &id.to_string(), &key, 1).is_some()
-    {
+    if file.get(&format!("{prefix}.sasl.server.callback.handler.class")).is_some() {
         return None;
     }
-    Some((mechanism.0, parse_user(file.get(&key)?)?.into()))
+    let key = format!("{prefix}.sasl.jaas.config");
+    let user = parse_user(file.get(&key)?)?.into();
+    Some(Login { mechanism, user, is_for_controllers, key })
 }
 
 /// The user of a JAAS entry, unless it is a delegation token or comes from a config provider.

@@ -44,8 +44,7 @@ pub(in crate::plan::repair) fn choose_cluster_id(
     };
 
     match id {
-        // It is written into a properties file as it is.
-        Some(id) if id.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\\') => Ok(id),
+        Some(id) if is_printable(id.trim_end_matches('\r')) => Ok(id),
         None if copies.source().is_none() && disks.iter().all(|disk| disk.dir.is_empty()) => {
             let hint = "check that the right volumes are mounted, or restore them from a backup";
             Err(Reason::MissingNodeOrDisk
@@ -53,6 +52,16 @@ pub(in crate::plan::repair) fn choose_cluster_id(
         }
         _ => Err(refuse_unknown_id(disks)),
     }
+}
+
+fn is_printable(id: &str) -> bool {
+    id.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\\')
+}
+
+/// The id as a properties file has it. A format script with Windows line endings leaves a carriage
+/// return at its end, and Kafka runs with that.
+pub(crate) fn escape_cluster_id(id: &str) -> String {
+    id.replace('\r', "\\r")
 }
 
 /// Kafka would run with any id. But its format tool, which some images run at every start, and
@@ -130,7 +139,7 @@ fn choose_directory_owners(disks: &Disks<'_>, image: Option<&Image>) -> HashMap<
 /// The lines of a `meta.properties` that follow its version.
 pub(crate) fn identity_lines(identity: &MetaProperties) -> Vec<String> {
     let lines = [
-        identity.cluster_id.as_ref().map(|id| format!("cluster.id={id}")),
+        identity.cluster_id.as_ref().map(|id| format!("cluster.id={}", escape_cluster_id(id))),
         identity.node_id.map(|id| format!("node.id={id}")),
         identity.directory_id.map(|id| format!("directory.id={id}")),
     ];

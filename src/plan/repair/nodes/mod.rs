@@ -5,11 +5,15 @@ mod cluster_identity;
 mod layout;
 mod quorum;
 
-pub(crate) use cluster_identity::identity_lines;
 pub(super) use cluster_identity::{check_backups, choose_cluster_id, plan_identities};
+pub(crate) use cluster_identity::{escape_cluster_id, identity_lines};
 pub(super) use layout::{check_machines, choose_metadata_disks, find_preparations};
 
 use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal};
+use crate::base::ids::NodeId;
+use crate::evidence::log_dirs::is_or_was_controller;
+use crate::history::shutdown::has_broker_files;
+use crate::image::Image;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +28,7 @@ pub(crate) struct Endpoint {
 #[derive(Default)]
 pub(crate) struct Members {
     pub brokers: Vec<i32>,
+    /// Once the quorum is planned, only the voters.
     pub controllers: Vec<i32>,
     /// Empty in a static quorum.
     pub voter_endpoints: BTreeMap<i32, Vec<Endpoint>>,
@@ -46,7 +51,8 @@ impl Members {
         if members.controllers.is_empty() || members.brokers.is_empty() {
             let message =
                 "a cluster needs a controller and a broker, and these nodes do not include both";
-            let hint = "pass the log directories of all nodes, each with its server.properties";
+            let hint = "pass the log directories of all nodes. If they are all here, add \
+                 --server-properties with a file that has their node.id and process.roles";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         }
         Ok(members)
@@ -54,8 +60,10 @@ impl Members {
 
     fn add(&mut self, id: i32, disks: &Disks<'_>, former: &FormerMembers) -> Result<(), Refusal> {
         let has_partitions = disks.has_partitions(id);
-        let mut is_broker = has_partitions || former.brokers.contains(&id);
-        let mut is_controller = former.voters.contains(&id);
+        let mut is_broker = has_partitions
+            || former.brokers.contains(&id)
+            || disks.of_node(id).iter().any(|disk| has_broker_files(&disk.node.log));
+        let mut is_controller = former.voters.contains(&id) || former.controllers.contains(&id);
         if let Some(roles) = disks.server_properties(id).and_then(|file| file.get("process.roles"))
         {
             is_broker = roles.contains("broker");
@@ -79,11 +87,28 @@ impl Members {
     }
 }
 
+/// The state that shows who the voters were. Without a record or a `server.properties`, that is
+/// what a node has left in `quorum-state` or in the snapshot from its formatting.
+fn find_quorum_image<'a>(disks: &Disks<'a>, copies: &MetadataCopies<'a>) -> Option<&'a Image> {
+    let has_config = disks.all.iter().any(|disk| disk.node.config.is_some());
+    if has_config || copies.source().is_some() {
+        return copies.source_image();
+    }
+
+    let nodes = disks.all.iter().map(|disk| disk.node);
+    let newest = nodes.filter(|node| !node.voter_ids().is_empty()).max_by_key(|node| {
+        node.log.side_files().quorum_state.as_ref().map(|file| file.leader_epoch)
+    });
+    newest.map(|node| node.state().image())
+}
+
 /// The nodes that the metadata or a list of static voters names.
 #[derive(Default)]
 struct FormerMembers {
     brokers: BTreeSet<i32>,
     voters: BTreeSet<i32>,
+    /// The nodes here that are or were controllers, even if they do not vote.
+    controllers: BTreeSet<i32>,
 }
 
 impl FormerMembers {
@@ -92,6 +117,13 @@ impl FormerMembers {
         for image in copies.images_matching_disks() {
             former.brokers.extend(image.cluster().brokers().keys());
             former.voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
+        }
+        if let Some(image) = find_quorum_image(disks, copies) {
+            former.voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
+        }
+        if let Some(image) = copies.source_image() {
+            former.controllers.extend(disks.node_ids());
+            former.controllers.retain(|&id| is_or_was_controller(image, NodeId(id)));
         }
         for file in disks.node_ids().into_iter().filter_map(|id| disks.server_properties(id)) {
             former.voters.extend(file.static_voters().into_iter().flatten());

@@ -1,11 +1,12 @@
 //! The voters of the repaired cluster.
 
-use super::{Endpoint, Members};
+use super::{Endpoint, Members, find_quorum_image};
 use crate::base::ids::NodeId;
 use crate::base::text::join_all;
 use crate::image::Image;
+use crate::kafka::admin_commands::Endpoints;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
-use crate::plan::repair::{Disks, NoteCode, Notes, Reason, Refusal};
+use crate::plan::repair::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -13,19 +14,26 @@ use std::collections::BTreeSet;
 const MIN_DYNAMIC_QUORUM_LEVEL: i16 = 21;
 
 impl Members {
-    pub(in crate::plan::repair) fn plan_quorum(
+    /// Keeps the voters that are here, and adds one only if the quorum needs it.
+    pub(in crate::plan::repair) fn plan_quorum<'a>(
         &mut self,
-        disks: &Disks<'_>,
-        image: Option<&Image>,
+        disks: &Disks<'a>,
+        copies: &MetadataCopies<'a>,
         metadata_version: i16,
         notes: &mut Notes,
     ) -> Result<(), Refusal> {
+        let image = find_quorum_image(disks, copies);
+        let former: BTreeSet<i32> =
+            image.iter().flat_map(|image| image.quorum().voter_ids()).map(|id| id.0).collect();
+
         let was_dynamic = image.is_some_and(|image| image.quorum().voters().is_some());
         let mut files = self.controllers.iter().filter_map(|&id| disks.server_properties(id));
         let lacks_static_voters =
             files.any(|file| file.node_id().is_some() && static_voters(file).is_empty());
         if !was_dynamic && !lacks_static_voters {
-            return self.plan_static_quorum(disks, image);
+            self.plan_static_quorum(disks, &former, notes)?;
+            self.note_new_voters(&former, image, notes);
+            return Ok(());
         }
 
         if metadata_version < MIN_DYNAMIC_QUORUM_LEVEL {
@@ -34,22 +42,85 @@ impl Members {
             let hint = "set the voters in each server.properties";
             return Err(Reason::WouldNotStart.refuse(message, hint));
         }
+
+        if former.is_empty() {
+            self.note_guessed_voters(notes);
+        } else {
+            self.keep_former_voters(&former, image, notes);
+            self.note_new_voters(&former, image, notes);
+        }
         for &id in &self.controllers {
             self.voter_endpoints.insert(id, choose_endpoints(id, disks, image, notes)?);
         }
         Ok(())
     }
 
+    /// The new voter set has only nodes that are here, so one voter is enough for a majority.
+    fn keep_former_voters(
+        &mut self,
+        former: &BTreeSet<i32>,
+        image: Option<&Image>,
+        notes: &mut Notes,
+    ) {
+        let all = std::mem::take(&mut self.controllers);
+        self.controllers.extend(all.iter().filter(|id| former.contains(id)));
+        if self.controllers.is_empty() {
+            self.controllers.extend(all.iter().min_by_key(|&&id| NonVoter::new(id, image)));
+        }
+
+        for &id in all.iter().filter(|id| !self.controllers.contains(id)) {
+            let detail = NonVoter::new(id, image).describe();
+            notes.add(NoteCode::Observer, format!("controller:{id}"), detail);
+        }
+    }
+
+    fn note_new_voters(&self, former: &BTreeSet<i32>, image: Option<&Image>, notes: &mut Notes) {
+        for &id in &self.controllers {
+            let kind = NonVoter::new(id, image);
+            let is_new = if former.is_empty() {
+                kind == NonVoter::Decommissioned
+            } else {
+                !former.contains(&id)
+            };
+            if is_new {
+                notes.add(NoteCode::NewVoter, format!("controller:{id}"), kind.describe());
+            }
+        }
+    }
+
+    fn note_guessed_voters(&self, notes: &mut Notes) {
+        // The only controller must have been the voter.
+        if self.controllers.len() > 1 {
+            for id in &self.controllers {
+                notes.add(NoteCode::VoterList, format!("controller:{id}"), "");
+            }
+        }
+    }
+
+    /// A broker for the admin tools, if a `server.properties` shows its address.
+    pub(crate) fn admin_endpoints(&self, disks: &Disks<'_>) -> Endpoints {
+        let mut brokers = self.brokers.iter().filter_map(|&id| disks.server_properties(id));
+        let broker = brokers.find_map(|file| {
+            let protocol = file.get("security.inter.broker.protocol").unwrap_or("PLAINTEXT");
+            let listener = file.get("inter.broker.listener.name").unwrap_or(protocol);
+            configured_endpoint(file, listener.trim())
+        });
+        Endpoints { broker: broker.as_ref().map(Endpoint::address), controllers: Vec::new() }
+    }
+
     fn plan_static_quorum(
         &mut self,
         disks: &Disks<'_>,
-        image: Option<&Image>,
+        former: &BTreeSet<i32>,
+        notes: &mut Notes,
     ) -> Result<(), Refusal> {
         let mut voters = agreed_static_voters(disks)?;
-        if voters.is_empty()
-            && let Some(image) = image
-        {
-            voters.extend(image.quorum().voter_ids().iter().map(|id| id.0));
+        if voters.is_empty() {
+            voters.clone_from(former);
+        }
+        if voters.is_empty() {
+            self.note_guessed_voters(notes);
+            return Ok(());
         }
 
         self.controllers.retain(|id| voters.contains(id));
@@ -63,6 +134,40 @@ impl Members {
             return Err(Reason::WouldNotStart.refuse(message, hint));
         }
         Ok(())
+    }
+}
+
+impl Endpoint {
+    fn address(&self) -> String {
+        let Self { host, port, .. } = self;
+        if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+    }
+}
+
+/// Why a controller is not a voter. Those that somebody has retired come last.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum NonVoter {
+    Observer,
+    Removed,
+    Decommissioned,
+}
+
+impl NonVoter {
+    fn new(id: i32, image: Option<&Image>) -> Self {
+        let Some(image) = image else { return Self::Observer };
+        if image.decommissioned_controllers().any(|(controller, _)| controller.id == id) {
+            return Self::Decommissioned;
+        }
+        let mut past_voters = image.quorum().voter_history().iter().flat_map(|set| &set.voters);
+        if past_voters.any(|voter| voter.id == NodeId(id)) { Self::Removed } else { Self::Observer }
+    }
+
+    fn describe(self) -> &'static str {
+        match self {
+            Self::Observer => "",
+            Self::Removed => "it was removed from the quorum",
+            Self::Decommissioned => "it was decommissioned",
+        }
     }
 }
 
@@ -110,8 +215,7 @@ fn choose_endpoints(
         return Err(Reason::NeedsOption.refuse(message, hint));
     }
 
-    let addresses =
-        endpoints.iter().map(|Endpoint { host, port, .. }| format!("{host}:{port}")).join(", ");
+    let addresses = endpoints.iter().map(Endpoint::address).join(", ");
     notes.add(NoteCode::Voters, &subject, format!("{}, {addresses}", disks.metadata_dir_id(id)));
     Ok(endpoints)
 }

@@ -1,11 +1,12 @@
 //! Announces the difference between what a partition must have and what its new leader holds.
 
 use super::{PartitionPlanner, Ranking};
+use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
-use crate::plan::repair::NoteCode;
 use crate::plan::repair::notes::list_offsets;
 use crate::plan::repair::topics::CONSUMER_OFFSETS_TOPIC;
+use crate::plan::repair::{Certainty, NoteCode};
 
 impl PartitionPlanner<'_, '_> {
     /// Returns the offsets that were announced.
@@ -16,37 +17,79 @@ impl PartitionPlanner<'_, '_> {
         leader: Option<&ReplicaCopy<'_>>,
     ) -> OffsetSet {
         let Some(leader) = leader else {
-            let detail = match ranking.required.end() {
-                Some(end) => format!("it had reached at least offset {}", end.plus(-1)),
-                None => String::new(),
-            };
-            self.notes.add(NoteCode::NoReplica, &self.subject, detail);
+            let item = self.notes.add(NoteCode::NoReplica, &self.subject, "");
+            if let Some(end) = ranking.required.end() {
+                item.detail = format!("it had reached at least offset {}", end.plus(-1));
+                item.certainty = Some(Certainty::Lost);
+            }
             self.note_group_offsets();
             return ranking.required.clone();
         };
 
+        // Only the replicas that agree with the leader show how far the present log went.
+        let reached = ranking.agreeing.iter().map(|copy| copy.former_end).max().unwrap_or_default();
         let mut replaced = OffsetSet::default();
+        let mut has_diverged = false;
         for (copy, offsets) in &ranking.diverged {
             let detail = format!("{} in {}", list_offsets(offsets), copy.path().display());
-            self.notes.add(NoteCode::DivergedMessages, &self.subject, detail);
+            if self.has_rejoined_since(copy, assessment, leader) {
+                self.notes.add(NoteCode::DiscardedMessages, &self.subject, detail);
+            } else {
+                self.notes.add(NoteCode::DivergedMessages, &self.subject, detail);
+                has_diverged = true;
+            }
             replaced = replaced.union(offsets);
         }
 
-        let missing = ranking.required.without(&leader.holds).without(&replaced);
+        let missing = ranking.required.without(&leader.holds);
+        let missing = missing.without(&replaced.at_or_above(reached));
         self.note_missing(&missing, leader, ranking);
-        if !assessment.is_end_known {
+        let has_open_end = self.note_open_end(assessment, leader);
+
+        if !missing.is_empty() || has_diverged || has_open_end {
+            self.note_group_offsets();
+        }
+        missing.union(&replaced)
+    }
+
+    /// Whether a diverged directory is from before its broker followed a later leader. To get back
+    /// into the ISR, the broker has truncated those messages itself.
+    fn has_rejoined_since(
+        &self,
+        copy: &ReplicaCopy<'_>,
+        assessment: &PartitionAssessment<'_>,
+        leader: &ReplicaCopy<'_>,
+    ) -> bool {
+        let mut in_sync = assessment.replicas.iter().filter(|replica| replica.is_in_sync);
+        !self.has_stale_metadata
+            && self.copies.split_brain.is_none()
+            && copy.highest_epoch() < leader.last_epoch
+            && in_sync.any(|replica| replica.broker == copy.broker)
+    }
+
+    /// Announces that the log may have gone further than any file proves. Returns whether it may.
+    fn note_open_end(
+        &mut self,
+        assessment: &PartitionAssessment<'_>,
+        leader: &ReplicaCopy<'_>,
+    ) -> bool {
+        if !assessment.is_end_known || self.earlier_brokers.may_hide_messages(assessment) {
             let detail = format!(
                 "the new leader is {}, whose log ends at offset {}",
                 leader.broker, leader.end
             );
             self.notes.add(NoteCode::LastReplica, &self.subject, detail);
+            return true;
         }
 
-        let lost = missing.union(&replaced);
-        if !lost.is_empty() || !assessment.is_end_known {
-            self.note_group_offsets();
+        let ambiguous = assessment.copies().filter_map(ambiguous_high_watermark).max();
+        let known_end = leader.end.max(assessment.committed.end().unwrap_or_default());
+        let offsets = OffsetSet::from(known_end..ambiguous.unwrap_or_default());
+        if offsets.is_empty() {
+            return false;
         }
-        lost
+        self.notes.add(NoteCode::UnconfirmedEnd, &self.subject, list_offsets(&offsets));
+        true
     }
 
     fn note_missing(
@@ -105,7 +148,26 @@ impl PartitionPlanner<'_, '_> {
 
     fn note_group_offsets(&mut self) {
         if self.topic.name == CONSUMER_OFFSETS_TOPIC {
-            self.notes.add(NoteCode::GroupOffsets, &self.subject, "it loses messages");
+            self.notes.add(NoteCode::GroupOffsets, &self.subject, "");
         }
     }
+}
+
+/// The high watermark of a directory that is beside one of a deleted topic with the same name. The
+/// checkpoint has no topic ids, so the assessment leaves it out. `None` if it is where the deleted
+/// log ended.
+// Kafka: ReplicaManager.checkpointHighWatermarks replaces the entry within five seconds.
+fn ambiguous_high_watermark(copy: &ReplicaCopy<'_>) -> Option<Offset> {
+    if copy.dir.suffix.is_some() || copy.checkpointed.high_watermark.is_some() {
+        return None;
+    }
+    let topic = copy.dir.topic();
+    let high_watermark = copy.disk.checkpoints.get(topic, copy.dir.partition).high_watermark?;
+
+    for namesake in copy.disk.dirs_named(topic, copy.dir.partition) {
+        if namesake.loaded_summary().is_some_and(|log| log.end_offset == high_watermark) {
+            return None;
+        }
+    }
+    Some(high_watermark)
 }

@@ -7,6 +7,7 @@ mod losses;
 
 pub(crate) use assignment::Assignment;
 
+use super::earlier_brokers::EarlierBrokers;
 use super::{Disks, MetadataCopies, NoteCode, Notes, TopicDefinition};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::offset_set::OffsetSet;
@@ -28,6 +29,7 @@ pub(super) struct PartitionPlanner<'p, 'a> {
     pub old: Assignment,
     /// Whether the metadata proves nothing about where replicas belong.
     pub has_stale_metadata: bool,
+    pub earlier_brokers: &'p EarlierBrokers,
 }
 
 /// The directories of a partition, judged against each other.
@@ -174,7 +176,8 @@ impl PartitionPlanner<'_, '_> {
                 used.push(copy);
             } else if is_wanted || !copy.holds.intersection(&lost).is_empty() {
                 self.set_aside(NoteCode::IncompleteReplica, copy);
-                self.note_presumed_compaction(copy, leader);
+                // The gaps that the join fills are no guess.
+                self.note_presumed_compaction(copy, ranking.agreeing[0]);
             } else if matches!(copy.dir.suffix, None | Some(DirSuffix::Future)) {
                 self.set_aside(NoteCode::UnusedDirectory, copy);
             }

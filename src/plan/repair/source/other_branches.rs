@@ -3,7 +3,7 @@
 use super::{MetadataCopies, MetadataCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::diff::{Action, Difference, Selection, diff};
-use crate::evidence::{Cluster, ForkKind, Node, first_difference};
+use crate::evidence::{Cluster, Fork, ForkKind, Node, first_difference};
 use crate::image::State;
 use crate::log::BaseSnapshot;
 use crate::model::{Id, Kind};
@@ -24,6 +24,7 @@ impl<'a> SplitBrain<'a> {
         let forks = cluster.forks.iter();
         let last_common = forks
             .filter(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::DiskRolledBack))
+            .filter(|fork| !is_damaged_header(cluster, fork))
             .map(|fork| fork.last_common)
             .min()?;
 
@@ -51,6 +52,11 @@ impl<'a> SplitBrain<'a> {
         let topic = self.last_common_state.as_ref()?.image().topics().by_id(topic)?;
         Some(topic.partition(partition)?.leader_epoch())
     }
+}
+
+/// Whether two logs only seem to diverge, because the offset or the epoch of a batch is damaged.
+fn is_damaged_header(cluster: &Cluster, fork: &Fork) -> bool {
+    fork.newest_per_side.iter().any(|node| cluster.damaged_headers.contains_key(node))
 }
 
 impl MetadataCopies<'_> {

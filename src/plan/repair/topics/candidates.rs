@@ -7,7 +7,7 @@ use crate::base::text::{Thousands, counted};
 use crate::evidence::log_dirs::DirSuffix;
 use crate::kafka::is_legal_topic_name;
 use crate::plan::repair::topic_ids::{DirsByTopic, FoundDir};
-use crate::plan::repair::{MetadataCopies, NoteCode, Reason, Refusal};
+use crate::plan::repair::{Certainty, MetadataCopies, NoteCode, Reason, Refusal};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -141,7 +141,11 @@ impl TopicPlanner<'_, '_> {
         let chosen = namesakes.pop();
         for other in &namesakes {
             self.set_aside(other);
-            self.note(NoteCode::NameTaken, other);
+            let subject = other.topic.note_subject();
+            let item = self.notes.add(NoteCode::NameTaken, subject, other.describe());
+            if !other.has_messages() {
+                item.certainty = Some(Certainty::MayBeLost);
+            }
         }
         Ok(chosen)
     }

@@ -1,12 +1,13 @@
 //! The configs that a repair changes, so that Kafka deletes nothing on a guess.
 
 use super::{
-    CLEANUP_POLICY, CONSUMER_OFFSETS_TOPIC, Candidate, TopicDefinition, TopicOrigin, TopicPlanner,
+    CLEANUP_POLICY, CONSUMER_OFFSETS_TOPIC, Candidate, TRANSACTION_STATE_TOPIC, TopicDefinition,
+    TopicOrigin, TopicPlanner,
 };
 use crate::base::text::counted;
 use crate::plan::repair::{NoteCode, Reason, Refusal};
 
-const COMPACTED_TOPICS: [&str; 2] = [CONSUMER_OFFSETS_TOPIC, "__transaction_state"];
+const COMPACTED_TOPICS: [&str; 2] = [CONSUMER_OFFSETS_TOPIC, TRANSACTION_STATE_TOPIC];
 const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
 const RETENTION_KEYS: [&str; 2] = ["retention.ms", "retention.bytes"];
 const UNLIMITED: &str = "-1";

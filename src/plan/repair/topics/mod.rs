@@ -4,17 +4,20 @@ mod candidates;
 mod configs;
 mod staleness;
 
+use super::earlier_brokers::EarlierBrokers;
 use super::partitions::{Assignment, PartitionPlanner};
 use super::topic_ids::{DirsByTopic, FoundDir};
 use super::{Disks, Members, MetadataCopies, NoteCode, Notes, RecoverOptions, Refusal};
-use crate::base::ids::Uuid;
+use crate::base::ids::{NodeId, Uuid};
 use crate::evidence::inventory::Inventory;
 use crate::image::{Image, RecordResolver, ResourceConfigs, Topic};
+use crate::kafka::admin_commands::AdminCommand;
 use crate::record::MetadataRecord;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(super) const CONSUMER_OFFSETS_TOPIC: &str = "__consumer_offsets";
+const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
 const CLEANUP_POLICY: &str = "cleanup.policy";
 
 /// A topic as some metadata has it, or as the repair writes it.
@@ -71,16 +74,34 @@ impl TopicPlanner<'_, '_> {
         let has_disputed_config = self.copies.note_other_branches(&handled, self.notes);
         let policy = self.config_policy(is_stale || has_disputed_config);
 
+        let earlier_brokers = EarlierBrokers::find(self.disks, image);
         let mut topics = Vec::new();
         for mut candidate in candidates {
-            self.place_partitions(&mut candidate, &inventory, is_stale);
+            self.place_partitions(&mut candidate, &inventory, is_stale, &earlier_brokers);
             self.adjust_configs(&mut candidate, &policy);
             topics.push(candidate.topic);
         }
         if is_stale {
             self.note_what_stale_metadata_hides(&topics);
         }
+        self.note_hanging_transactions(&topics);
         Ok(topics)
+    }
+
+    /// A transaction never ends if its coordinator forgets it, or a partition loses its marker.
+    // Checked with Kafka 4.4.0: read_committed consumers then stop at its first message for good.
+    fn note_hanging_transactions(&mut self, topics: &[TopicDefinition]) {
+        let has_transactions = topics.iter().any(|topic| topic.name == TRANSACTION_STATE_TOPIC);
+        if !has_transactions || !self.notes.may_lose_messages() {
+            return;
+        }
+
+        let endpoints = self.members.admin_endpoints(self.disks);
+        for &id in &self.members.brokers {
+            let command = AdminCommand::FindHangingTransactions(NodeId(id)).command(&endpoints);
+            let item = self.notes.add(NoteCode::HangingTransactions, format!("broker:{id}"), "");
+            item.command = Some(command);
+        }
     }
 
     fn place_partitions(
@@ -88,6 +109,7 @@ impl TopicPlanner<'_, '_> {
         candidate: &mut Candidate<'_>,
         inventory: &Inventory<'_>,
         is_stale: bool,
+        earlier_brokers: &EarlierBrokers,
     ) {
         // Kafka numbers the partitions of a topic without gaps.
         let last = candidate.partition_numbers().max().unwrap_or(0);
@@ -108,6 +130,7 @@ impl TopicPlanner<'_, '_> {
                 subject,
                 old: topic.partitions.get(&number).cloned().unwrap_or_default(),
                 has_stale_metadata: is_stale || *origin != TopicOrigin::SourceCopy,
+                earlier_brokers,
             };
             let assignment = planner.plan(inventory);
             topic.partitions.insert(number, assignment);

@@ -17,11 +17,15 @@ use std::path::{Path, PathBuf};
 use tempfile::tempdir;
 
 /// Values in a `server.properties`: of a plugin, with a remark, and with the next line joined.
-const FILE_VALUES: [&str; 7] = [
+const FILE_VALUES: [&str; 4] = [
     "gcs.sk=canary-file-40",
     "ssl.truststore.password=canary-file-41",
     "ssl.keystore.location=/k.jks # opens with canary-file-42",
     "ssl.keystore.type=JKS\\\ncanary-file-43",
+];
+
+/// Values that Kafka refuses. `recover` makes no plan with them.
+const INVALID_FILE_VALUES: [&str; 3] = [
     "num.io.threads=8 canary-file-44",
     "log.cleanup.policy=delete,canary-file-45",
     "min.insync.replicas=2 canary-file-46",
@@ -218,8 +222,11 @@ fn no_output_has_the_secrets_of_a_cluster() {
         "",
         &SHOWN_WHEN_REVEALED.map(|(key, value)| builder::config(4, "", key, Some(value))),
     );
+    let add_lines = |lines: &[&str]| {
+        drill.edit("broker-4/server.properties", |text| format!("{text}\n{}\n", lines.join("\n")));
+    };
     let file_lines = [&FILE_VALUES[..], &FILE_FRAGMENTS].concat();
-    drill.edit("broker-4/server.properties", |text| format!("{text}\n{}\n", file_lines.join("\n")));
+    add_lines(&file_lines);
     let inputs = Inputs {
         node: drill.path("broker-4/data"),
         cluster: drill.root().to_owned(),
@@ -232,7 +239,17 @@ fn no_output_has_the_secrets_of_a_cluster() {
     assert!(inputs.plan.exists(), "{}", planned.err);
 
     let values = SHOWN_WHEN_REVEALED.iter().map(|(_, value)| *value).chain(file_lines);
-    let unanswered = inputs.search(&values.map(canary).collect_vec(), Vec::new());
+    let canaries = values.chain(INVALID_FILE_VALUES).map(canary).collect_vec();
+    let any_canary = pattern(&canaries);
+    for format in ["--format=text", "--format=json"] {
+        let ran = kraftlens(["recover", "-v", format, arg(drill.root())]);
+        assert!(ran.status < 2, "{}", ran.err);
+        assert!(!any_canary.is_match(&(ran.out + &ran.err)), "{format}");
+    }
+
+    add_lines(&INVALID_FILE_VALUES);
+    let mut unanswered = inputs.search(&canaries, Vec::new());
+    unanswered.retain(|line| !line.starts_with("recover "));
     if sweep::is_full() {
         assert!(unanswered.is_empty(), "`Inputs` has no valid arguments for {unanswered:?}");
     }

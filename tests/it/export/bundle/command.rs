@@ -311,7 +311,7 @@ fn hostile_names_stay_inside_the_bundle() {
 
 /// The Kafka user can create symlinks, and root may be the one who creates the bundle.
 #[test]
-fn link_is_copied_only_if_it_leads_to_metadata() {
+fn nothing_is_copied_through_a_link() {
     let temp = tempfile::tempdir().unwrap();
     let data = node(temp.path());
     let private = temp.path().join("shadow");
@@ -327,12 +327,16 @@ fn link_is_copied_only_if_it_leads_to_metadata() {
         "../server.properties",
     ];
     names.iter().for_each(|name| link(&private, dir.join(name)));
+    let tar = decompress(&pack(&data, &temp.path().join("b.tar.gz"), true));
+    assert!(memchr::memmem::find(&tar, b"private-hash").is_none());
+
+    // Without this segment, the bundle would look like a damaged node.
     let segment = walk(&dir).into_iter().find(|path| arg(path).ends_with(".log")).unwrap();
     fs::rename(&segment, &moved).unwrap();
     link(&moved, segment);
-    let tar = decompress(&pack(&data, &temp.path().join("b.tar.gz"), true));
-    assert!(memchr::memmem::find(&tar, b"private-hash").is_none());
-    assert!(memchr::memmem::find(&tar, &fs::read(&moved).unwrap()).is_some());
+    let out = temp.path().join("c.tar.gz");
+    assert_eq!(kraftlens(["bundle", "--reveal", arg(&data), "--out", arg(&out)]).status, 2);
+    assert!(!out.exists());
 }
 
 #[test]

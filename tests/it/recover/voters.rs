@@ -1,0 +1,120 @@
+//! The voters stay the voters, and the roles of the nodes are found without `server.properties`.
+
+use super::*;
+use crate::cli::{arg, items, kraftlens, only_cluster};
+use crate::support::builder::{STATIC_CONFIGS, broker, controller, voters};
+use crate::support::{case, copy_dir};
+use kraftlens::{Kind, Object, Value, ids};
+
+/// Adds a controller that was formatted, but is not a voter.
+fn add_observer(drill: &Drill, id: i32) {
+    let config = fs::read_to_string(drill.path("controller-1/server.properties")).unwrap();
+    let node = drill.path(&format!("controller-{id}"));
+    fs::create_dir_all(node.join("data")).unwrap();
+    let own = format!(
+        "node.id={id}\nlog.dirs=controller-{id}/data\n\
+         listeners=CONTROLLER://controller-{id}.west.example:930{id}\n"
+    );
+    fs::write(node.join("server.properties"), config + &own).unwrap();
+    let identity = format!("version=1\nnode.id={id}\ncluster.id=ZHJpbGwtY2x1c3Rlci0wMQ\n");
+    fs::write(node.join("data/meta.properties"), identity).unwrap();
+}
+
+fn without_first_three_controllers(drill: &Drill) -> RecoverOptions {
+    for id in 1..=3 {
+        drill.remove(&format!("controller-{id}"));
+    }
+    RecoverOptions { lost_nodes: vec![1, 2, 3], ..none() }
+}
+
+#[test]
+fn removed_voter_and_observer_do_not_become_voters() {
+    let drill = Drill::healthy();
+    add_observer(&drill, 7);
+    assert_eq!(drill.recover(&none()).repaired_cluster.voters, [1, 2, 3]);
+
+    drill.append("broker", &[voters(&[(2, 2, "b"), (3, 3, "c")])]);
+    let recovery = drill.recover(&none());
+    assert_eq!(recovery.repaired_cluster.voters, [2, 3]);
+    assert_eq!(repaired(&recovery).image().quorum().voter_ids().len(), 2);
+    assert_eq!(subjects(&recovery, NoteCode::Observer), ["controller:1", "controller:7"]);
+    assert_eq!(subjects(&recovery, NoteCode::NewVoter), [""; 0]);
+
+    // Its registration shows its role, and an observer needs no address.
+    drill.remove("controller-1/server.properties");
+    assert_eq!(drill.recover(&none()).plan.id(), recovery.plan.id());
+}
+
+#[test]
+fn new_voter_is_announced_first_and_a_decommissioned_one_is_the_last_choice() {
+    let drill = Drill::healthy();
+    add_observer(&drill, 7);
+    add_observer(&drill, 8);
+    let options = without_first_three_controllers(&drill);
+    drill.append("broker", &[controller(7, 0, true)]);
+    let recovery = drill.recover(&options);
+    assert_eq!(recovery.repaired_cluster.voters, [8]);
+    assert_eq!(subjects(&recovery, NoteCode::NewVoter), ["controller:8"]);
+
+    drill.remove("controller-8");
+    let recovery = drill.recover(&options);
+    assert_eq!(recovery.notes[0].code, NoteCode::NewVoter);
+    assert_eq!(subjects(&recovery, NoteCode::NewVoter), ["controller:7"]);
+}
+
+#[test]
+fn decommissioning_marks_and_reported_configs_survive() {
+    let drill = Drill::healthy();
+    let registrations =
+        [controller(7, 0, true), controller(8, 0, false), broker(4, 0, 33, "a", &STATIC_CONFIGS)];
+    drill.append("", &registrations);
+    let state = repaired(&drill.recover(&RecoverOptions { lost_nodes: vec![7, 8], ..none() }));
+
+    let evidence = drill.evidence();
+    let before = evidence.clusters[0].best_node().state();
+    assert_eq!(ids(before, Kind::StaticConfig).len(), STATIC_CONFIGS.len());
+    for id in ids(before, Kind::StaticConfig) {
+        let old = Object::find(before, id.clone()).unwrap();
+        assert_eq!(Object::find(&state, id).unwrap().get("value"), old.get("value"));
+    }
+
+    let marked = Object::find(&state, kraftlens::Id::Controller(7)).unwrap();
+    assert_eq!(marked.get("decommissioned"), Some(Value::Bool(true)));
+    assert!(Object::find(&state, kraftlens::Id::Controller(8)).is_none());
+}
+
+#[test]
+fn only_node_is_repaired_without_its_server_properties() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = temp.path().join("data");
+    let plan = temp.path().join("plan");
+    copy_dir(&case("disks/only-node-without-log-files/only-the-metadata-log"), &node);
+
+    let answer = only_cluster(&["audit", arg(&node)]);
+    let last = &items(&answer["plan"]["steps"]).last().unwrap()["action"];
+    assert_eq!(last["kind"], "recover");
+    assert_eq!(last["options"][0], "--release=VERSION");
+
+    let planned = kraftlens(["recover", arg(&node), "--release=4.0", "--out", arg(&plan)]);
+    assert_eq!(planned.status, 1, "{}", planned.err);
+    let applied = kraftlens(["apply", arg(&plan), "--node=1", arg(&node), "--yes"]);
+    assert_eq!(applied.status, 0, "{}", applied.err);
+
+    let state = State::read(Log::open(&node, &LogOptions::default()).unwrap().into());
+    assert_eq!(assignment(&state, "orders", 0), (vec![1], vec![1]));
+}
+
+#[test]
+fn broker_that_has_lost_its_metadata_is_not_taken_for_the_whole_cluster() {
+    let drill = Drill::new("majority-lost-static");
+    for node in ["controller-1", "controller-2", "controller-3", "broker-5", "broker-6"] {
+        drill.remove(node);
+    }
+    drill.remove("broker-4/server.properties");
+    for file in walk(&drill.path("broker-4/data").join(METADATA)) {
+        if !file.ends_with("quorum-state") {
+            fs::remove_file(file).unwrap();
+        }
+    }
+    assert_eq!(drill.refusal(&with_release("4.4")), Reason::MissingNodeOrDisk);
+}
