@@ -16,7 +16,8 @@ impl Diagnosis {
             return self.no_problem_lines();
         };
 
-        let mut lines = first.describe_in_lines(cluster, self.offline_partition_count());
+        let mut lines =
+            first.describe_in_lines(cluster, self.impact_of(first), self.offline_partition_count());
         // The rules judged the state before the shutdown, so the shutdown is said first.
         let is_down =
             matches!(self.situation, Situation::Stopped { .. } | Situation::Starting { .. });
@@ -28,6 +29,14 @@ impl Diagnosis {
             }
         }
         lines
+    }
+
+    /// What is said along with a cause. Empty for all but the worst.
+    pub(crate) fn impact_of(&self, cause: &Cause) -> Impact {
+        match &self.impact {
+            Some((worst, impact)) if worst == cause => impact.clone(),
+            _ => Impact::default(),
+        }
     }
 
     fn no_problem_lines(&self) -> Vec<String> {
@@ -143,31 +152,45 @@ impl Diagnosis {
 
 /// Who is hurt according to the outcome of a start, as far as the worst problem does not say that
 /// itself. So the largest loss is in the first line, whichever check comes first.
-pub(super) fn add_impact(cause: &mut Cause, cluster: &Cluster, outcome: &Outcome) {
-    // With these, the files do not show what is on the disks.
-    let is_inconclusive =
-        matches!(cause.problem.code, Code::BadArchive | Code::NoSegments | Code::PartlyAppliedPlan);
-    if cause.scope == Scope::State || cause.problem.severity < Severity::Error || is_inconclusive {
-        return;
-    }
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Impact {
+    /// A sentence about the cluster and its topics.
+    pub main: Option<String>,
+    /// A sentence about what could be lost on top of that.
+    pub further: Option<String>,
+}
 
-    cause.impact = describe_impact(cause, cluster, outcome);
-    cause.further_impact = describe_further_messages(cause, &outcome.loss);
+impl Impact {
+    pub(super) fn new(worst: &Cause, cluster: &Cluster, outcome: &Outcome) -> Self {
+        // With these, the files do not show what is on the disks.
+        let problem = &worst.problem;
+        let is_inconclusive =
+            matches!(problem.code, Code::BadArchive | Code::NoSegments | Code::PartlyAppliedPlan);
+        if worst.scope == Scope::State || problem.severity < Severity::Error || is_inconclusive {
+            return Self::default();
+        }
 
-    // Incomplete replicas can cost more than the topics that the metadata would lose.
-    let strayed = count_strayed_messages(cluster, &outcome.loss).into_values();
-    let strayed = strayed.fold(0, u64::saturating_add);
-    let truncated = count_truncated_messages(&outcome.loss);
-    let has_two_counts = cause.impact.is_some() && cause.further_impact.is_some() && strayed > 0;
-    if has_two_counts
-        && truncated > strayed
-        && cause.lost_messages.is_none()
-        && outcome.quorum.has_majority != Some(false)
-    {
-        let messages = counted(Thousands(truncated), "message", "messages");
-        cause.impact = Some(format!("Incomplete replicas could lose up to {messages}."));
-        cause.further_impact = describe_lost_topics(cluster, &outcome.loss)
-            .map(|topics| format!("You could also lose {topics}."));
+        let main = describe_impact(worst, cluster, outcome);
+        let further = describe_further_messages(worst, &outcome.loss);
+
+        // Incomplete replicas can cost more than the topics that the metadata would lose.
+        let strayed = count_strayed_messages(cluster, &outcome.loss).into_values();
+        let strayed = strayed.fold(0, u64::saturating_add);
+        let truncated = count_truncated_messages(&outcome.loss);
+        let has_two_counts = main.is_some() && further.is_some() && strayed > 0;
+        if has_two_counts
+            && truncated > strayed
+            && worst.lost_messages.is_none()
+            && outcome.quorum.has_majority != Some(false)
+        {
+            let messages = counted(Thousands(truncated), "message", "messages");
+            let topics = describe_lost_topics(cluster, &outcome.loss);
+            return Self {
+                main: Some(format!("Incomplete replicas could lose up to {messages}.")),
+                further: topics.map(|topics| format!("You could also lose {topics}.")),
+            };
+        }
+        Self { main, further }
     }
 }
 

@@ -39,7 +39,7 @@ pub(crate) use consequences::{describe_consequence, describe_consequences, descr
 pub(crate) use cross_node::config_files;
 use cross_node::too_new_records::TooNewRecord;
 use cross_node::{rule_causes, start_checks};
-pub(crate) use headline::count_strayed_messages;
+pub(crate) use headline::{Impact, count_strayed_messages};
 use itertools::Itertools as _;
 use node_files::{denied, liveness, metadata_files};
 pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
@@ -99,6 +99,8 @@ pub struct Diagnosis {
     pub ends_without_leader: bool,
     /// How many objects the baseline of the rules accepted.
     pub baselined_count: u64,
+    /// The worst cause, and what a start would cost besides.
+    impact: Option<(Cause, Impact)>,
 }
 
 /// Runs every check on a cluster. Returns `None` if `progress` cancels.
@@ -137,7 +139,9 @@ pub fn diagnose(
     causes.extend(group_across_nodes(of_nodes, too_new.as_ref()));
 
     // Which problem follows from which, and which comes first.
-    let causes = link_and_rank(causes, cluster, &outcome, options);
+    let mut causes = link_and_rank(causes, cluster, &outcome, options);
+    let impact = causes.first().map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));
+    denied::report_denied_paths(cluster, &mut causes);
 
     let mut diagnosis = Diagnosis {
         situation,
@@ -150,6 +154,7 @@ pub fn diagnose(
         shutdown: audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found.last_event),
         ends_without_leader: liveness::ends_without_leader(cluster),
         baselined_count: audit.baselined_count,
+        impact,
     };
     if options.lists_disproved && cluster.nodes.len() > 1 {
         diagnosis.disproved = disproved::find_disproved(cluster, &diagnosis, options, progress)?;
@@ -180,10 +185,6 @@ fn link_and_rank(
     causes.extend(liveness::check_liveness(cluster, options.max_age));
 
     severity_ranking::sort_by_harm(&mut causes, outcome);
-    if let Some(first) = causes.first_mut() {
-        headline::add_impact(first, cluster, outcome);
-    }
-    denied::report_denied_paths(cluster, &mut causes);
     causes
 }
 

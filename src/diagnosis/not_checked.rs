@@ -219,9 +219,7 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
     let mut phrases = Vec::new();
 
     let mut partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
-    if partitions
-        .any(|dir| matches!(dir.topic_id, TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink))
-    {
+    if partitions.any(|dir| dir.is_link() || matches!(dir.topic_id, TopicIdFile::Unreadable(_))) {
         phrases.push("partition directories that are links or unreadable".to_owned());
     }
     if cluster.log_dirs().any(|dir| dir.has_other_owner_than_its_files()) {

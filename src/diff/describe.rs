@@ -5,7 +5,7 @@ use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
-use crate::kafka::levels::{self, METADATA_VERSION};
+use crate::kafka::levels::{self, METADATA_VERSION, NodeRelease};
 use crate::model::availability::{OfflineCause, describe_absence};
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, quota_entity_name};
 use itertools::Itertools as _;
@@ -556,7 +556,7 @@ pub(crate) fn describe_setting_change(
 fn old_and_new_releases(difference: &Difference) -> [Option<String>; 2] {
     difference.old_and_new(&format!("features.{METADATA_VERSION}")).map(|range| match range {
         Some(Value::LevelRange(_, max)) => {
-            levels::first_production_release(*max).map(|release| release.to_string())
+            NodeRelease::from_max_level(*max).assuming_stable().map(|release| release.to_string())
         }
         _ => None,
     })

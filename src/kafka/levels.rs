@@ -42,6 +42,13 @@ pub struct Level {
     pub description: &'static str,
 }
 
+impl Level {
+    /// Whether nothing in Kafka depends on it: 3.7-IV1, 3.7-IV3 and 3.8-IV0.
+    pub(crate) fn is_unused(&self) -> bool {
+        matches!(self.level, 16 | 18 | 20)
+    }
+}
+
 #[expect(clippy::too_many_arguments, reason = "one line a level")]
 const fn row(
     level: i16,
@@ -324,19 +331,48 @@ pub(crate) fn level_writes_record(number: i16, api_key: i16, version: i16) -> bo
     first_level_writing(api_key, version).is_none_or(|first| first.level <= number)
 }
 
-pub(crate) fn release_text_by_max_level(max: i16) -> Option<String> {
-    if let Some((release, _)) = latest_level_by_release().find(|(_, latest)| *latest == max) {
-        return Some(release.to_string());
+/// The release that a node runs. Its registration shows that only through the highest level of
+/// metadata.version that it supports, and a level can be unstable in one release and final in the
+/// next.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NodeRelease {
+    max_level: i16,
+}
+
+impl NodeRelease {
+    pub(crate) fn from_max_level(max_level: i16) -> Self {
+        Self { max_level }
     }
-    // No release ends at this level: it is a development build, or unstable versions are enabled.
-    let level = level(max)?;
-    let first = first_release_knowing(max)?.to_string();
-    Some(match level.name.split_once("-IV") {
-        Some((level_release, _)) if level_release != first => {
-            format!("{first} unstable or {level_release}")
+
+    /// The oldest release that registers this level without `unstable.feature.versions.enable`.
+    pub(crate) fn assuming_stable(self) -> Option<Release> {
+        first_production_release(self.max_level)
+    }
+
+    /// The same, but `None` for a level that the upcoming release shares with the previous one.
+    pub(crate) fn unambiguous(self) -> Option<Release> {
+        self.assuming_stable().filter(|&release| {
+            release != NEXT_RELEASE || first_release_knowing(self.max_level) == Some(release)
+        })
+    }
+
+    /// `4.3`, or `4.4 unstable or 4.5`.
+    pub(crate) fn describe(self) -> Option<String> {
+        let max = self.max_level;
+        if let Some((release, _)) = latest_level_by_release().find(|(_, latest)| *latest == max) {
+            return Some(release.to_string());
         }
-        _ => first,
-    })
+        // No release ends at this level: it is a development build, or unstable versions are
+        // enabled.
+        let level = level(max)?;
+        let first = first_release_knowing(max)?.to_string();
+        Some(match level.name.split_once("-IV") {
+            Some((level_release, _)) if level_release != first => {
+                format!("{first} unstable or {level_release}")
+            }
+            _ => first,
+        })
+    }
 }
 
 #[cfg(test)]

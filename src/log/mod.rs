@@ -61,8 +61,8 @@ pub(crate) use side_files::server_properties::{
 };
 pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
 pub(crate) use side_files::{
-    EMPTY_FILE_MESSAGE, LeaderEpochs, METADATA_DIR_SIDE_FILES, QuorumState, SideFileError,
-    SideFiles, enclosing_metadata_dir, is_valid_side_file,
+    LeaderEpochs, METADATA_DIR_SIDE_FILES, QuorumState, SideFileError, SideFiles,
+    enclosing_metadata_dir, is_valid_side_file,
 };
 pub use side_files::{MetaProperties, PartitionMetadata};
 

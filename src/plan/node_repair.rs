@@ -61,7 +61,7 @@ pub(super) fn simulate_partition_file_repair(
                 dir.has_malformed_epochs = false;
             })?;
         }
-        if matches!(dir.topic_id, TopicIdFile::Malformed(_))
+        if dir.topic_id.damage().is_some()
             && let Some(id) = find_topic_id(dir, node, image)
         {
             let lines = vec!["version: 0".to_owned(), format!("topic_id: {id}")];

@@ -8,7 +8,6 @@ use crate::base::text::named;
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{DirSuffix, LogDir, PartitionDir, TopicIdFile};
 use crate::image::{Image, PartitionView};
-use crate::log::EMPTY_FILE_MESSAGE;
 use std::collections::HashMap;
 
 named! {
@@ -101,14 +100,12 @@ fn classification(class: DirClass, action: DirStartupAction) -> DirClassificatio
 /// Classifies a directory without the metadata, if possible.
 fn classify_without_metadata(partition_dir: &PartitionDir) -> DirClassification {
     let (class, action) = match (&partition_dir.topic_id, partition_dir.suffix) {
-        (TopicIdFile::Unreadable(_) | TopicIdFile::BrokenLink, _) => {
+        (TopicIdFile::Unreadable(_) | TopicIdFile::Link | TopicIdFile::BrokenLink, _) => {
             (DirClass::Unreadable, DirStartupAction::Unknown)
         }
         // Kafka: UnifiedLog.initializePartitionMetadata reads the file in every kind of directory.
         // An empty file stops the broker.
-        (TopicIdFile::Malformed(why), _) if **why == *EMPTY_FILE_MESSAGE => {
-            (DirClass::BadTopicId, DirStartupAction::RefusesToStart)
-        }
+        (TopicIdFile::Empty, _) => (DirClass::BadTopicId, DirStartupAction::RefusesToStart),
         (TopicIdFile::Malformed(_), _) => (DirClass::BadTopicId, DirStartupAction::FailsLogDir),
         (_, Some(DirSuffix::Stray)) => (DirClass::Stray, DirStartupAction::Ignores),
         (_, Some(DirSuffix::Delete)) => (DirClass::Delete, DirStartupAction::Deletes),

@@ -62,6 +62,15 @@ pub fn verdict(outcome: &Outcome) -> Verdict {
     Verdict::Safe
 }
 
+/// Judges steps that lead to no simulated start, and so are never known to be safe. If they take
+/// the place of other steps, `replaced` is the safety of those: "do not start" still holds.
+pub(crate) fn safety_without_simulation(replaced: Option<Safety>) -> Safety {
+    match replaced {
+        Some(Safety::DoNotStart) => Safety::DoNotStart,
+        Some(Safety::Safe | Safety::Unknown) | None => Safety::Unknown,
+    }
+}
+
 /// Whether a start is safe, and if not, why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
@@ -92,6 +101,8 @@ pub enum Unknown {
     UnreadablePaths,
     /// The files are backups, which no node would start on.
     Backups,
+    /// The nodes have different histories, and the files do not show which one is in effect.
+    Contradiction,
     /// Even the best log may have lost its end.
     MissingLogEnd,
     /// An empty volume shows nothing of the cluster that its node may belong to.
@@ -188,6 +199,9 @@ fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
     }
     if original.is_series() || !original.outdated_bundles.is_empty() {
         return Some(Unknown::Backups);
+    }
+    if edited.find_reset_between_nodes().is_some() {
+        return Some(Unknown::Contradiction);
     }
 
     let best = &edited.nodes[original.best_node_index];

@@ -4,7 +4,7 @@ use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Problem, Severity};
 use crate::base::text::to_sentence;
-use crate::diagnosis::describe_consequences;
+use crate::diagnosis::{Impact, describe_consequences};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::{FileKind, file_name};
 use serde::Serialize;
@@ -48,15 +48,9 @@ pub struct Cause {
     /// Whether a healthy cluster would show it too, if its nodes were copied one by one.
     #[serde(skip)]
     pub may_be_due_to_copying: bool,
-    /// Who is hurt, as a sentence, if the summary does not say that.
-    #[serde(skip)]
-    pub impact: Option<String>,
     /// The messages that it costs, in sentences, the one with the count first.
     #[serde(skip)]
     pub message_loss: Vec<String>,
-    /// What incomplete replicas cost on top of that, as a sentence.
-    #[serde(skip)]
-    pub further_impact: Option<String>,
 }
 
 impl Cause {
@@ -74,9 +68,7 @@ impl Cause {
             lost_messages: None,
             summary_names_nodes: false,
             may_be_due_to_copying: false,
-            impact: None,
             message_loss: Vec::new(),
-            further_impact: None,
         }
     }
 
@@ -163,26 +155,32 @@ impl Cause {
 
     /// The title as a sentence, followed by what is at stake. `total_offline_partitions` counts
     /// them for all causes together.
-    pub(crate) fn describe(&self, cluster: &Cluster, total_offline_partitions: u64) -> String {
-        self.describe_in_lines(cluster, total_offline_partitions).join(" ")
+    pub(crate) fn describe(
+        &self,
+        cluster: &Cluster,
+        impact: Impact,
+        total_offline_partitions: u64,
+    ) -> String {
+        self.describe_in_lines(cluster, impact, total_offline_partitions).join(" ")
     }
 
     /// The same in one or two lines, of which the first has at most one count of what is at stake.
     pub(crate) fn describe_in_lines(
         &self,
         cluster: &Cluster,
+        impact: Impact,
         total_offline_partitions: u64,
     ) -> Vec<String> {
         let mut first = vec![to_sentence(&self.standalone_title(cluster))];
         let mut second = Vec::new();
         if self.lost_messages.is_none() {
-            first.extend(self.impact.clone());
+            first.extend(impact.main);
         } else {
             first.extend(self.message_loss.first().cloned());
             second.extend(self.message_loss.iter().skip(1).cloned());
-            second.extend(self.impact.clone());
+            second.extend(impact.main);
         }
-        second.extend(self.further_impact.clone());
+        second.extend(impact.further);
         second.extend(describe_consequences(&self.problem, total_offline_partitions));
 
         let mut lines = vec![first.join(" ")];

@@ -61,14 +61,19 @@ fn fixes_for_blank_disk(disk: &Path, node: &Node, image: Option<&Image>) -> Vec<
         "audit it together with the other nodes before formatting it. Empty voters can elect a \
          leader with an empty log",
     );
-    let format = format_fix(disk, node, image);
+    let mut format = format_fix(disk, node, image);
 
     // The blank disk is not the one that votes.
     if node.has_records() {
         return vec![mount, format.when("if the disk is new")];
     }
     match is_controller(node, image) {
-        Some(false) => vec![mount, format.when("if the disk is new")],
+        Some(false) => {
+            // Without an identity the broker's replicas are not judged, and it may be their leader.
+            format.action += ", and run `kraftlens audit` again before you start the broker. It may \
+                have had the only copy of some messages";
+            vec![mount, format.when("if the disk is new")]
+        }
         Some(true) if image.is_some() => vec![mount, audit_first],
         Some(true) => vec![mount, audit_first, format.when("if the cluster is new")],
         None => vec![

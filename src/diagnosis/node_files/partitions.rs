@@ -9,6 +9,7 @@ use crate::evidence::log_dirs::{LogDir, PartitionDir, StateWithDeletedTopics, To
 use crate::image::record_location;
 use crate::log::Origin;
 use crate::predict::partition_dirs::{DirClass, DirClassification, DirClassifications};
+use crate::source::SYMLINK_REASON;
 use std::collections::HashSet;
 
 const STRAY_BEHAVIOR: &str = "On startup, Kafka would rename it to *-stray and stop serving it \
@@ -59,6 +60,10 @@ fn check_partition_dir(
         (_, TopicIdFile::Unreadable(reason), _) => Problem::without_location(
             Code::UnreadableDirectory,
             format!("cannot read {name}: {reason}"),
+        ),
+        (_, TopicIdFile::Link, _) => Problem::without_location(
+            Code::UnreadableDirectory,
+            format!("cannot read {name}: {SYMLINK_REASON}"),
         ),
         (DirClass::WrongLogDir, _, Some(assigned)) => Problem::without_location(
             Code::WrongLogDir,

@@ -10,6 +10,9 @@ use serde::Serialize;
 use std::collections::HashSet;
 use std::sync::Arc;
 
+/// An isolated leader resigns well within this time, so a longer tail was committed.
+pub(in crate::evidence) const MAX_RESIGNATION_MS: i64 = 60_000;
+
 /// Two histories that diverge.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -53,8 +56,6 @@ pub enum ForkKind {
 /// Whether the same node continues in both histories at the same time. A node that truncates an old
 /// leader's tail never extends it, so one history must have started from a copy of the other.
 pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
-    /// An isolated leader resigns well within this many milliseconds.
-    const MAX_RESIGNATION_MS: i64 = 60_000;
     let left_node = &left[0];
     let right_node = &right[0];
     let Some(difference) = overlap(&left_node.log, &right_node.log).first_difference else {

@@ -10,7 +10,7 @@ use crate::log::{
     BUNDLED_PARTITIONS_FILE, LeaderEpochs, PartitionMetadata, ReadDepth, SideFileError, file_name,
     parse_log_file_offset,
 };
-use crate::source::{DirEntry, EntryKind, FilePermissions, Links, SYMLINK_REASON, Storage};
+use crate::source::{DirEntry, EntryKind, FilePermissions, Links, Storage};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::io;
@@ -26,12 +26,27 @@ pub enum TopicIdFile {
     /// There is no such file.
     #[default]
     Missing,
+    /// The file has no bytes, which Kafka treats differently from other damage.
+    Empty,
     /// The file cannot be parsed, for the given reason.
     Malformed(Box<str>),
     /// The directory was not read, for the given reason.
     Unreadable(Box<str>),
+    /// In place of the directory there is a link, which was not followed.
+    Link,
     /// In place of the directory there is a link that leads to none.
     BrokenLink,
+}
+
+impl TopicIdFile {
+    /// Why the file cannot be parsed, if it was read.
+    pub(crate) fn damage(&self) -> Option<&str> {
+        match self {
+            Self::Empty => Some("it is empty (0 bytes)"),
+            Self::Malformed(reason) => Some(reason),
+            _ => None,
+        }
+    }
 }
 
 /// A partition directory. A bundle has it as a line of JSON.
@@ -100,11 +115,7 @@ impl PartitionDir {
 
     /// Whether a symbolic link is in the place of the directory. A bundle records that too.
     pub(crate) fn is_link(&self) -> bool {
-        match &self.topic_id {
-            TopicIdFile::BrokenLink => true,
-            TopicIdFile::Unreadable(reason) => **reason == *SYMLINK_REASON,
-            _ => false,
-        }
+        matches!(self.topic_id, TopicIdFile::Link | TopicIdFile::BrokenLink)
     }
 
     /// Whether it may have messages. Only its newest segment is looked at.
@@ -268,17 +279,18 @@ fn read_topic_id(storage: &Storage, dir: &Path) -> Option<TopicIdFile> {
         }
         // The broker may have permissions that this user lacks.
         Err(SideFileError::Denied(denied)) => TopicIdFile::Unreadable(denied.to_string().into()),
-        Err(SideFileError::Invalid(reason)) if storage.head_and_size(&path, 1).is_err() => {
-            TopicIdFile::Unreadable(reason.into())
-        }
-        Err(SideFileError::Invalid(reason)) => TopicIdFile::Malformed(reason.into()),
+        Err(SideFileError::Invalid(reason)) => match storage.head_and_size(&path, 1) {
+            Ok((_, 0)) => TopicIdFile::Empty,
+            Ok(_) => TopicIdFile::Malformed(reason.into()),
+            Err(_) => TopicIdFile::Unreadable(reason.into()),
+        },
     })
 }
 
 fn check_link(storage: &Storage, path: &Path) -> TopicIdFile {
     let is_broken = storage.is_broken_link(path)
         || storage.list(path).is_err_and(|error| error.kind() == io::ErrorKind::NotADirectory);
-    if is_broken { TopicIdFile::BrokenLink } else { TopicIdFile::Unreadable(SYMLINK_REASON.into()) }
+    if is_broken { TopicIdFile::BrokenLink } else { TopicIdFile::Link }
 }
 
 /// Checks what Kafka writes to: the directory, and the files of its newest segment.

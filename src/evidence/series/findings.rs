@@ -1,14 +1,16 @@
 //! What the comparison of copies has turned up. Copies are compared whenever they are read, so a
 //! command learns what contradicts the files that its answer is from.
 
-use super::lineage::{Lineage, Relation};
-use super::{Catalog, LogCopy, Series, lock};
+use super::lineage::{Lineage, Relation, find_reset_between};
+use super::{Catalog, CopyPeriod, LogCopy, Series, lock};
+use crate::base::sort::sort_by_key;
 use crate::evidence::Cluster;
 use crate::evidence::divergence::altered::find_end;
 use crate::history::{Contradiction, ContradictionKind, Version};
 use crate::log::{Log, MomentRange, Reset};
 use serde::Serialize;
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
 /// What is irregular about the copies of one cluster.
@@ -79,9 +81,6 @@ impl Catalog {
     /// A reset between two nodes of a quorum that its diagnosis cannot see, because their logs have
     /// no offset in common.
     pub(crate) fn find_unseen_reset(&self, cluster: &Cluster) -> Option<Contradiction> {
-        if cluster.non_overlapping_pairs.is_empty() || !cluster.forks.is_empty() {
-            return None;
-        }
         let path = cluster.best_node().log.path();
         let series = self.series.iter().find(|series| series.contains(path))?;
 
@@ -90,7 +89,31 @@ impl Catalog {
         if series.repeats_a_node() || !series.copies.iter().all(is_node) {
             return None;
         }
-        series.find_reset_in_quorum()
+        cluster.find_reset_between_nodes()
+    }
+}
+
+impl Cluster {
+    /// Logs without an offset in common count as one history. This finds the proof that they are
+    /// not: a node that was wiped or restored has written a committed offset again.
+    pub(crate) fn find_reset_between_nodes(&self) -> Option<Contradiction> {
+        if self.non_overlapping_pairs.is_empty() || !self.forks.is_empty() {
+            return None;
+        }
+        let logs = self.nodes.iter().map(|node| &node.log);
+        let mut copies: Vec<_> =
+            logs.filter_map(|log| Some((log, CopyPeriod::of_log(log)?))).collect();
+        sort_by_key(&mut copies, |(_, period)| period.end().time());
+
+        let ((latest_log, latest), earlier) = copies.split_last()?;
+        for (log, period) in earlier.iter().rev() {
+            if latest.may_have_rewritten(period)
+                && let Some(reset) = find_reset_between((*log, period), (*latest_log, latest))
+            {
+                return Some(describe_reset_in_quorum(reset, log.path(), latest_log.path()));
+            }
+        }
+        None
     }
 }
 
@@ -159,7 +182,7 @@ impl Series {
         let latest = self.copies.iter().max_by_key(|copy| copy.period.end().time())?;
         for former in self.copies.iter().filter(|it| latest.period.may_have_rewritten(&it.period)) {
             if let Some(reset) = self.find_reset(former, latest) {
-                return Some(describe_reset_in_quorum(reset, former, latest));
+                return Some(describe_reset_in_quorum(reset, &former.path, &latest.path));
             }
         }
         None
@@ -168,14 +191,14 @@ impl Series {
 
 /// One copy of each node does not show whether the cluster was reset, or only one of its nodes. So
 /// it is unknown which log was in effect after the `former` one ends.
-fn describe_reset_in_quorum(reset: Reset, former: &LogCopy, newest: &LogCopy) -> Contradiction {
+fn describe_reset_in_quorum(reset: Reset, former: &Path, newest: &Path) -> Contradiction {
     let first_offset = reset.former_last_offset.plus(1);
     let rewritten = Version {
-        file: newest.path.display().to_string(),
+        file: newest.display().to_string(),
         content: format!("a later log that uses offset {} again", reset.first_offset),
     };
     let original = Version {
-        file: former.path.display().to_string(),
+        file: former.display().to_string(),
         content: format!("a log up to offset {}", reset.former_last_offset),
     };
     Contradiction {

@@ -5,6 +5,7 @@ use super::reset::{find_repair, find_rewritten_offsets};
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::diff::are_different_clusters;
 use crate::evidence::divergence::altered::{find_altered_records, version_of};
+use crate::evidence::divergence::fork::MAX_RESIGNATION_MS;
 use crate::evidence::divergence::overlap::{LogOverlap, overlap};
 use crate::history::{Contradiction, ContradictionKind, Version};
 use crate::image::State;
@@ -12,9 +13,6 @@ use crate::log::{BaseSnapshot, FileKind, Log, Reset};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-/// An isolated leader resigns well within this time, so a longer tail was committed.
-const MAX_RESIGNATION_MS: i64 = 60_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Relation {

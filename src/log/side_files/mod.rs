@@ -338,13 +338,10 @@ fn check_meta_properties(file: &MetaProperties, defects: &mut Defects) {
     }
 }
 
-/// The message for an empty side file.
-pub(crate) const EMPTY_FILE_MESSAGE: &str = "it is empty (0 bytes)";
-
 /// Rejects empty and all-zero files, as left by a full disk or a power loss.
 fn reject_blank(bytes: &[u8]) -> ParseResult<()> {
     match bytes {
-        [] => Err(EMPTY_FILE_MESSAGE.into()),
+        [] => Err("it is empty (0 bytes)".into()),
         _ if bytes.iter().all(|byte| *byte == 0) => Err("it contains only zero bytes".into()),
         _ => Ok(()),
     }

@@ -5,7 +5,7 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
 use crate::image::{Broker, BrokerState, Controller, METADATA_VERSION};
 use crate::kafka::decommission_marker::{DECOMMISSIONED_FEATURE, MARKER_VERSION_RANGE};
-use crate::kafka::levels;
+use crate::kafka::levels::NodeRelease;
 use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeRewrite};
 use crate::model::value::DirectoryId;
 use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
@@ -36,7 +36,7 @@ const RELEASE: Field =
         .derive(|o, to| {
             to.put(
                 metadata_version_range(o)
-                    .and_then(|(_, max)| levels::release_text_by_max_level(max)),
+                    .and_then(|(_, max)| NodeRelease::from_max_level(max).describe()),
             )
         });
 

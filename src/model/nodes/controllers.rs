@@ -5,7 +5,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::named;
 use crate::image::Image;
 use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
-use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION};
+use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, NodeRelease};
 use crate::kafka::releases::Release;
 use crate::model::nodes::node_history::max_metadata_version;
 use crate::model::nodes::{ControllerEvent, EventTime, NodeHistory};
@@ -154,7 +154,7 @@ impl ControllerLifecycle {
 
     /// The oldest release that supports [`Self::max_metadata_version`].
     pub(crate) fn inferred_release(&self) -> Option<Release> {
-        levels::first_production_release(self.max_metadata_version?)
+        NodeRelease::from_max_level(self.max_metadata_version?).assuming_stable()
     }
 
     /// What its registration means for upgrades. `None` for voters, which are upgraded with the

@@ -15,16 +15,18 @@ use super::node_repair::{
     fall_back_to_snapshot, simulate_node_repair, simulate_partition_file_repair,
 };
 use super::replica_repair::simulate_replica_repair;
-use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
+use super::{Action, Condition, FileEdit, Plan, Simulation, Step};
 use crate::base::problem::Code;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
 use crate::predict::{
-    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
+    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict,
+    safety_without_simulation, verdict,
 };
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
 pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
+    let unsimulated = safety_without_simulation(None);
     let mut planner = Planner {
         cluster,
         diagnosis,
@@ -32,11 +34,11 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         present_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         nodes_covered_by_steps: Vec::new(),
-        plan: Plan { safety: Safety::Unknown, steps: Vec::new(), loss: Loss::default() },
+        plan: Plan { safety: unsimulated, steps: Vec::new(), loss: Loss::default() },
         verdict: None,
     };
     planner.add_steps();
-    let safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
+    let safety = planner.verdict.map_or(unsimulated, |verdict| verdict.safety());
     Plan { safety, ..planner.plan }
 }
 

@@ -170,8 +170,7 @@ impl<'a> Disks<'a> {
             let moved: HashSet<String> =
                 edits.set_aside.iter().chain(&edits.restore).cloned().collect();
             for dir in disk.partitions.iter().filter(|dir| dir.suffix.is_some()) {
-                let is_malformed =
-                    dir.has_malformed_epochs || matches!(dir.topic_id, TopicIdFile::Malformed(_));
+                let is_malformed = dir.has_malformed_epochs || dir.topic_id.damage().is_some();
                 if is_malformed && !moved.contains(&*dir.name) {
                     notes.add(NoteCode::UnusedDirectory, disk.path.join(&*dir.name).display(), "");
                     edits.set_aside.push(dir.name.to_string());

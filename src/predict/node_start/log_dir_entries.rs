@@ -78,15 +78,14 @@ fn check_partition_dir(
     classification: &DirClassification,
 ) -> Option<Defect> {
     let name = &*dir.name;
-    match &dir.topic_id {
-        TopicIdFile::Malformed(reason) => {
-            let summary = format!("partition.metadata of {name} cannot be parsed: {reason}");
-            if classification.action == DirStartupAction::RefusesToStart {
-                Some(refusal(Code::BadSideFile, disk.path.join(name), summary))
-            } else {
-                Some(disk_failure(Code::BadSideFile, disk.path.join(name), summary))
-            }
+    if let Some(reason) = dir.topic_id.damage() {
+        let summary = format!("partition.metadata of {name} cannot be parsed: {reason}");
+        if classification.action == DirStartupAction::RefusesToStart {
+            return Some(refusal(Code::BadSideFile, disk.path.join(name), summary));
         }
+        return Some(disk_failure(Code::BadSideFile, disk.path.join(name), summary));
+    }
+    match &dir.topic_id {
         // Checked with Kafka 4.4.0: it cannot create the directory where the link is, but ignores a
         // leftover one.
         TopicIdFile::BrokenLink if dir.suffix.is_none() => {

@@ -53,7 +53,7 @@ pub(crate) fn find_downgrade_losses(
         let is_lost = |level: i16| *target < level && level <= cluster.level(feature);
         let capabilities = if feature == METADATA_VERSION {
             let lost = levels::LEVELS.iter().rev().filter(|row| is_lost(row.level));
-            lost.map(|row| row.description).filter(|text| !text.starts_with("nothing")).collect()
+            lost.filter(|row| !row.is_unused()).map(|row| row.description).collect()
         } else {
             let lost = CAPABILITY_BY_LEVEL
                 .iter()

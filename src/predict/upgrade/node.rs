@@ -3,7 +3,7 @@
 use crate::base::text::{Thousands, join_all_with_noun};
 use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
 use crate::kafka::features;
-use crate::kafka::levels::{self, METADATA_VERSION};
+use crate::kafka::levels::{METADATA_VERSION, NodeRelease};
 use crate::kafka::releases::Release;
 use crate::record::Text;
 use crate::source::RecordRef;
@@ -42,14 +42,15 @@ impl RegisteredNode {
         supported_range(&self.supported_ranges, feature)
     }
 
-    /// The oldest release that registers these levels of metadata.version.
-    pub(crate) fn inferred_release(&self) -> Option<Release> {
+    /// What its registration shows of the release that it runs.
+    pub(crate) fn release(&self) -> NodeRelease {
         let (_, max) = self.supported_range(METADATA_VERSION);
-        // The upcoming release shares its first levels with the previous one, where they are
-        // unstable.
-        levels::first_production_release(max).filter(|&release| {
-            release != levels::NEXT_RELEASE || levels::first_release_knowing(max) == Some(release)
-        })
+        NodeRelease::from_max_level(max)
+    }
+
+    /// See [`NodeRelease::unambiguous`].
+    pub(crate) fn inferred_release(&self) -> Option<Release> {
+        self.release().unambiguous()
     }
 }
 

@@ -8,7 +8,7 @@ use crate::base::problem::{
 };
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
-use crate::diagnosis::{Cause, Scope, describe_consequence, describe_consequences};
+use crate::diagnosis::{Cause, Impact, Scope, describe_consequence, describe_consequences};
 use crate::log::{FileKind, METADATA_DIR};
 use crate::plan::{Assessment, Safety};
 use crate::render::{Link, Page, Row, Tone};
@@ -25,6 +25,7 @@ impl Page {
     ) {
         let cause = &assessment.diagnosis.causes[index];
         let shows_loss = assessment.only_cause_of_loss() == Some(index);
+        let impact = assessment.diagnosis.impact_of(cause);
 
         let mut rows = Vec::from_iter(place_row(&cause.problem));
         rows.extend(describe_consequences(&cause.problem, 0).map(sentence_row));
@@ -32,9 +33,9 @@ impl Page {
             rows.extend(behavior_and_loss_rows(assessment, cause));
         } else {
             rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
-            rows.extend(cause.impact.as_ref().map(sentence_row));
+            rows.extend(impact.main.map(sentence_row));
         }
-        rows.extend(cause.further_impact.as_ref().map(sentence_row));
+        rows.extend(impact.further.map(sentence_row));
         rows.extend(custom_consequence_rows(&cause.problem));
         rows.extend(detail_rows(cause, shows_loss));
 
@@ -54,7 +55,7 @@ impl Page {
             _ => None,
         };
 
-        let mut rows = verbose_rows(cause, dir);
+        let mut rows = verbose_rows(cause, &assessment.diagnosis.impact_of(cause), dir);
         for symptom in cause.symptoms.iter().take(MAX_SYMPTOMS) {
             let mut text = symptom.summary.clone();
             if symptom.location != Location::default() {
@@ -214,7 +215,7 @@ fn hidden_symptoms_row(cause: &Cause, hidden: usize) -> Option<Row> {
     (count > 0).then(|| Row::note(&format!("{subject} not shown")))
 }
 
-fn verbose_rows(cause: &Cause, dir: Option<&Path>) -> Vec<Row> {
+fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> {
     /// Enough to see the pattern; JSON has more.
     const MAX_OBJECTS_OR_BATCHES: usize = 10;
     let problem = &cause.problem;
@@ -226,9 +227,7 @@ fn verbose_rows(cause: &Cause, dir: Option<&Path>) -> Vec<Row> {
         rows.push(Row::prose("-->", format_relative_location(&problem.location, dir)));
     }
     rows.extend(describe_consequences(problem, 0).map(sentence_row));
-    for text in
-        [&problem.kafka_behavior, &cause.impact, &cause.further_impact, &problem.explanation]
-    {
+    for text in [&problem.kafka_behavior, &impact.main, &impact.further, &problem.explanation] {
         rows.extend(text.as_ref().map(sentence_row));
     }
     rows.extend(custom_consequence_rows(problem));

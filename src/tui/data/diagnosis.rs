@@ -190,7 +190,7 @@ fn verdict(assessment: &Assessment, ctx: &Context) -> (Status, String) {
     {
         let offline = ctx.state.image().topics().partition_counts().offline as u64;
         let status = if offline > 0 { Status::Error } else { Status::Warning };
-        return (status, down.describe(&assessment.cluster, offline));
+        return (status, down.describe(&assessment.cluster, diagnosis.impact_of(down), offline));
     }
 
     let is_fine = status == Status::Plain

@@ -259,6 +259,35 @@ fn bundles_of_single_disks_make_one_node() {
     assert_eq!(codes(&assess_path(temp.path())), ["identity-mismatch"]);
 }
 
+/// A bundle masks why a file is malformed. An empty one stops the broker, and other damage only
+/// fails its disk.
+#[test]
+fn a_bundle_keeps_that_a_partition_metadata_file_was_empty() {
+    let mut behaviors = Vec::new();
+    for content in ["", "version"] {
+        let temp = tempfile::tempdir().unwrap();
+        let data = temp.path().join("data");
+        copy_dir(&case("disks/no-free-byte/data"), &data);
+        let mut files = walk(&data).into_iter();
+        let file = files.find(|path| {
+            path.ends_with("partition.metadata")
+                && !path.starts_with(data.join("__cluster_metadata-0"))
+        });
+        fs::write(file.unwrap(), content).unwrap();
+        let bundle = temp.path().join("node.tgz");
+        assert_eq!(kraftlens(["bundle", arg(&data), "--out", arg(&bundle)]).status, 0);
+
+        let [on_disk, bundled] = [&data, &bundle].map(|path| {
+            let answer = assess_path(path);
+            let obstacle = &answer.diagnosis.outcome.nodes[0].obstacles[0];
+            obstacle.defect.kafka_behavior.clone()
+        });
+        assert_eq!(on_disk, bundled);
+        behaviors.push(bundled);
+    }
+    assert_ne!(behaviors[0], behaviors[1]);
+}
+
 #[test]
 fn no_start_of_a_series_of_backups_is_called_safe() {
     let nodes = case("disks/largest-loss-comes-first/two-records-more");
