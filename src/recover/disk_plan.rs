@@ -6,14 +6,14 @@ use super::plan_file::{
 };
 use super::{DiskPlan, Messages, Refusal};
 use crate::base::ids::Offset;
-use crate::evidence::log_dirs::{LogDir, read_offset_checkpoint};
+use crate::evidence::log_dirs::{CLEAN_SHUTDOWN_FILE, LogDir, read_offset_checkpoint};
 use crate::log::writer::segment_name;
-use crate::log::{ReadDepth, file_name};
+use crate::log::{LOG_DIR_ONLY_FILES, METADATA_DIR, ReadDepth, file_name};
 use crate::plan::repair::{
     Disk, DiskEdits, META_PROPERTIES, PartitionEdits, identity_lines, refuse_link,
     refuse_unreadable,
 };
-use crate::source::LinkError;
+use crate::source::{LinkError, Links};
 
 impl DiskPlan {
     pub(super) fn new(Disk { node_id, dir, edits, .. }: &Disk<'_>) -> Result<Self, Refusal> {
@@ -35,6 +35,7 @@ impl DiskPlan {
         for (name, edits) in &edits.partitions {
             plan.add_partition_files(name, edits);
         }
+        plan.check_no_links(dir)?;
 
         for partition in &dir.partitions {
             if let Some(summary) = partition.loaded_summary()
@@ -47,18 +48,47 @@ impl DiskPlan {
         Ok(plan)
     }
 
+    /// `apply` refuses a link in place of any of these, even a broken one. By then, other nodes may
+    /// have been changed.
+    fn check_no_links(&self, dir: &LogDir) -> Result<(), Refusal> {
+        let changed = self.files.keys().chain(&self.set_aside).map(String::as_str);
+        for name in changed.chain(LOG_DIR_ONLY_FILES).chain([METADATA_DIR, ".lock"]) {
+            let path = dir.path.join(name);
+            if dir.storage.is_link(&path) || dir.storage.is_broken_link(&path) {
+                return Err(refuse_link(&path));
+            }
+        }
+
+        // A bundle has a link as a file that cannot be read, and nothing else opens these two.
+        for name in [CLEAN_SHUTDOWN_FILE, ".lock"] {
+            let path = dir.path.join(name);
+            if dir.storage.archive().is_some()
+                && dir.storage.is_file(&path)
+                && let Err(error) = dir.storage.read(&path, 1 << 20, Links::Refuse)
+            {
+                return Err(refuse_unreadable(&path, error));
+            }
+        }
+        Ok(())
+    }
+
     fn add_offset_checkpoints(&mut self, dir: &LogDir, edits: &DiskEdits) -> Result<(), Refusal> {
         let wrong = edits.names_with_wrong_checkpoints();
         for name in OFFSET_CHECKPOINT_FILES {
             let path = dir.path.join(name);
             if edits.malformed_checkpoints.contains(&name) {
                 self.set_aside.push(name.to_owned());
-            } else if !wrong.is_empty() && dir.storage.is_file(&path) {
+            } else if dir.storage.is_file(&path) {
+                // Even a file that stays as it is must be readable, because it may show a loss.
                 let entries = match read_offset_checkpoint(&dir.storage, &path) {
                     Ok(entries) => entries,
                     Err(error) if LinkError::is_cause_of(&error) => return Err(refuse_link(&path)),
                     Err(error) => return Err(refuse_unreadable(&path, error)),
                 };
+                if wrong.is_empty() {
+                    continue;
+                }
+
                 // Only what was parsed may get into a plan. Kafka creates the file again.
                 let Some(entries) = entries else {
                     self.set_aside.push(name.to_owned());

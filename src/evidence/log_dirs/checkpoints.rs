@@ -84,6 +84,11 @@ impl OffsetCheckpoints {
         entry.copied().unwrap_or_default()
     }
 
+    /// Whether a file that shows how far the logs went cannot be parsed.
+    pub(crate) fn has_malformed_ends(&self) -> bool {
+        self.malformed.contains(&HIGH_WATERMARKS) || self.malformed.contains(&RECOVERY_POINTS)
+    }
+
     pub(crate) fn remove(&mut self, topic: &str, partition: i32) {
         if let Some(partitions) = self.by_topic.get_mut(topic) {
             partitions.remove(&partition);

@@ -65,6 +65,26 @@ fn shows_its_end(copy: &ReplicaCopy<'_>) -> bool {
     !copy.is_outdated && (copy.disk.is_locked || !copy.has_damaged_end())
 }
 
+/// Whether only a malformed offset checkpoint could have shown that the newest segments are gone.
+pub(super) fn is_end_in_malformed_checkpoint(replicas: &[Replica<'_>]) -> bool {
+    let has_in_sync = replicas.iter().any(|replica| replica.is_in_sync);
+    let mut is_malformed = false;
+    for replica in replicas.iter().filter(|replica| replica.is_in_sync || !has_in_sync) {
+        if replica.high_watermark.is_some() {
+            return false;
+        }
+        let Some(copy) = &replica.copy else { continue };
+        // Kafka: LogManager.shutdown flushes each log, so its recovery point is its end.
+        let has_flushed_end =
+            copy.disk.has_clean_shutdown_file && copy.checkpointed.recovery_point.is_some();
+        if has_flushed_end || !copy.disk.checkpoints.has_malformed_ends() {
+            return false;
+        }
+        is_malformed = true;
+    }
+    is_malformed
+}
+
 /// Ends each replica that is out of sync where a later leader began to write other messages. Its
 /// high watermark is beyond that only after an unclean election.
 // Kafka: a follower truncates to the end of the last epoch that it shares with the leader

@@ -26,7 +26,7 @@ pub struct PartitionAssessment<'a> {
     /// The offsets that were committed, and that retention has not removed.
     pub committed: OffsetSet,
     /// False if more may have been committed: every in-sync replica is gone, outdated or damaged
-    /// at its end, and no high watermark is left.
+    /// at its end, and no high watermark is left. In a repair, a malformed checkpoint counts too.
     pub is_end_known: bool,
     /// One for each assigned broker. If the metadata lacks the partition, one for each broker that
     /// has it in use.
@@ -205,9 +205,11 @@ impl<'a> Inventory<'a> {
         }
 
         committed::mark_diverged(&mut replicas);
+        // A repair sets such a file aside. Until then, the diagnosis reports the file itself.
+        let loses_end = self.is_complete && committed::is_end_in_malformed_checkpoint(&replicas);
         PartitionAssessment {
             committed: committed::committed_offsets(&replicas, &copies),
-            is_end_known: committed::is_end_known(&replicas, &copies),
+            is_end_known: !loses_end && committed::is_end_known(&replicas, &copies),
             replicas,
             spare_copies: copies,
             misplaced,

@@ -12,7 +12,7 @@ use crate::log::{
     may_be_log_file,
 };
 use crate::source::{Volume, default_to_current_dir};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
@@ -46,6 +46,8 @@ pub struct BundleContents {
     pub(super) sightings: BTreeMap<PathBuf, Sighting>,
     /// The file systems that are full, by the place of each log directory on them.
     pub(super) full_disks: BTreeMap<PathBuf, Volume>,
+    /// The `server.properties` files that the operator has named.
+    pub(super) given_config_paths: BTreeSet<PathBuf>,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
@@ -72,6 +74,7 @@ impl BundleContents {
         let mut evidence = collect(paths, configs, &listing);
         let mut contents =
             Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
+        contents.given_config_paths.extend(configs.iter().map(|file| file.path.to_path_buf()));
         for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
             contents.add_node(node, configs);
         }

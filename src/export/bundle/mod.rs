@@ -123,7 +123,9 @@ pub fn write_bundle(
             PartKind::TopLevelFiles => packer.pack_top_level_files(path, name)?,
             PartKind::LogFile => packer.pack_log_file(path, name)?,
             PartKind::SideFile => packer.pack_file(path, name, packer.load(path))?,
-            PartKind::Config => packer.pack_config(path, name)?,
+            PartKind::Config => {
+                packer.pack_config(path, name, contents.given_config_paths.contains(path))?;
+            }
         }
     }
     for places in &contents.unformatted_and_first_dirs {
@@ -380,9 +382,14 @@ impl Packer<'_> {
         self.pack_file(path, name, Ok(self.load_log(path)?))
     }
 
-    fn pack_config(&mut self, path: &Path, name: &Path) -> PackResult {
+    fn pack_config(&mut self, path: &Path, name: &Path, is_given: bool) -> PackResult {
         if ServerProperties::is_link_in_log_dir(&self.storage, path) {
             self.summary.warnings.push(Error::io(io::Error::other(LinkError::Refused), path));
+            return Ok(());
+        }
+        if !is_given && ServerProperties::is_link_out_of_its_dir(&self.storage, path) {
+            let reason = "it is a link to another directory (pass it with --server-properties)";
+            self.summary.warnings.push(Error::io(io::Error::other(reason), path));
             return Ok(());
         }
 
@@ -401,21 +408,19 @@ impl Packer<'_> {
         if self.storage.is_file(&dir.join("bootstrap.checkpoint")) {
             self.mark_as_masked(name)?;
         }
-        // Only its presence matters.
-        if self.storage.is_file(&dir.join(".lock")) {
-            self.archive.add_file(
-                &name.join(".lock"),
-                self.storage.permissions(&dir.join(".lock")),
-                &[],
-            )?;
+        let lock = dir.join(".lock");
+        if self.storage.is_link(&lock) {
+            let error = Error::io(io::Error::other(LinkError::Refused), &lock);
+            self.pack_file(&lock, &name.join(".lock"), Err(error))?;
+        } else if self.storage.is_file(&lock) {
+            // Only its presence matters.
+            self.archive.add_file(&name.join(".lock"), self.storage.permissions(&lock), &[])?;
         }
         for file in LOG_DIR_ONLY_FILES {
             match self.load(&dir.join(file)) {
                 Err(error) if error.is_not_found() => {}
                 // It is packed as an unexpected directory.
                 _ if self.storage.is_dir(&dir.join(file)) => {}
-                // A diagnosis does not follow these links.
-                _ if file.ends_with("-checkpoint") && self.storage.is_link(&dir.join(file)) => {}
                 loaded => self.pack_file(&dir.join(file), &name.join(file), loaded)?,
             }
         }

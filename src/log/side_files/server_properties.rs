@@ -4,7 +4,7 @@ use super::MAX_FILE_SIZE;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::parse_numbered_properties;
 use crate::log::Log;
-use crate::source::{Links, Storage};
+use crate::source::{Links, Storage, default_to_current_dir};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
@@ -79,6 +79,22 @@ impl ServerProperties {
                 files.is_file(&dir.join("meta.properties"))
                     || files.is_dir(&dir.join(crate::log::METADATA_DIR))
             })
+    }
+
+    /// Whether a link leads out of the directory in which `path` was found. Those of a ConfigMap
+    /// stay inside.
+    pub(crate) fn is_link_out_of_its_dir(files: &Storage, path: &Path) -> bool {
+        let Some(mut dir) = path.parent() else { return false };
+        if dir.ends_with("config") && files.is_link(dir) {
+            dir = dir.parent().unwrap_or(dir);
+        } else if !files.is_link(path) {
+            return false;
+        }
+
+        match (path.canonicalize(), default_to_current_dir(dir).canonicalize()) {
+            (Ok(target), Ok(dir)) => !target.starts_with(dir),
+            _ => true,
+        }
     }
 
     /// Parses the content of the file at `path`.

@@ -117,3 +117,25 @@ fn segments_of_an_earlier_deletion_do_not_explain_a_later_gap() {
         assert_eq!(details(&drill.recover(&none()), NoteCode::MissingSegments), lost);
     }
 }
+
+#[test]
+fn end_is_unknown_if_only_malformed_checkpoints_could_show_it() {
+    let drill = Drill::healthy();
+    let is_unknown =
+        || subjects(&drill.recover(&none()), NoteCode::LastReplica).contains(&"partition:orders-1");
+    let spoil = |broker: i32, name: &str| {
+        drill.edit(&format!("broker-{broker}/data/{name}-offset-checkpoint"), |text| text + "x\n");
+    };
+
+    spoil(4, "replication");
+    spoil(5, "replication");
+    assert!(!is_unknown());
+    spoil(6, "replication");
+    assert!(is_unknown());
+
+    // After a clean shutdown, the recovery point is the end.
+    fs::write(drill.path("broker-4/data/.kafka_cleanshutdown"), "").unwrap();
+    assert!(!is_unknown());
+    spoil(4, "recovery-point");
+    assert!(is_unknown());
+}

@@ -16,9 +16,13 @@ fn has(bytes: &[u8], text: &str) -> bool {
 
 /// The unpacked bundle of a node, if there is one, and what the command prints.
 fn bundle(node: &Path) -> Vec<u8> {
+    bundle_with(node, &[])
+}
+
+fn bundle_with(node: &Path, options: &[&str]) -> Vec<u8> {
     let temp = tempfile::tempdir().unwrap();
     let out = temp.path().join("b.tar.gz");
-    let ran = kraftlens(["bundle", "--reveal", arg(node), "--out", arg(&out)]);
+    let ran = kraftlens([&["bundle", "--reveal", arg(node), "--out", arg(&out)], options].concat());
     let mut bytes = format!("{}{}", ran.out, ran.err).into_bytes();
     if let Ok(file) = fs::File::open(out) {
         flate2::read::MultiGzDecoder::new(file).read_to_end(&mut bytes).unwrap();
@@ -189,6 +193,57 @@ fn linked_log_directory_and_config_map_keep_working() {
 }
 
 #[test]
+fn server_properties_that_links_to_another_directory_is_packed_only_on_request() {
+    let drill = Drill::healthy();
+    let node = drill.path("broker-4");
+    let config = node.join("server.properties");
+    drill.edit("broker-4/server.properties", |text| format!("{text}\n# {SECRET}\n"));
+    with_link(&config, |_| {
+        let packed = bundle(&node.join("data"));
+        assert!(!has(&packed, SECRET) && has(&packed, "not packed"));
+        assert!(has(&bundle_with(&node, &["--server-properties", arg(&config)]), SECRET));
+    });
+
+    fs::create_dir(node.join("config")).unwrap();
+    fs::rename(config, node.join("config/server.properties")).unwrap();
+    assert!(has(&bundle(&node), SECRET));
+    with_link(&node.join("config"), |_| assert!(!has(&bundle(&node), SECRET)));
+}
+
+#[test]
+fn recover_refuses_the_links_that_apply_would() {
+    let drill = Drill::healthy();
+    let data = drill.path("broker-4/data");
+    fs::write(data.join(".kafka_cleanshutdown"), "").unwrap();
+    for name in ["replication-offset-checkpoint", ".kafka_cleanshutdown", ".lock"] {
+        with_link(&data.join(name), |target| {
+            assert_eq!(drill.refusal(&none()), Reason::Link, "{name}");
+            assert!(has(&bundle(&data), "not packed"), "{name}");
+            let bundles = drill.bundles();
+            assert_eq!(kraftlens(["recover", arg(bundles.path())]).status, 2, "{name}");
+
+            let moved = target.with_file_name("moved");
+            fs::rename(target, &moved).unwrap();
+            assert_eq!(drill.refusal(&none()), Reason::Link, "broken {name}");
+            fs::rename(moved, target).unwrap();
+        });
+    }
+
+    // Neither Kafka nor `apply` looks at this one.
+    symlink("/nowhere", data.join("notes.txt")).unwrap();
+    drill.apply(&drill.recover(&none()).plan);
+}
+
+#[test]
+fn checkpoint_that_cannot_be_read_is_refused() {
+    let drill = Drill::healthy();
+    let file = fs::File::create(drill.path("broker-4/data/replication-offset-checkpoint")).unwrap();
+    assert!(drill.try_recover(&none()).is_ok());
+    file.set_len(1 << 40).unwrap();
+    assert_eq!(drill.refusal(&none()), Reason::Unreadable);
+}
+
+#[test]
 fn pipes_and_huge_files_are_not_read() {
     let drill = damaged_cluster();
     let metadata = drill.path("broker-4/data").join(METADATA);
@@ -224,7 +279,8 @@ fn link_gives_its_owner_nothing_that_it_may_not_read() {
         {
             set_mode(target.parent().unwrap(), dir_mode);
             set_mode(target, mode);
-            assert_eq!(has(&bundle(&node), SECRET), is_read, "{dir_mode:o} {mode:o}");
+            let packed = bundle_with(&node, &["--server-properties", arg(&config)]);
+            assert_eq!(has(&packed, SECRET), is_read, "{dir_mode:o} {mode:o}");
         }
     });
     fs::remove_file(config).unwrap();

@@ -118,3 +118,43 @@ fn broker_that_has_lost_its_metadata_is_not_taken_for_the_whole_cluster() {
     }
     assert_eq!(drill.refusal(&with_release("4.4")), Reason::MissingNodeOrDisk);
 }
+
+#[test]
+fn voter_that_an_older_source_brings_back_is_announced_first() {
+    let drill = Drill::healthy();
+    let mut options = RecoverOptions { source_copy: Some(drill.path("controller-2")), ..none() };
+    drill.append("broker", &[controller(8, 0, false)]);
+    assert_eq!(subjects(&drill.recover(&options), NoteCode::NewVoter), [""; 0]);
+
+    drill.append("broker", &[voters(&[(2, 2, "b"), (3, 3, "c")])]);
+    let recovery = drill.recover(&options);
+    assert_eq!(recovery.notes[0].code, NoteCode::NewVoter);
+    assert_eq!(subjects(&recovery, NoteCode::NewVoter), ["controller:1"]);
+
+    // The note's advice keeps it out.
+    drill.remove("controller-1");
+    options.lost_nodes.push(1);
+    let recovery = drill.recover(&options);
+    assert_eq!(recovery.repaired_cluster.voters, [2, 3]);
+    assert_eq!(subjects(&recovery, NoteCode::NewVoter), [""; 0]);
+}
+
+#[test]
+fn bootstrap_servers_with_only_former_addresses_get_a_warning() {
+    let drill = Drill::healthy();
+    drill.remove("controller-3");
+    let options = RecoverOptions { lost_nodes: vec![3], ..none() };
+    let file = "broker-4/server.properties";
+
+    for (servers, is_outdated) in [
+        ("controller-3.example:9303", true),
+        ("controller-1.example:9301,controller-3.example:9303", true),
+        ("controller-1.west.example:9301,controller-3.example:9303", false),
+        ("controllers.example:9093,controller-3.example:9303", false),
+    ] {
+        drill.edit(file, |text| format!("{text}\ncontroller.quorum.bootstrap.servers={servers}\n"));
+        let recovery = drill.recover(&options);
+        let is_named = subjects(&recovery, NoteCode::Problem).contains(&arg(&drill.path(file)));
+        assert_eq!(is_named, is_outdated, "{servers}");
+    }
+}
