@@ -140,12 +140,8 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
         let nodes = cluster.node_names(&cluster.outdated_bundles);
         phrases.push(format!("the current files of {nodes} (bundle all nodes at the same time)"));
     }
-    if cluster.is_series() {
-        phrases.push(
-            "the current log directories (only the newest copy of each node was checked)"
-                .to_owned(),
-        );
-    }
+    phrases.extend(describe_choice_of_copies(cluster));
+    phrases.extend(describe_unsearched_copies(cluster, outcome));
 
     let mut absent = cluster.absent_voters();
     absent.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
@@ -199,6 +195,55 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
         ));
     }
     phrases
+}
+
+/// Names the directories that were taken for the current ones, where no `log.dirs` shows it.
+fn describe_choice_of_copies(cluster: &Cluster) -> Option<String> {
+    let is_guess = |index: NodeIndex| {
+        let node = &cluster.nodes[index];
+        let has_rival = cluster.node_indexes().any(|other| {
+            let copy = &cluster.nodes[other];
+            let is_possible = !cluster.unused_copies.contains(&other)
+                || (!node.has_records() && copy.has_configured_name());
+            other != index && copy.id() == node.id() && copy.config.is_some() && is_possible
+        });
+        node.config.is_some()
+            && !node.is_in_place()
+            && !node.is_running()
+            && (has_rival || cluster.superseded_copy_count > 0)
+    };
+    let mut guessed = cluster.one_copy_per_node();
+    guessed.retain(|&index| is_guess(index));
+
+    if !guessed.is_empty() {
+        let paths = join_and(guessed.iter().map(|&index| cluster.nodes[index].path().display()));
+        Some(format!(
+            "whether Kafka uses {paths} or another copy (to be sure, pass only the directories in \
+             log.dirs)"
+        ))
+    } else if cluster.is_series() {
+        Some("the current log directories (only the newest copy of each node was checked)".into())
+    } else {
+        None
+    }
+}
+
+/// Only the directories that Kafka would use are searched for the messages that a replica lacks.
+fn describe_unsearched_copies(cluster: &Cluster, outcome: &Outcome) -> Option<String> {
+    let current = cluster.one_copy_per_node();
+    let lacks_messages = outcome.incomplete_replicas().any(|(_, replica)| !replica.is_harmless());
+    let mut paths = Vec::new();
+    for (index, node) in cluster.nodes.iter().enumerate() {
+        paths.extend(node.unconfigured_dirs.iter().map(|dir| dir.display()));
+        if lacks_messages && !current.contains(&index) {
+            let disks = node.log_dirs.iter().filter(|disk| !disk.partitions.is_empty());
+            paths.extend(disks.map(|disk| disk.path.display()));
+        }
+    }
+    if paths.is_empty() {
+        return None;
+    }
+    Some(format!("the copies of partitions in {} (not searched for messages)", join_and(paths)))
 }
 
 /// Such a segment counts as missing, but its messages may be on a disk that is not mounted.

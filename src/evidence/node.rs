@@ -46,6 +46,9 @@ pub struct Node {
     pub log_dirs: Vec<LogDir>,
     /// Its `server.properties`, if one was given or lies beside a log directory.
     pub config: Option<ServerProperties>,
+    /// Directories with partitions beside or around its log directories, which that file does not
+    /// name.
+    pub(crate) unconfigured_dirs: Vec<PathBuf>,
     /// Set if it was seen to run.
     pub sighting: Option<Sighting>,
     /// When the bundle that it came in was made.
@@ -65,6 +68,7 @@ impl Node {
             log,
             log_dirs: Vec::new(),
             config: None,
+            unconfigured_dirs: Vec::new(),
             sighting: None,
             bundled_at: None,
             bundle_defect: None,

@@ -17,6 +17,7 @@ pub(crate) struct Simulation {
     edits: Vec<(NodeIndex, FileEdit)>,
     /// The nodes from which a partition is copied.
     sources: Vec<NodeIndex>,
+    unused_copies: Vec<NodeIndex>,
     preferred_copies: Vec<NodeIndex>,
 }
 
@@ -27,6 +28,7 @@ impl Simulation {
             overlay: Overlay::default(),
             edits: Vec::new(),
             sources: Vec::new(),
+            unused_copies: cluster.unused_copies.clone(),
             preferred_copies: cluster.preferred_copies.clone(),
         }
     }
@@ -128,7 +130,8 @@ impl Simulation {
 
     /// Compares the nodes as they are now.
     pub(crate) fn cluster(&self) -> Cluster {
-        let mut cluster = Cluster::new(self.nodes.clone());
+        let mut cluster =
+            Cluster::with_unused_copies(self.nodes.clone(), self.unused_copies.clone());
         cluster.preferred_copies.clone_from(&self.preferred_copies);
         cluster
     }

@@ -274,7 +274,7 @@ fn check_repeated_node_ids(
     let current = cluster.one_copy_per_node();
     let report = |older: NodeIndex| {
         let node = &cluster.nodes[older];
-        if !cluster.agrees_with_best(older) {
+        if !cluster.agrees_with_best(older) || cluster.unused_copies.contains(&older) {
             return None;
         }
 

@@ -30,7 +30,7 @@ impl Collector<'_> {
     }
 
     /// The `server.properties` in or beside a log directory, whichever node it is for.
-    fn config_near(&self, dir: &Path) -> Option<ServerProperties> {
+    pub(super) fn config_near(&self, dir: &Path) -> Option<ServerProperties> {
         let storage = self.storage_for(dir);
         let mut places = vec![dir.to_owned()];
         if let Some(parent) = storage.parent(dir) {
@@ -217,7 +217,7 @@ fn load_blank_node(
 }
 
 /// The path beside `neighbor` with the file name of `named`.
-fn beside(neighbor: &Path, named: &Path) -> PathBuf {
+pub(super) fn beside(neighbor: &Path, named: &Path) -> PathBuf {
     neighbor.with_file_name(named.file_name().unwrap_or_default())
 }
 

@@ -1,6 +1,7 @@
 //! Which log directories belong to which node: by identity, and only failing that by where they
 //! are.
 
+use super::configs::beside;
 use super::{Collector, MAX_NODES};
 use crate::base::sort::sort_by_key;
 use crate::evidence::Node;
@@ -53,10 +54,18 @@ impl Collector<'_> {
     /// Gives each log directory without a metadata log to its node, or makes a node of it.
     pub(super) fn assign_data_disks(&mut self, mut dirs: Vec<LogDir>, nodes: &mut Vec<Node>) {
         dirs.retain(|dir| dir.properties().is_some() || dir.metadata_dir.is_none());
-        sort_by_key(&mut dirs, |dir| dir.properties().is_none());
+        sort_by_key(&mut dirs, |dir| (dir.properties().is_none(), !self.is_for_metadata(dir)));
         for dir in dirs {
+            if let Some(index) =
+                nodes.iter().position(|node| self.is_left_beside(&dir, node, nodes))
+            {
+                nodes[index].unconfigured_dirs.push(dir.path.to_path_buf());
+                continue;
+            }
+
             let owner = find_owner_by_identity(nodes, &dir, |path| self.is_named_by_config(path))
-                .or_else(|| self.find_owner_by_place(nodes, &dir));
+                .or_else(|| self.find_owner_by_place(nodes, &dir))
+                .filter(|&owner| !self.takes_place_of(&dir, &nodes[owner]));
             if let Some(owner) = owner {
                 let disks = &mut nodes[owner].log_dirs;
                 if !disks.iter().any(|known| is_packed_twice(known, &dir)) {
@@ -66,6 +75,64 @@ impl Collector<'_> {
                 nodes.extend(self.load_node(None, vec![dir]));
             }
         }
+    }
+
+    /// Whether the `server.properties` beside a formatted directory has the metadata log in it.
+    fn is_for_metadata(&self, dir: &LogDir) -> bool {
+        let Some(id) = dir.node_id() else { return false };
+        let Some(config) = self.config_near(&dir.path) else { return false };
+        let configured = config.metadata_and_log_dirs();
+        config.node_id() == Some(id)
+            && configured.first().is_some_and(|named| named.file_name() == dir.path.file_name())
+    }
+
+    /// Whether a directory without a metadata log is another copy of a node, and no further disk of
+    /// it. It was formatted or cleared, and the node's first directory is the backup.
+    fn takes_place_of(&self, dir: &LogDir, node: &Node) -> bool {
+        if node.log.dir().is_none() || !self.is_for_metadata(dir) {
+            return false;
+        }
+        let Some(config) = self.config_near(&dir.path) else { return false };
+
+        let mut others = config.metadata_and_log_dirs().into_iter().skip(1);
+        let are_both_configured = others.any(|named| named.file_name() == node.path().file_name());
+        let were_both_used = dir.directory_id() != node.directory_id() && has_registered(node, dir);
+        !are_both_configured && !were_both_used
+    }
+
+    /// Whether a directory is beside or around the log directories of a node, whose
+    /// `server.properties` names others: a saved partition, or the backup of a data disk.
+    fn is_left_beside(&self, dir: &LogDir, node: &Node, nodes: &[Node]) -> bool {
+        let home = node.path().parent();
+        let is_around = home == Some(&*dir.path);
+        if !(is_around || home == dir.path.parent())
+            || dir.node_id().is_some_and(|id| node.id().is_none_or(|own| own.0 != id))
+            || !self.is_named_by_config(node.path())
+            || self.is_named_by_config(&dir.path)
+        {
+            return false;
+        }
+        let Some(config) = self.config_near(node.path()) else { return false };
+        let Some(id) = config.node_id().filter(|id| node.id().is_some_and(|own| own.0 == *id))
+        else {
+            return false;
+        };
+        if is_around {
+            return dir.properties().is_none();
+        }
+
+        // It may be a configured disk that was renamed in copying, or that of a neighbor.
+        let mut configured = config.metadata_and_log_dirs().into_iter();
+        if !configured.all(|named| dir.storage.is_dir(&beside(node.path(), named)))
+            || nodes.iter().any(|other| other.path().parent() == home && other.id() != node.id())
+        {
+            return false;
+        }
+
+        // A disk that was dropped from log.dirs is a fault of its own.
+        let slots = config.log_dirs().into_iter().flatten().count();
+        dir.properties().is_none()
+            || (1..=slots).contains(&registered_dirs(node.state().image(), id).len())
     }
 
     /// The only node in the same directory as a disk, if nothing speaks against it.

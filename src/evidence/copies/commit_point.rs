@@ -26,6 +26,9 @@ impl Cluster {
         let mut ends: BTreeMap<Option<NodeId>, Offset> = BTreeMap::new();
         for (index, node) in self.nodes.iter().enumerate().filter(|(_, node)| voters.contains(node))
         {
+            if self.unused_copies.contains(&index) {
+                continue;
+            }
             let mut end = node.contiguous_end();
             if !history.nodes.contains(&index) {
                 end = end.min(self.fork_offsets(history).min().unwrap_or(Offset(0)));

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 /// What the files show of whether Kafka would start on a copy. Earlier fields count more.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Claim {
+    may_be_used: bool,
     has_best_metadata: bool,
     agrees_with_best: bool,
     log_end: LogEnd,
@@ -90,6 +91,7 @@ impl Cluster {
             && node.log_end() == self.best_node().log_end()
             && !self.is_damaged(index);
         Claim {
+            may_be_used: !self.unused_copies.contains(&index),
             has_best_metadata: index == self.best_node_index || equals_best,
             agrees_with_best,
             log_end: node.log_end(),
@@ -107,7 +109,8 @@ impl Cluster {
             return false;
         }
 
-        let mut others = self.nodes.iter().filter(|other| other.id() == node.id());
+        let others = self.node_indexes().filter(|other| !self.unused_copies.contains(other));
+        let mut others = others.map(|it| &self.nodes[it]).filter(|other| other.id() == node.id());
         self.outdated_bundles.contains(&index)
             || others.any(|other| {
                 other.log_end() > node.log_end() && other.partition_dirs().next().is_some()

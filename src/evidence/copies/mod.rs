@@ -5,6 +5,7 @@ mod commit_point;
 pub(super) mod copy_identity;
 mod current_copy;
 pub(super) mod node_names;
+pub(super) mod placement;
 mod roles;
 
 use super::log_dirs::LogDir;
@@ -41,6 +42,8 @@ pub struct Cluster {
     pub best_node_index: NodeIndex,
     /// Bundles of nodes that have registered again since. They do not show what a start would do.
     pub outdated_bundles: Vec<NodeIndex>,
+    /// Copies whose node's `server.properties` names another one, or may name an empty one.
+    pub(crate) unused_copies: Vec<NodeIndex>,
     /// The copies to judge, of nodes that have several with an equal claim.
     pub(crate) preferred_copies: Vec<NodeIndex>,
     /// How many older copies of a series were given too, and are not among the nodes.
@@ -116,6 +119,12 @@ impl Voters {
 impl Cluster {
     /// Compares the logs of a cluster's nodes, of which there must be at least one.
     pub(crate) fn new(nodes: Vec<Arc<Node>>) -> Self {
+        let unused_copies = placement::find_unused_copies(&nodes);
+        Self::with_unused_copies(nodes, unused_copies)
+    }
+
+    /// Like [`Self::new`], after edits. These do not change which directories Kafka uses.
+    pub(crate) fn with_unused_copies(nodes: Vec<Arc<Node>>, unused_copies: Vec<NodeIndex>) -> Self {
         let (lineages, non_overlapping_pairs) = split_lineages(&nodes);
         let lineage = |nodes| LogLineage { nodes, committed_below: Offset(0), commit_proof: None };
         let lineages = lineages.into_iter().map(lineage).collect();
@@ -127,6 +136,7 @@ impl Cluster {
             damaged_headers: BTreeMap::new(),
             best_node_index: 0,
             outdated_bundles: Vec::new(),
+            unused_copies,
             preferred_copies: Vec::new(),
             superseded_copy_count: 0,
             other_configs: Vec::new(),
@@ -210,8 +220,10 @@ impl Cluster {
         if !self.forks.is_empty() {
             return false;
         }
-        let history =
-            self.lineage_of(self.best_node_index).nodes.iter().map(|&node| &self.nodes[node]);
+        let history = self.lineage_of(self.best_node_index).nodes.iter();
+        let history = history
+            .filter(|node| !self.unused_copies.contains(node))
+            .map(|&node| &self.nodes[node]);
         let copies = history.filter(|node| node.log.dir().is_some() && node.id().is_some());
         let mut ends = BTreeMap::new();
         for node in copies {

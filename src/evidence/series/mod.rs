@@ -20,6 +20,7 @@ pub(crate) use findings::Findings;
 pub(crate) use period::{BUNDLE_PERIODS, CopyPeriod};
 pub(crate) use receipt::{CopyReceipt, Receipt};
 
+use super::copies::placement::PathMatch;
 use super::{Cluster, Evidence, collect};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Timestamp};
@@ -27,6 +28,7 @@ use crate::base::problem::{Code, DataLoss, Defect, Defects};
 use crate::base::sort::sort_by_key;
 use crate::image::State;
 use crate::log::{Log, LogOptions, METADATA_DIR, Moment, Reset, ResetKind, ServerProperties};
+use crate::source::Storage;
 use itertools::Itertools as _;
 use join::JoinedHistory;
 use lineage::{Lineage, Relation, find_reset_between};
@@ -205,7 +207,7 @@ impl Catalog {
         let mut selection = PathSelection::default();
         for series in &self.series {
             for copy in &series.copies {
-                if series.is_superseded(copy) {
+                if series.is_backup(copy, configs) {
                     selection.above_superseded.extend(copy.path.ancestors());
                 } else {
                     selection.above_current.extend(copy.path.ancestors());
@@ -226,7 +228,8 @@ impl Catalog {
         for cluster in &mut evidence.clusters {
             let path = cluster.best_node().log.path();
             if let Some(series) = self.series.iter().find(|series| series.contains(path)) {
-                let superseded = series.copies.iter().filter(|copy| series.is_superseded(copy));
+                let superseded =
+                    series.copies.iter().filter(|copy| series.is_backup(copy, configs));
                 superseded.for_each(|copy| copy.count_as_superseded(cluster));
             }
         }
@@ -463,6 +466,35 @@ impl Series {
     fn is_superseded(&self, copy: &LogCopy) -> bool {
         let oldest = self.undisputed_newest().map(|it| &self.copies[it.oldest_diagnosed]);
         oldest.is_some_and(|oldest| oldest.period.ends_long_after(&copy.period))
+    }
+
+    /// A superseded copy is still the one that Kafka uses if `log.dirs` names it, as after a
+    /// restore. `configs` are the files that were given.
+    fn is_backup(&self, copy: &LogCopy, configs: &[ServerProperties]) -> bool {
+        self.is_superseded(copy) && !self.is_configured(copy, configs)
+    }
+
+    /// Whether a `server.properties` names a copy rather than a newer one. No archive is opened.
+    fn is_configured(&self, copy: &LogCopy, configs: &[ServerProperties]) -> bool {
+        let place = |copy: &LogCopy| Some(Storage::Disk.canonical(copy.path.parent()?));
+        let Some(dir) = place(copy) else { return false };
+        let Some(home) = dir.parent() else { return false };
+        let found = ServerProperties::USUAL_PATHS
+            .map(|name| ServerProperties::read_from_disk(&home.join(name)).ok());
+        let mut files = configs.iter().chain(found.iter().flatten());
+        let Some(config) = files.find(|file| file.node_id() == copy.period.node_id) else {
+            return false;
+        };
+        let Some(&configured) = config.metadata_and_log_dirs().first() else { return false };
+
+        let own = PathMatch::new(configured, &dir);
+        let twins = self.copies.iter().filter(|it| it.period.node_id == copy.period.node_id);
+        let mut newer = twins.filter(|it| !self.is_superseded(it)).filter_map(place);
+        own == PathMatch::Absolute
+            || newer.any(|other| {
+                PathMatch::new(configured, &other) < own
+                    && (own == PathMatch::Relative || other.parent() == Some(home))
+            })
     }
 
     fn open_or_leave_out(&self, copy: &LogCopy) -> Option<Arc<Log>> {

@@ -93,7 +93,9 @@ impl Planner<'_> {
 
     fn plan_start(&mut self) {
         // Where disks are in the wrong machines, every id that a repair would use is in doubt.
-        if self.present_nodes.is_empty() || self.has_swapped_disks() {
+        // Likewise, only the operator knows which of two directories is meant to be used.
+        let is_misplaced = !self.nodes_with_problem(Code::MisplacedLogDir).is_empty();
+        if self.present_nodes.is_empty() || self.has_swapped_disks() || is_misplaced {
             return self.plan_start_without_repair();
         }
 

@@ -1,5 +1,6 @@
 //! What the outcome of a start says about one node.
 
+use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{ConditionStatus, Outcome, StartCondition};
@@ -50,9 +51,15 @@ fn describe_mishaps(outcome: &Outcome, index: NodeIndex) -> Vec<String> {
     let obstacles = start.obstacles.iter();
     let others = obstacles.filter(|obstacle| obstacle.condition != StartCondition::MetadataLog);
     if let Some(worst) = others.min_by_key(|obstacle| (!obstacle.stops_node, obstacle.condition)) {
-        let effect =
-            if worst.stops_node { "fail to start" } else { "take a log directory offline" };
-        texts.push(format!("Kafka would {effect}: {}", worst.defect.summary));
+        let defect = &worst.defect;
+        let effect = if defect.code == Code::MisplacedLogDir && defect.startup_effect.is_none() {
+            "ignore this directory"
+        } else if worst.stops_node {
+            "fail to start"
+        } else {
+            "take a log directory offline"
+        };
+        texts.push(format!("Kafka would {effect}: {}", defect.summary));
         return texts;
     }
 

@@ -12,6 +12,8 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     let best = cluster.best_node();
     let is_one_node =
         best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
+    let repeats = cluster.nodes.iter().filter_map(|node| node.id()).counts().into_values();
+    let node_count = count - repeats.map(|copies| copies - 1).sum::<usize>();
     if !best.has_records() {
         "None of these nodes has any records.".to_owned()
     } else if is_one_node && cluster.nodes.iter().all(|node| node.log_end() == best.log_end()) {
@@ -24,10 +26,10 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     } else if !cluster.non_overlapping_pairs.is_empty() {
         format!("The {count} copies show no differences, but some have no offsets in common.")
     } else if cluster.forks.is_empty() {
-        format!("The metadata is consistent across {count} nodes.")
+        format!("The metadata is consistent across {node_count} nodes.")
     } else {
         format!(
-            "The metadata is consistent across {count} nodes, except for an uncommitted tail \
+            "The metadata is consistent across {node_count} nodes, except for an uncommitted tail \
              that Kafka would truncate."
         )
     }
@@ -153,7 +155,9 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
         (None, None) => {}
     }
     let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
-    let is_older_copy = node.id().is_some()
+    let is_unused = cluster.unused_copies.contains(&index);
+    let is_older_copy = !is_unused
+        && node.id().is_some()
         && node.metadata_dir().is_some()
         && !cluster.one_copy_per_node().contains(&index);
     let quorum = cluster.best_node().state().image().quorum();
@@ -166,6 +170,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
             "damaged",
         ),
         (is_other_history, "diverged"),
+        (is_unused, "taken for a backup"),
         (is_older_copy, "an older copy"),
         (is_removed, "removed from the voters"),
     ];

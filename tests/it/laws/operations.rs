@@ -8,6 +8,7 @@ use crate::cli::items;
 use crate::support::copy_dir;
 use rustix::fs::{FlockOperation, fcntl_lock};
 use serde_json::Value;
+use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 use tempfile::TempDir;
@@ -228,8 +229,89 @@ fn log_directory_that_has_lost_its_name_to_an_empty_one_is_an_error() {
     }
     Cluster::saved("static-combined", "formatted").write(&site.root);
     let answer = site.audit().unwrap();
-    assert!(codes(&answer).iter().all(|code| *code == "misplaced-log-directory"));
-    assert!(answer.has_error() && !answer.has_step("start"));
+    let found: BTreeSet<&str> = codes(&answer).into_iter().collect();
+    assert_eq!(found, ["absent-directory", "misplaced-log-directory", "records-at-risk"].into());
+    assert!(answer.has_error() && !answer.has_step("start") && !answer.has_step("edit"));
+}
+
+/// Replaces the directory of a node with that from another moment.
+fn swap_in(site: &Site, kind: &str, moment: &str, dir: &str) {
+    let temp = tempfile::tempdir().unwrap();
+    Cluster::saved(kind, moment).write(temp.path());
+    fs::remove_dir_all(site.root.join(dir)).unwrap();
+    copy_dir(&temp.path().join(dir), &site.root.join(dir));
+}
+
+fn is_not_checked(answer: &Answer, path: &str) -> bool {
+    answer.list("/notSeen").any(|phrase| text(phrase).contains(path))
+}
+
+#[test]
+fn backup_of_whole_nodes_does_not_hide_reformatted_voters() {
+    let (_temp, site) = site(&Disaster::undamaged("static-combined", "stopped"));
+    Cluster::saved("static-combined", "stopped").write(&site.root.join("backup"));
+    let answer = site.audit().unwrap();
+    assert_eq!(codes(&answer), [""; 0]);
+    assert!(is_not_checked(&answer, "node-1/data"));
+
+    for dir in ["node-1/data", "node-2/data"] {
+        swap_in(&site, "static-combined", "formatted", dir);
+    }
+    let answer = site.audit().unwrap();
+    assert!(codes(&answer).contains(&"records-at-risk"), "{}", answer.headline());
+    assert!(answer.has_error() && answer.has_step("edit"));
+}
+
+/// Only broker 6 has clicks-0.
+#[test]
+fn configured_directory_is_judged_even_if_it_is_empty_or_older() {
+    for (moment, dirs, code) in [
+        ("formatted", &["broker-6/data"][..], "absent-directory"),
+        ("older-backup", &["controller-1/data", "controller-2/data"][..], "records-at-risk"),
+    ] {
+        let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
+        for dir in dirs {
+            copy_dir(&site.root.join(dir), &site.root.join(dir).with_extension("bak"));
+        }
+        assert_eq!(codes(&site.audit().unwrap()), [""; 0]);
+
+        for dir in dirs {
+            swap_in(&site, "dynamic", moment, dir);
+        }
+        let answer = site.audit().unwrap();
+        assert!(codes(&answer).contains(&code), "{:?}", codes(&answer));
+    }
+}
+
+#[test]
+fn saved_partition_is_no_log_directory_unless_it_is_configured() {
+    for place in ["broker-6", "broker-6/saved"] {
+        let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
+        let saved = site.root.join(place).join("orders-0");
+        copy_dir(&site.root.join("broker-6/data/orders-0"), &saved);
+        let answer = site.audit().unwrap();
+        assert_eq!(codes(&answer), [""; 0], "{place}");
+        assert!(is_not_checked(&answer, place));
+
+        let file = site.root.join("broker-6/server.properties");
+        let config = fs::read_to_string(&file).unwrap();
+        fs::write(file, config.replace("6/data2", &format!("6/data2,{place}"))).unwrap();
+        assert!(site.audit().unwrap().has_error(), "{place}");
+    }
+}
+
+#[test]
+fn backup_is_no_disk_of_a_broker_whose_metadata_was_cleared() {
+    let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
+    copy_dir(&site.root.join("broker-6"), &site.root.join("broker-6.bak"));
+    fs::remove_dir_all(site.root.join("broker-6/data").join(METADATA)).unwrap();
+    let answer = site.audit().unwrap();
+    assert_eq!(codes(&answer), [""; 0]);
+    assert!(!is_not_checked(&answer, "broker-6.bak"));
+
+    fs::remove_dir_all(site.root.join("broker-6/data/clicks-0")).unwrap();
+    let answer = site.audit().unwrap();
+    assert!(answer.has_error() && is_not_checked(&answer, "broker-6.bak"));
 }
 
 #[test]
