@@ -77,7 +77,7 @@ macro_rules! note_codes {
 note_codes! {
     Changed NewVoter
         "The plan makes these controllers voters."
-        "They were not voters before, but the new quorum needs them.";
+        "They are not voters in the newest metadata.";
     Lost(Unknown) NoReplica "No node has these partitions." "They will be recreated empty.";
     Lost(MayBeLost) VanishedPartition
         "Nothing is left of these partitions."

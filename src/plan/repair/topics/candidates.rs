@@ -207,7 +207,20 @@ impl<'a> Candidate<'a> {
 
     /// The brokers may have seen a deletion that the remaining metadata lacks.
     fn was_deleted_anywhere(&self) -> bool {
-        self.is_deleted || has_only_suffixes(self.dirs, &[DirSuffix::Delete])
+        if self.is_deleted {
+            return true;
+        }
+
+        let were_all_moved = self.dirs.iter().all(|found| self.is_former_replica(found));
+        has_only_suffixes(self.dirs, &[DirSuffix::Delete]) && !were_all_moved
+    }
+
+    /// A reassignment also leaves a `-delete` directory, on the broker that gave up the replica.
+    fn is_former_replica(&self, found: &FoundDir<'_>) -> bool {
+        let Some(assignment) = self.topic.partitions.get(&found.dir.partition) else {
+            return false;
+        };
+        found.disk.node_id().is_some_and(|broker| !assignment.replicas.contains(&broker))
     }
 
     fn is_called(&self, name_or_id: &str) -> bool {
