@@ -570,3 +570,29 @@ fn snapshot_from_before_every_topic_is_still_the_metadata() {
         assert_eq!(raised.unwrap_err().reason, Reason::InvalidOption, "{variant}");
     }
 }
+
+#[test]
+fn replica_that_was_moved_away_is_no_sign_of_a_deleted_topic() {
+    let drill = Drill::healthy();
+    let evidence = drill.evidence();
+    let topics = evidence.clusters[0].best_node().state().image().topics();
+    let id = topics.by_name("refunds").unwrap().id();
+    drop(evidence);
+
+    drill.remove("broker-4/data/refunds-0");
+    drill.remove("broker-5/data/refunds-0");
+    let deleted = format!("broker-6/data/refunds-0.{}-delete", "a".repeat(32));
+    fs::rename(drill.path("broker-6/data/refunds-0"), drill.path(&deleted)).unwrap();
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::StrayTopic), ["topic:refunds"]);
+
+    let reassignment = record("PartitionChangeRecord", 0)
+        .set("TopicId", id)
+        .set("PartitionId", 0)
+        .set("Replicas", vec![4, 5])
+        .set("Isr", vec![4, 5])
+        .set("Leader", 4);
+    drill.append("", &[reassignment]);
+    let recovery = drill.recover(&none());
+    assert!(subjects(&recovery, NoteCode::StrayTopic).is_empty());
+    assert!(repaired(&recovery).image().topics().by_name("refunds").is_some());
+}
