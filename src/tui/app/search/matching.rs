@@ -53,7 +53,6 @@ impl Match {
 struct Needle<'a> {
     text: &'a str,
     pattern: Pattern,
-    matcher: Matcher,
 }
 
 impl<'a> Needle<'a> {
@@ -61,10 +60,10 @@ impl<'a> Needle<'a> {
         let text = text.trim();
         let pattern =
             Pattern::new(text, CaseMatching::Ignore, Normalization::Smart, AtomKind::Fuzzy);
-        Self { text, pattern, matcher: Matcher::new(Config::DEFAULT) }
+        Self { text, pattern }
     }
 
-    fn fit(&mut self, name: &Name) -> Option<Fit> {
+    fn fit(&self, name: &Name, matcher: &mut Matcher) -> Option<Fit> {
         let full = name.text.as_str();
         let short = match name.meaning {
             Meaning::Principal => full.split_once(':').map_or(full, |(_, user)| user),
@@ -79,7 +78,7 @@ impl<'a> Needle<'a> {
             return is_prefix.then_some(Fit::Prefix);
         }
 
-        let score = self.pattern.score(Utf32Str::new(full, &mut Vec::new()), &mut self.matcher)?;
+        let score = self.pattern.score(Utf32Str::new(full, &mut Vec::new()), matcher)?;
         Some(if short.eq_ignore_ascii_case(self.text) {
             Fit::ExactButForCase
         } else if short.starts_with(self.text) {
@@ -99,11 +98,18 @@ struct Query<'a> {
     with_noun: Option<(&'a str, Needle<'a>)>,
     /// As a topic and a partition: `ord 3`.
     with_partition: Option<(Needle<'a>, i32)>,
+    /// Shared by the needles, since its buffers take over 100 KiB.
+    matcher: Matcher,
 }
 
 impl<'a> Query<'a> {
     fn new(text: &'a str) -> Self {
-        let mut query = Self { plain: Needle::new(text), with_noun: None, with_partition: None };
+        let mut query = Self {
+            plain: Needle::new(text),
+            with_noun: None,
+            with_partition: None,
+            matcher: Matcher::new(Config::DEFAULT),
+        };
 
         let mut partition_name = text;
         if let Some((noun, name)) = text.split_once([' ', ':']) {
@@ -122,10 +128,10 @@ impl<'a> Query<'a> {
     }
 
     fn fit(&mut self, name: &Name) -> Option<Fit> {
-        let plain = self.plain.fit(name);
-        match &mut self.with_noun {
+        let plain = self.plain.fit(name, &mut self.matcher);
+        match &self.with_noun {
             Some((noun, needle)) if noun.eq_ignore_ascii_case(name.meaning.noun()) => {
-                plain.max(needle.fit(name))
+                plain.max(needle.fit(name, &mut self.matcher))
             }
             _ => plain,
         }
@@ -133,9 +139,9 @@ impl<'a> Query<'a> {
 
     /// The partition that was asked for, if this is the name of its topic.
     fn partition(&mut self, name: &Name, absence: Option<Absence>, ctx: &Context) -> Option<Match> {
-        let (needle, number) = self.with_partition.as_mut()?;
+        let (needle, number) = self.with_partition.as_ref()?;
         let Meaning::Object(Id::Topic(id)) = name.meaning else { return None };
-        let fit = needle.fit(name)?;
+        let fit = needle.fit(name, &mut self.matcher)?;
 
         // The partitions of a deleted topic are on its page.
         let Some(topic) = ctx.state.image().topics().by_id(id) else {
