@@ -91,10 +91,9 @@ impl ServerProperties {
             return false;
         }
 
-        match (path.canonicalize(), default_to_current_dir(dir).canonicalize()) {
-            (Ok(target), Ok(dir)) => !target.starts_with(dir),
-            _ => true,
-        }
+        let target = files.canonical(path);
+        let is_broken = target == path;
+        is_broken || !target.starts_with(files.canonical(default_to_current_dir(dir)))
     }
 
     /// Parses the content of the file at `path`.

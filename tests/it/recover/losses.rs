@@ -585,10 +585,11 @@ fn replica_that_was_moved_away_is_no_sign_of_a_deleted_topic() {
     fs::rename(drill.path("broker-6/data/refunds-0"), drill.path(&deleted)).unwrap();
     assert_eq!(subjects(&drill.recover(&none()), NoteCode::StrayTopic), ["topic:refunds"]);
 
-    let reassignment = record("PartitionChangeRecord", 0)
+    let reassignment = record("PartitionChangeRecord", 1)
         .set("TopicId", id)
         .set("PartitionId", 0)
         .set("Replicas", vec![4, 5])
+        .set("Directories", vec![kraftlens::Uuid::UNASSIGNED; 2])
         .set("Isr", vec![4, 5])
         .set("Leader", 4);
     drill.append("", &[reassignment]);
