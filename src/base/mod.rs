@@ -4,6 +4,7 @@
 pub mod bytes;
 pub mod error;
 pub mod ids;
+pub(crate) mod lazy;
 pub mod offset_set;
 pub mod problem;
 pub(crate) mod sort;

@@ -1,6 +1,7 @@
 //! Values derived from a whole state, computed once on first use.
 
 use super::{Id, Kind, Lifetimes, Object, ObjectData, Replica};
+use crate::base::lazy::get_or_init_parallel;
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::model::access::{AccessHistory, Authorizer, User, find_users};
@@ -115,12 +116,13 @@ impl<'a> DerivedState<'a> {
     /// The same state, replayed from the oldest files. The first call reads the log again.
     pub(super) fn fully_replayed_state(&self) -> Option<&State> {
         let state = self.fully_replayed_state.as_ref()?;
-        Some(state.get_or_init(|| State::read(self.state.image().longest_log())))
+        Some(get_or_init_parallel(state, || State::read(self.state.image().longest_log())))
     }
 
     /// The first call reads the log again, without its partitions.
     pub(super) fn lifetimes(&self) -> Option<&Lifetimes> {
-        Some(self.lifetimes.as_ref()?.get_or_init(|| Lifetimes::read(self.state.image())))
+        let lifetimes = self.lifetimes.as_ref()?;
+        Some(get_or_init_parallel(lifetimes, || Lifetimes::read(self.state.image())))
     }
 
     pub(crate) fn authorizer(&self) -> &Authorizer {
@@ -139,7 +141,7 @@ impl<'a> DerivedState<'a> {
     /// It has the rights that have ended only [`Self::with_full_replay`].
     pub(crate) fn access_history(&self) -> &AccessHistory {
         let image = self.state.image();
-        self.access_history.get_or_init(|| {
+        get_or_init_parallel(&self.access_history, || {
             if self.reads_log_again() {
                 AccessHistory::read(image, self.server_properties)
             } else {
@@ -229,7 +231,7 @@ impl<'a> DerivedState<'a> {
 
     /// The first call reads the log again.
     pub(crate) fn node_history(&self) -> &NodeHistory {
-        self.node_history.get_or_init(|| NodeHistory::read(self.state.image()))
+        get_or_init_parallel(&self.node_history, || NodeHistory::read(self.state.image()))
     }
 
     pub(crate) fn controller_lifecycle(&self, id: i32) -> Option<&ControllerLifecycle> {

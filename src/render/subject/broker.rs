@@ -1,6 +1,7 @@
 //! The page of a broker: in what it differs from the others, and what stopping it would do.
 
 use super::{PageBuilder, Subject, address_rows, field_rows};
+use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
 use crate::evidence::IncompleteState;
@@ -84,7 +85,7 @@ impl StopPredictions {
     }
 
     fn section(&self, broker: i32, derived: &DerivedState<'_>) -> Option<&StopSection> {
-        self.sections_by_broker.get_or_init(|| self.simulate_all(derived)).get(&broker)
+        get_or_init_parallel(&self.sections_by_broker, || self.simulate_all(derived)).get(&broker)
     }
 
     fn simulate_all(&self, derived: &DerivedState<'_>) -> BTreeMap<i32, StopSection> {
