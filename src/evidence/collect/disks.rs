@@ -105,18 +105,23 @@ impl Collector<'_> {
     fn is_left_beside(&self, dir: &LogDir, node: &Node, nodes: &[Node]) -> bool {
         let home = node.path().parent();
         let is_around = home == Some(&*dir.path);
-        if !(is_around || home == dir.path.parent())
-            || dir.node_id().is_some_and(|id| node.id().is_none_or(|own| own.0 != id))
-            || !self.is_named_by_config(node.path())
-            || self.is_named_by_config(&dir.path)
-        {
+        let is_beside = home == dir.path.parent();
+        if !is_around && !is_beside {
             return false;
         }
-        let Some(config) = self.config_near(node.path()) else { return false };
-        let Some(id) = config.node_id().filter(|id| node.id().is_some_and(|own| own.0 == *id))
-        else {
+
+        let Some(id) = node.id().map(|id| id.0) else { return false };
+        if dir.node_id().is_some_and(|owner| owner != id) {
             return false;
-        };
+        }
+        if !self.is_named_by_config(node.path()) || self.is_named_by_config(&dir.path) {
+            return false;
+        }
+
+        let Some(config) = self.config_near(node.path()) else { return false };
+        if config.node_id() != Some(id) {
+            return false;
+        }
         if is_around {
             return dir.properties().is_none();
         }
