@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Runs the setup and the queries of docs/fleet.md on exports of the samples, and compares the answers with that page.
+"""Runs the queries of docs/fleet.md on exports of the samples, and compares the answers with it.
 
-    tests/fleet/run.py KRAFTLENS [duckdb|pyspark] [EXPORTS]
+run.py KRAFTLENS [duckdb|pyspark] [EXPORTS]
 
-KRAFTLENS_REWRITE=1 updates the page. With EXPORTS, they are copied under other names until there are that many,
-and the queries are timed in place of being compared.
+KRAFTLENS_REWRITE=1 updates the page. With EXPORTS, the exports are copied under other names until
+there are that many, and the queries are timed instead of compared.
 """
 
 import datetime
@@ -20,6 +20,9 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 PAGE = ROOT / "docs/fleet.md"
 QUERY = re.compile(r"```sql\n(.*?)```\n```text\n(.*?)```", re.S)
+SETUP = re.compile(r"```python\n(.*?)```", re.S)
+QUERY_COUNT = 10
+# The name of the cluster, its sample, and the options of `export`.
 SAMPLES = [
     ("shop", "demo", ["--at", "2026-12-07T15:00:00Z"]),
     ("shop", "demo", []),
@@ -30,60 +33,117 @@ SAMPLES = [
 ]
 
 
-def export(kraftlens, count):
-    for name, path, options in SAMPLES:
-        command = [kraftlens, "export", ROOT / "sample-snapshots" / path, "--out", "fleet", "--cluster-name", name, *options]
-        result = subprocess.run(command, capture_output=True, text=True)
-        if result.returncode:
-            sys.exit(result.stderr)
-    # The name of a cluster is only in the path, so a copy is the same as an export under another name.
+def export(kraftlens, name, sample, options):
+    """Exports a sample into ./fleet."""
+    source = ROOT / "sample-snapshots" / sample
+    command = [kraftlens, "export", source, "--out", "fleet", "--cluster-name", name, *options]
+    result = subprocess.run(command, capture_output=True, text=True)
+    if result.returncode:
+        sys.exit(result.stderr)
+
+
+def copy_exports(count):
+    """Adds copies until there are `count` exports. A cluster's name is only in the path."""
     for table in list(Path("fleet").iterdir()):
         originals = sorted(table.glob("*/*"))
         for index in range(len(SAMPLES), count):
             copy, original = divmod(index, len(SAMPLES))
             source = originals[original]
             shutil.copytree(source, table / f"{source.parent.name}-{copy}" / source.name)
+
+
+def write_fleet(kraftlens, count):
+    for name, sample, options in SAMPLES:
+        export(kraftlens, name, sample, options)
+    copy_exports(count)
+
     # An export that was killed before its last file must not show in any answer.
-    subprocess.run([kraftlens, "export", "-q", ROOT / "sample-snapshots/demo", "--out", "fleet", "--cluster-name", "killed"], check=True)
-    next(Path("fleet/clusters/cluster_id=killed").glob("*/data.parquet")).unlink()
+    export(kraftlens, "killed", "demo", ["-q"])
+    last_file = next(Path("fleet/clusters/cluster_id=killed").glob("*/data.parquet"))
+    last_file.unlink()
+
     # The directory may be a mount point.
     Path("fleet/lost+found").mkdir()
 
 
-def cell(value):
+def connect(page, engine):
+    """Runs the page's setup for the engine, and returns the `sql` function that it defines."""
+    setup = next(code for code in SETUP.findall(page) if engine in code)
+    scope = {}
+    exec(setup, scope)
+    return scope["sql"]
+
+
+def format_cell(value):
+    if value is None:
+        return "-"
+    if isinstance(value, bool):
+        return str(value).lower()
     if isinstance(value, datetime.datetime):
         return value.strftime("%Y-%m-%d %H:%M:%S")
-    return "-" if value is None else str(value).lower() if isinstance(value, bool) else str(value)
+    return str(value)
 
 
-def answer(result):
-    rows = result.fetchall() if engine == "duckdb" else result.collect()
-    if not rows:
+def format_result(result, engine):
+    """Returns the result of a query as a table with aligned columns."""
+    records = result.fetchall() if engine == "duckdb" else result.collect()
+    if not records:
         sys.exit("a query has no rows, so it proves nothing")
-    rows = [result.columns] + [[cell(value) for value in row] for row in rows]
+
+    rows = [result.columns]
+    for record in records:
+        rows.append([format_cell(value) for value in record])
     widths = [max(map(len, column)) for column in zip(*rows)]
-    return "".join("  ".join(map(str.ljust, row, widths)).rstrip() + "\n" for row in rows)
+
+    text = ""
+    for row in rows:
+        cells = [cell.ljust(width) for cell, width in zip(row, widths)]
+        text += "  ".join(cells).rstrip() + "\n"
+    return text
 
 
-kraftlens = Path(sys.argv[1]).resolve()
-engine = sys.argv[2] if len(sys.argv) > 2 else "duckdb"
-count = int(sys.argv[3]) if len(sys.argv) > 3 else len(SAMPLES)
-page = PAGE.read_text()
-os.environ["TZ"] = "UTC"
-time.tzset()
-
-with tempfile.TemporaryDirectory() as directory:
-    os.chdir(directory)
-    export(kraftlens, count)
+def run_queries(page, engine, count):
+    """Returns the page with the current answers, and prints how long they took."""
     started = time.monotonic()
-    scope = {}
-    exec(next(code for code in re.findall(r"```python\n(.*?)```", page, re.S) if engine in code), scope)
+    sql = connect(page, engine)
     connected = time.monotonic()
-    updated, queries = QUERY.subn(lambda found: f"```sql\n{found[1]}```\n```text\n{answer(scope['sql'](found[1]))}```", page)
-    print(f"{engine}, {count} exports: {connected - started:.1f} s to connect, {time.monotonic() - connected:.1f} s for {queries} queries")
 
-assert queries == 10, queries
-if os.environ.get("KRAFTLENS_REWRITE"):
-    PAGE.write_text(updated)
-elif count == len(SAMPLES) and updated != page:
-    sys.exit("docs/fleet.md has other answers; KRAFTLENS_REWRITE=1 updates it:\n" + "\n".join(found[2] for found in QUERY.finditer(updated)))
+    def with_answer(found):
+        query = found[1]
+        answer = format_result(sql(query), engine)
+        return f"```sql\n{query}```\n```text\n{answer}```"
+
+    updated, queries = QUERY.subn(with_answer, page)
+    finished = time.monotonic()
+    print(
+        f"{engine}, {count} exports: {connected - started:.1f} s to connect, "
+        f"{finished - connected:.1f} s for {queries} queries"
+    )
+    assert queries == QUERY_COUNT, queries
+    return updated
+
+
+def main(args):
+    if not args or args[0].startswith("-"):
+        sys.exit(__doc__)
+    kraftlens = Path(args[0]).resolve()
+    engine = args[1] if len(args) > 1 else "duckdb"
+    count = int(args[2]) if len(args) > 2 else len(SAMPLES)
+
+    os.environ["TZ"] = "UTC"
+    time.tzset()
+    page = PAGE.read_text()
+    with tempfile.TemporaryDirectory() as directory:
+        os.chdir(directory)
+        write_fleet(kraftlens, count)
+        updated = run_queries(page, engine, count)
+
+    if os.environ.get("KRAFTLENS_REWRITE"):
+        PAGE.write_text(updated)
+    elif count == len(SAMPLES) and updated != page:
+        answers = "\n".join(found[2] for found in QUERY.finditer(updated))
+        sys.exit(f"docs/fleet.md has other answers; KRAFTLENS_REWRITE=1 updates it:\n{answers}")
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:])

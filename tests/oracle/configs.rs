@@ -7,7 +7,8 @@ use std::process::Command;
 fn files_are_refused_exactly_if_kafka_refuses_them() {
     for release in ["3.7.2", "3.9.2", "4.4.0"] {
         let status = Command::new("python3")
-            .arg(project().join("tests/oracle/config/properties.py"))
+            .arg("-B")
+            .arg(project().join("tests/oracle/scripts/properties.py"))
             .args(["judge", env!("CARGO_BIN_EXE_kraftlens"), release, "100"])
             .status()
             .unwrap();

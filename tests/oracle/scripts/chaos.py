@@ -1,11 +1,11 @@
 #!/usr/bin/env -S python3 -B
-"""Random disasters, with real Kafka as the judge of kraftlens. See README.md beside this file.
+"""Random disasters, with real Kafka as the judge of kraftlens. See tests/chaos/README.md.
 
 chaos.py break SEED OUT            writes the damaged cluster to OUT, and prints its faults
 chaos.py look KRAFTLENS SEED...    runs the checks and the repair, and lists doubts
 chaos.py judge KRAFTLENS SEED...   the same, and starts Kafka before and after the repair
 chaos.py replay KRAFTLENS          compares `audit` with the starts in verdicts.jsonl
-chaos.py live busy|five|full OUT   runs the life of a cluster again, and writes its moments to OUT
+chaos.py live busy|five|full OUT   records the moments of a cluster again, in OUT
 
 A SEED is a number, an incident such as i20, or an undamaged moment such as busy/lagging.
 `look` and `judge` also take ranges, such as 0-99 and i20-69.
@@ -13,18 +13,17 @@ A SEED is a number, an incident such as i20, or an undamaged moment such as busy
 
 import json
 import re
-import shutil
-import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
 
-import faults
-import incidents
-import lives
-from answers import ALL, Kraftlens, ask, has_step
-from clusters import DRILL, HERE, MOMENTS, copy, healthy
+from disasters import faults, incidents, lives
+from disasters.answers import ALL, Operator, ask, has_step
+from disasters.saved_clusters import MOMENTS, RECORDINGS, healthy
+from support import kafka, kraftlens
+from support.clusters import copy
+from support.project import read_rows
 
 
 def damage(seed, cluster):
@@ -48,6 +47,7 @@ def drop(findings, key, is_harmless):
 
 
 def drop_harmless_findings(report, kind):
+    """Removes what a healthy cluster of this kind may also show, and updates the verdict."""
     missing = report["missing"]
     problems = report["problems"]
 
@@ -73,19 +73,14 @@ def start(row, cluster, steps=()):
     steps = [step for step in steps if not step.startswith("#")]
     with tempfile.TemporaryDirectory() as scratch:
         copy(cluster, Path(scratch))
-        command = [*DRILL, *steps, "start", "judge"]
-        output = subprocess.run(command, cwd=scratch, stdout=subprocess.PIPE, text=True).stdout
-    if not output:
-        raise RuntimeError(f"Kafka gave no report after the steps {steps}")
-    report = json.loads(output.splitlines()[-1])
+        report = kafka.judge(scratch, steps)
     drop_harmless_findings(report, row["kind"])
 
     result = {key: report[key] for key in ("verdict", "missing", "problems", "seconds")}
-    result["faults"] = {
-        name: node.get("fault") or node.get("waitsFor")
-        for name, node in report["nodes"].items()
-        if node["state"] != "up"
-    }
+    result["faults"] = {}
+    for name, node in report["nodes"].items():
+        if node["state"] != "up":
+            result["faults"][name] = node.get("fault") or node.get("waitsFor")
     return result
 
 
@@ -119,6 +114,7 @@ def has_avoidable_loss(row):
 
 
 def is_false_reassurance(row):
+    """Whether Kafka did worse than `audit` predicted."""
     audit = row["audit"]
     if not audit["severity"] and row["plain"]["verdict"] != "whole":
         return True
@@ -157,6 +153,7 @@ def stays_down(row):
 
 
 def classify_audit(row):
+    """Yields the classes of mistake that `audit` made."""
     audit = row["audit"]
     # Without a trace of a loss, `audit` can only be expected to know whether the nodes start.
     is_too_hopeful = stays_down(row) if row["traceless"] else is_false_reassurance(row)
@@ -168,6 +165,7 @@ def classify_audit(row):
 
 
 def classify(row):
+    """Yields the classes of mistake that `audit` and `recover` made."""
     yield from classify_audit(row)
 
     recover = row["recover"]
@@ -186,6 +184,7 @@ def classify(row):
 
 
 def judge(row, cluster, repaired):
+    """Adds to a row what Kafka does on a plain start, after the steps, and after the repair."""
     audit = row["audit"]
     row["plain"] = start(row, cluster)
     if audit["safety"] == "safe" and has_plan(audit):
@@ -218,9 +217,9 @@ def replay(binary, recorded):
         row = damage(recorded["seed"], cluster)
         if row["faults"] != recorded["faults"]:
             raise RuntimeError(f"seed {row['seed']} has other faults than when it was recorded")
-        kraftlens = Kraftlens(binary, row)
-        usual = kraftlens.check(healthy(row), "audit")
-        row["audit"] = kraftlens.check(cluster, "audit", usual)
+        operator = Operator(binary, row)
+        usual = operator.check(healthy(row), "audit")
+        row["audit"] = operator.check(cluster, "audit", usual)
 
     row |= {key: recorded[key] for key in ("plain", "repaired") if key in recorded}
     new_classes = [name for name in classify_audit(row) if name not in recorded["classes"]]
@@ -234,6 +233,7 @@ def parse_seed(text):
 
 
 def parse_seeds(ranges):
+    """Yields each seed of arguments such as 7, 0-99, i20-69 and busy/lagging."""
     for text in ranges:
         bounds = re.fullmatch(r"(i?)(\d+)-(\d+)", text)
         if not bounds:
@@ -252,16 +252,16 @@ def main(args):
         case ["live", kind, out] if kind in lives.LIVES and not Path(out).exists():
             lives.live(kind, Path(out).absolute())
             return 0
-        case ["look" | "judge" as mode, binary, *ranges] if ranges and shutil.which(binary):
-            binary = Path(shutil.which(binary)).absolute()
+        case ["look" | "judge" as mode, binary, *ranges] if ranges:
+            binary = kraftlens.find(binary)
             results = [run_seed(mode, binary, seed) for seed in parse_seeds(ranges)]
             return 0 if all(results) else 1
-        case ["replay", binary] if shutil.which(binary):
-            binary = Path(shutil.which(binary)).absolute()
-            lines = (HERE / "verdicts.jsonl").read_text().splitlines()
-            results = [replay(binary, json.loads(line)) for line in lines]
+        case ["replay", binary]:
+            binary = kraftlens.find(binary)
+            rows = read_rows(RECORDINGS / "verdicts.jsonl")
+            results = [replay(binary, row) for row in rows]
             return 0 if all(results) else 1
-    print(__doc__, "OUT must not exist, and KRAFTLENS must be a program.", sep="", file=sys.stderr)
+    print(__doc__, "OUT must not exist.", sep="", file=sys.stderr)
     return 2
 
 

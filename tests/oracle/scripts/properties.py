@@ -1,127 +1,199 @@
-#!/usr/bin/env python3
+#!/usr/bin/env -S python3 -B
 """Compares the checks of a server.properties with those of real Kafka.
 
-  properties.py judge KRAFTLENS RELEASE SEEDS   for example: judge target/release/kraftlens 3.9.2 300
-  properties.py record                          asks Kafka again about each row of tests/configs/answers.tsv
+properties.py judge KRAFTLENS RELEASE SEEDS   for example: judge target/debug/kraftlens 3.9.2 300
+properties.py record                          asks Kafka again about tests/configs/answers.tsv
 
-Each seed gives two files: one with harmless edits, and one with mistakes on top. judge prints each
-  missed          Kafka refuses the file, and kraftlens names none of the settings at fault
-  false alarm     Kafka accepts it, and kraftlens has an error. Or it is harmless, and has a warning
-and exits with 1 if there is any. The other results are only counted:
-  warned          Kafka refuses it for a JAAS entry, a variable or a class, and kraftlens warns
-  not checked     Kafka misses a JAAS file, and kraftlens says that it has not checked that
-  fails later     Kafka accepts it, but the node would fail to bind a port or to elect a leader
+Each seed gives two files: one with harmless edits, and one that also has mistakes. `judge` prints
+each of these results, and exits with 1 if there is one:
+  missed        Kafka rejects the file, and kraftlens names none of the settings at fault
+  false alarm   Kafka accepts it, but kraftlens has an error, or a warning about harmless edits
+The other results are only counted:
+  warned        Kafka rejects a JAAS entry, a variable or a class, and kraftlens has a warning
+  not checked   Kafka needs a JAAS file, and kraftlens says that it did not check that
+  fails later   Kafka accepts it, but the node would fail to bind a port or to elect a leader
 
-Kafka's answers are kept in target/oracle/config, so only the first run needs Java.
+Kafka's answers are cached in target/oracle/config, so only the first run needs Java.
 """
-import hashlib, json, random, re, subprocess, sys, tempfile
-from collections import Counter
-from pathlib import Path
-sys.dont_write_bytecode = True
-from mistakes import ADVERTISED, HARMLESS, LISTENERS, MAP, MISTAKES, SOUND, File, apply
 
-PROJECT = Path(__file__).resolve().parents[3]
-CONFIGS = PROJECT / 'tests/configs'
+import hashlib
+import json
+import random
+import re
+import subprocess
+import sys
+import tempfile
+from collections import Counter, namedtuple
+from pathlib import Path
+
+from configs.files import ADVERTISED, LISTENERS, PROTOCOL_MAP, VALID_FILES, File
+from configs.mistakes import HARMLESS_EDITS, MISTAKES, apply_edits
+from support import kafka, kraftlens
+from support.project import PROJECT, TESTS, read_rows
+
+CONFIGS = TESTS / "configs"
+CHECKER = TESTS / "oracle/java/CheckConfig.java"
+FAILURES = ("missed", "false alarm")
+
+# `mistakes` has the keys that each mistake changed, by its name.
+Case = namedtuple("Case", "seed text mistakes")
+
+
+def generate_cases(release, seed_count):
+    """Yields two cases for each seed: one without mistakes, and one with them."""
+    major, minor = release.split(".")[:2]
+    has_dynamic_quorums = (int(major), int(minor)) >= (3, 9)
+
+    for seed in range(seed_count):
+        rng = random.Random(seed)
+        name = rng.choice(sorted(VALID_FILES))
+        is_dynamic = rng.random() < 0.4 and has_dynamic_quorums
+        edit_count = rng.choice((1, 1, 2))
+
+        file = File(name, is_dynamic, rng)
+        apply_edits(file, HARMLESS_EDITS, edit_count)
+        yield Case(seed, file.text(), {})
+
+        mistakes = apply_edits(file, MISTAKES, edit_count)
+        yield Case(seed, file.text(), mistakes)
+
+
+def run_checker(release, texts):
+    """Returns the output of CheckConfig.java: a JSON line for each text."""
+    with tempfile.TemporaryDirectory() as scratch:
+        paths = []
+        for index, text in enumerate(texts):
+            path = Path(scratch, f"{index}.properties")
+            path.write_bytes(text.encode())
+            paths.append(path)
+        return subprocess.check_output([kafka.RUN, "config", release, *paths], text=True)
 
 
 def ask_kafka(release, texts):
-    """Kafka's answer for each text."""
-    digest = hashlib.sha256(Path(__file__).with_name('CheckConfig.java').read_bytes() + json.dumps(texts).encode())
-    cache = PROJECT / f'target/oracle/config/{release}-{digest.hexdigest()[:16]}.jsonl'
+    """Returns Kafka's answer for each text."""
+    digest = hashlib.sha256(CHECKER.read_bytes() + json.dumps(texts).encode()).hexdigest()
+    cache = PROJECT / f"target/oracle/config/{release}-{digest[:16]}.jsonl"
     if not cache.exists():
-        with tempfile.TemporaryDirectory() as scratch:
-            paths = [Path(scratch, f'{index}.properties') for index in range(len(texts))]
-            for path, text in zip(paths, texts): path.write_bytes(text.encode())
-            command = ['bash', PROJECT / 'tests/oracle/run', 'config', release, *paths]
-            answers = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
+        answers = run_checker(release, texts)
         cache.parent.mkdir(parents=True, exist_ok=True)
         cache.write_text(answers)
-    return [json.loads(line) for line in cache.read_text().splitlines()]
+    return read_rows(cache)
 
 
-def make(release, count):
-    """The seed, the text and the mistakes of each file."""
-    has_dynamic_quorums = tuple(map(int, release.split('.')[:2])) >= (3, 9)
-    for seed in range(count):
-        rng = random.Random(seed)
-        name, dynamic, edits = rng.choice(sorted(SOUND)), rng.random() < 0.4 and has_dynamic_quorums, rng.choice((1, 1, 2))
-        file = File(name, dynamic, rng)
-        apply(file, HARMLESS, edits)
-        yield seed, file.text(), {}
-        mistakes = apply(file, MISTAKES, edits)
-        yield seed, file.text(), mistakes
-
-
-def ask_kraftlens(kraftlens, release, text):
-    """What it says in errors and in warnings, and what it has not checked."""
-    with tempfile.NamedTemporaryFile(suffix='.properties') as file:
+def ask_kraftlens(binary, release, text):
+    """Returns the text of its errors, of its warnings, and of what it did not check."""
+    with tempfile.NamedTemporaryFile(suffix=".properties") as file:
         Path(file.name).write_bytes(text.encode())
-        run = subprocess.run([kraftlens, 'audit', file.name, '--release', release, '-o', 'json'], capture_output=True, text=True)
-    if run.returncode not in (0, 1): sys.exit(run.stderr)
-    answer = json.loads(run.stdout)['configFiles']
-    said = {'error': '', 'warning': '', 'not checked': ' '.join(answer['notSeen'])}
-    for problem in answer['problems']:
-        said[problem['severity']] += ''.join(shown['what'] + '; ' for shown in problem['evidence']['objects'])
-    return said
+        output = kraftlens.output(binary, "audit", file.name, "--release", release, "-o", "json")
+
+    answer = json.loads(output)["configFiles"]
+    findings = {"error": "", "warning": "", "not checked": " ".join(answer["notSeen"])}
+    for problem in answer["problems"]:
+        for evidence in problem["evidence"]["objects"]:
+            findings[problem["severity"]] += evidence["what"] + "; "
+    return findings
 
 
-def settings_in(text):
-    return set(re.findall(r'\blisteners\b|[a-z][\w-]*(?:\.[\w-]+)+', text))
+def keys_in(text):
+    """Returns everything in a message that looks like the key of a setting."""
+    return set(re.findall(r"\blisteners\b|[a-z][\w-]*(?:\.[\w-]+)+", text))
 
 
-def verdict(text, mistakes, kafka, said):
-    changed = set().union(*mistakes.values())
-    if kafka.get('noRole'): return 'not KRaft'
-    if kafka['accepted']:
-        if not mistakes and said['warning']: return 'false alarm'
-        if not said['error']: return 'both accept'
-        fails_later = ':90933' in text or changed & {'super.users', 'sasl.mechanism.controller.protocol'}
-        return 'fails later' if fails_later else 'false alarm'
-
-    at_fault = settings_in(kafka['message']) | changed
-    if changed & {LISTENERS, ADVERTISED} or 'No security protocol' in kafka['message']: at_fault.add(MAP)
-    if at_fault & settings_in(said['error']): return 'both refuse'
-    cannot_be_known = kafka['step'] in ('jaas', 'authorizer') or '${' in text
-    if cannot_be_known and at_fault & settings_in(said['warning']): return 'warned'
-    if kafka['step'] == 'jaas' and 'JAAS file' in said['not checked']: return 'not checked'
-    return 'missed'
+def changed_keys(case):
+    return set().union(*case.mistakes.values())
 
 
-def judge(kraftlens, release, count):
-    files = list(make(release, count))
+def classify_accepted(case, findings):
+    if not case.mistakes and findings["warning"]:
+        return "false alarm"
+    if not findings["error"]:
+        return "both accept"
+
+    has_invalid_port = ":90933" in case.text
+    breaks_quorum = changed_keys(case) & {"super.users", "sasl.mechanism.controller.protocol"}
+    if has_invalid_port or breaks_quorum:
+        return "fails later"
+    return "false alarm"
+
+
+def classify_rejected(case, answer, findings):
+    changed = changed_keys(case)
+    at_fault = keys_in(answer["message"]) | changed
+    if changed & {LISTENERS, ADVERTISED} or "No security protocol" in answer["message"]:
+        at_fault.add(PROTOCOL_MAP)
+    if at_fault & keys_in(findings["error"]):
+        return "both refuse"
+
+    depends_on_environment = answer["step"] in ("jaas", "authorizer") or "${" in case.text
+    if depends_on_environment and at_fault & keys_in(findings["warning"]):
+        return "warned"
+    if answer["step"] == "jaas" and "JAAS file" in findings["not checked"]:
+        return "not checked"
+    return "missed"
+
+
+def classify(case, answer, findings):
+    """Compares Kafka's answer with the findings of kraftlens."""
+    if answer.get("noRole"):
+        return "not KRaft"
+    if answer["accepted"]:
+        return classify_accepted(case, findings)
+    return classify_rejected(case, answer, findings)
+
+
+def judge(binary, release, seed_count):
+    """Prints the failures and a summary, and returns the exit status."""
+    cases = list(generate_cases(release, seed_count))
+    answers = ask_kafka(release, [case.text for case in cases])
+
     counts = Counter()
-    for (seed, text, mistakes), kafka in zip(files, ask_kafka(release, [text for _, text, _ in files]), strict=True):
-        said = ask_kraftlens(kraftlens, release, text)
-        result = verdict(text, mistakes, kafka, said)
+    for case, answer in zip(cases, answers, strict=True):
+        findings = ask_kraftlens(binary, release, case.text)
+        result = classify(case, answer, findings)
         counts[result] += 1
-        if result in ('missed', 'false alarm'):
-            print(f'{result}: seed {seed}: {mistakes}\n  Kafka: {kafka.get("message", "accepted")}\n  kraftlens: {said}')
-    print(f'{release}, {len(files)} files:', ', '.join(f'{count} {result}' for result, count in counts.most_common()))
-    return counts['missed'] + counts['false alarm'] > 0
+        if result in FAILURES:
+            print(f"{result}: seed {case.seed}: {case.mistakes}")
+            print(f"  Kafka: {answer.get('message', 'accepted')}")
+            print(f"  kraftlens: {findings}")
+
+    summary = ", ".join(f"{count} {result}" for result, count in counts.most_common())
+    print(f"{release}, {len(cases)} files: {summary}")
+    return 1 if any(counts[result] for result in FAILURES) else 0
 
 
 def edited(role, changes):
-    """A sound file in which `KEY=VALUE` sets a key, and `KEY` removes it."""
-    lines = (CONFIGS / f'{role}.properties').read_text().splitlines()
-    for change in changes.split(' | '):
-        lines = [line for line in lines if line.split('=')[0] != change.split('=')[0]]
-        if '=' in change: lines.insert(0, change)
-    return '\n'.join(lines)
+    """Returns a valid file after the changes: `KEY=VALUE` sets a key, and `KEY` removes it."""
+    lines = (CONFIGS / f"{role}.properties").read_text().splitlines()
+    for change in changes.split(" | "):
+        key = change.partition("=")[0]
+        lines = [line for line in lines if line.partition("=")[0] != key]
+        if "=" in change:
+            lines.insert(0, change)
+    return "\n".join(lines)
 
 
 def record():
-    path = CONFIGS / 'answers.tsv'
-    header, *rows = [line.split('\t') for line in path.read_text().splitlines()]
+    """Rewrites the column of each release in answers.tsv."""
+    path = CONFIGS / "answers.tsv"
+    header, *rows = [line.split("\t") for line in path.read_text().splitlines()]
     rows = [row[:3] for row in rows]
     texts = [edited(role, changes) for _, role, changes in rows]
+
     for release in header[3:]:
-        for row, kafka in zip(rows, ask_kafka(release, texts), strict=True):
-            row.append('accepted' if kafka['accepted'] else 'refused')
-    path.write_text(''.join('\t'.join(row) + '\n' for row in [header, *rows]))
+        for row, answer in zip(rows, ask_kafka(release, texts), strict=True):
+            row.append("accepted" if answer["accepted"] else "refused")
+    path.write_text("".join("\t".join(row) + "\n" for row in [header, *rows]))
 
 
-if __name__ == '__main__':
-    match sys.argv[1:]:
-        case ['judge', kraftlens, release, count]: sys.exit(judge(kraftlens, release, int(count)))
-        case ['record']: record()
-        case _: sys.exit(__doc__)
+def main(args):
+    match args:
+        case ["judge", binary, release, seed_count]:
+            return judge(kraftlens.find(binary), release, int(seed_count))
+        case ["record"]:
+            record()
+            return 0
+    return __doc__
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,11 +1,12 @@
 #!/usr/bin/env -S python3 -B
-"""A recovery drill on the software of any Kafka release. See README.md beside this file.
+"""A recovery drill on any Kafka release. See tests/drills/README.md.
 
-release.py KRAFTLENS RELEASE DISASTER DIR [--secured]
+release_drill.py KRAFTLENS RELEASE DISASTER DIR [--secured]
 
 Three real processes run in DIR, which must not exist, and librdkafka is their client. Prints one
 JSON line, and exits with 0 if every acknowledged message is back and new writes succeed.
-With --secured the cluster has TLS, SCRAM and ACLs.
+With --secured the cluster has TLS, SCRAM and ACLs. It has 200 partitions, or DRILL_PARTITIONS;
+each broker keeps a file open for each of them.
 """
 
 import json
@@ -17,7 +18,6 @@ import sys
 import time
 from pathlib import Path
 
-import security
 from confluent_kafka import (
     OFFSET_BEGINNING,
     Consumer,
@@ -28,18 +28,27 @@ from confluent_kafka import (
 )
 from confluent_kafka.admin import AdminClient, NewTopic
 
-PROJECT = Path(__file__).resolve().parents[2]
+from drills import security
+from support import kafka, kraftlens
+
 NODES = (1, 2, 3)
-TOPICS = {"orders": 3, "payments": 2, "wide": 195}
-PARTITIONS = [(topic, number) for topic, count in TOPICS.items() for number in range(count)]
+PARTITION_COUNT = int(os.environ.get("DRILL_PARTITIONS", 200))
+# The topics that the disasters and the transaction use. More are added to reach the count.
+BASE_TOPICS = {"orders": 3, "payments": 2}
+MAX_PARTITIONS_PER_TOPIC = 500
+MESSAGES_PER_PARTITION = 5 if PARTITION_COUNT <= 1000 else 1
+# A larger cluster gets more memory and more time.
+SCALE = 1 + PARTITION_COUNT // 1000
+HEAP_MB = 200 + 200 * SCALE
 CLIENT = {
     "bootstrap.servers": ",".join(f"localhost:{9100 + node}" for node in NODES),
     "log_level": 0,
 }
 GROUP_OFFSET = 4
 UNCOMMITTED = b"never committed"
-# Seconds. Only a cluster that fails uses them up.
-PATIENCE = 400
+# In seconds: for one request, and for work on all partitions. Only a failing cluster reaches them.
+REQUEST_TIMEOUT = 400
+PATIENCE = 400 * SCALE
 DISASTERS = {
     "none": "the nodes were killed, and are started again without a repair",
     "majority-lost": "two of three nodes lost __cluster_metadata-0",
@@ -71,8 +80,8 @@ PLAINTEXT_SETTINGS = "listener.security.protocol.map=BROKER:PLAINTEXT,CONTROLLER
 class Cluster:
     """Three nodes in the current directory."""
 
-    def __init__(self, jars, log, is_secured):
-        self.jars = jars
+    def __init__(self, release, log, is_secured):
+        self.release = release
         self.log = log
         self.is_secured = is_secured
         self.processes = {}
@@ -83,16 +92,18 @@ class Cluster:
             return CLIENT | security.client_settings(user)
         return CLIENT
 
-    def java(self, *args):
-        options = ["-Xmx400m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
-        command = ["java", *options, "-cp", f"{self.jars}/*", *args]
+    def spawn(self, program, *args):
+        """Starts a server or a tool of the release, and returns its process."""
+        main_class = kafka.MAIN_CLASSES[program]
+        command = [kafka.RUN, "java", self.release, f"-Xmx{HEAP_MB}m", main_class, *args]
         return subprocess.Popen(command, stdout=self.log, stderr=self.log)
 
     def run_tool(self, tool, *args):
-        status = self.java(tool, *args).wait()
-        assert status == 0, f"{tool} failed; see drill.log"
+        status = self.spawn(tool, *args).wait()
+        assert status == 0, f"the {tool} tool failed; see drill.log"
 
     def format(self):
+        """Writes each node's server.properties, and formats its log directory."""
         settings = SETTINGS + PLAINTEXT_SETTINGS
         options = []
         if self.is_secured:
@@ -109,13 +120,14 @@ class Cluster:
                 f"CONTROLLER://localhost:{9300 + node}\n{settings}"
             )
             args = ["format", "-t", "cmVsZWFzZS1kcmlsbC0wMQ", "-c", config, *options]
-            self.run_tool("kafka.tools.StorageTool", *args)
+            self.run_tool("storage", *args)
 
     def launch(self, nodes):
         for node in nodes:
-            self.processes[node] = self.java("kafka.Kafka", config_path(node))
+            self.processes[node] = self.spawn("server", config_path(node))
 
     def start(self):
+        """Starts all nodes, and returns whether all replicas got in sync."""
         self.launch(NODES)
         return wait_until(self.is_in_sync)
 
@@ -144,15 +156,30 @@ def config_path(node):
 
 
 def wait_until(is_ready):
-    end = time.monotonic() + PATIENCE
-    while time.monotonic() < end:
+    """Returns whether `is_ready` became true in time. An error from Kafka means not yet."""
+
+    def attempt():
         try:
-            if is_ready():
-                return True
+            return is_ready()
         except KafkaException:
-            pass
-        time.sleep(2)
-    return False
+            return False
+
+    return kafka.wait_until(attempt, PATIENCE, interval=2)
+
+
+def topic_sizes():
+    """The number of partitions of each topic."""
+    sizes = dict(BASE_TOPICS)
+    for first in range(sum(BASE_TOPICS.values()), PARTITION_COUNT, MAX_PARTITIONS_PER_TOPIC):
+        sizes[f"wide-{first}"] = min(MAX_PARTITIONS_PER_TOPIC, PARTITION_COUNT - first)
+    return sizes
+
+
+def partitions():
+    """Yields the topic and the number of each partition."""
+    for topic, size in topic_sizes().items():
+        for number in range(size):
+            yield topic, number
 
 
 def identify(message):
@@ -160,56 +187,62 @@ def identify(message):
 
 
 def produce(client, label):
-    """Writes five messages to every partition, and returns the acknowledged ones."""
+    """Writes to every partition, and returns the acknowledged messages."""
     acknowledged = set()
 
     def on_delivery(error, message):
         if not error:
             acknowledged.add(identify(message))
 
-    producer = Producer(client | {"enable.idempotence": True})
-    for topic, number in PARTITIONS:
-        for index in range(5):
+    options = {"enable.idempotence": True, "delivery.timeout.ms": 300_000 * SCALE}
+    producer = Producer(client | options)
+    for topic, number in partitions():
+        for index in range(MESSAGES_PER_PARTITION):
             producer.produce(topic, f"{label}{index}", partition=number, on_delivery=on_delivery)
     producer.flush(PATIENCE)
     return acknowledged
 
 
 def consume(client, wanted):
+    """Reads all partitions until it has the wanted messages or times out, and returns all read."""
     options = {"isolation.level": "read_committed", "enable.auto.commit": False}
     consumer = Consumer(client | options | {"group.id": "reader"})
-    consumer.assign([TopicPartition(*partition, OFFSET_BEGINNING) for partition in PARTITIONS])
+    consumer.assign([TopicPartition(*partition, OFFSET_BEGINNING) for partition in partitions()])
 
     found = set()
-    end = time.monotonic() + PATIENCE
-    while not wanted <= found and time.monotonic() < end:
+
+    def has_read_all():
         messages = consumer.consume(1000, 1)
         found.update(identify(message) for message in messages if not message.error())
+        return wanted <= found
+
+    kafka.wait_until(has_read_all, PATIENCE, interval=0)
     return found
 
 
 def fill(cluster, admin, group, ledger):
     """Returns the acknowledged messages, and leaves a transaction open."""
-    topics = [NewTopic(name, count, len(NODES)) for name, count in TOPICS.items()]
-    for created in admin.create_topics(topics, request_timeout=PATIENCE).values():
-        created.result()
+    # One request for each topic, because a controller limits the records of one operation.
+    for name, size in topic_sizes().items():
+        topic = NewTopic(name, size, len(NODES))
+        admin.create_topics([topic], request_timeout=REQUEST_TIMEOUT)[name].result()
     wait_until(cluster.is_in_sync)
     acknowledged = produce(cluster.client("shop"), "old")
 
     offsets = [TopicPartition("payments", 0, GROUP_OFFSET)]
     wait_until(lambda: group.commit(offsets=offsets, asynchronous=False))
-    ledger.init_transactions(PATIENCE)
+    ledger.init_transactions(REQUEST_TIMEOUT)
     ledger.begin_transaction()
     ledger.produce("payments", UNCOMMITTED, partition=1)
-    ledger.flush(PATIENCE)
+    ledger.flush(REQUEST_TIMEOUT)
 
     # Brokers save their high watermarks every five seconds.
     time.sleep(6)
     return acknowledged
 
 
-def strike(cluster, admin, release, disaster):
-    """Returns the options that `recover` needs."""
+def strike(cluster, admin, disaster):
+    """Kills the nodes, damages their files, and returns the options that `recover` needs."""
     if disaster == "topic-deleted":
         admin.delete_topics(["orders"])["orders"].result()
         time.sleep(3)
@@ -224,20 +257,20 @@ def strike(cluster, admin, release, disaster):
     if disaster == "majority-lost":
         return []
     shutil.rmtree("node-1/data/__cluster_metadata-0")
-    return ["--release", release.rpartition(".")[0]]
+    return ["--release", cluster.release.rpartition(".")[0]]
 
 
 def repair(binary, options, log):
     """Returns what `recover` printed, or None if it or `apply` refused."""
-    command = [binary, "recover", ".", "--out", "repair.plan", *options]
-    recover = subprocess.run(command, stdout=subprocess.PIPE, stderr=log, text=True)
-    print(recover.stdout, file=log, flush=True)
+    recover = kraftlens.run(binary, "recover", ".", "--out", "repair.plan", *options)
+    print(recover.stderr, recover.stdout, sep="", file=log, flush=True)
     if recover.returncode not in (0, 1):
         return None
 
     for node in NODES:
-        command = [binary, "apply", "repair.plan", "--yes", "--node", str(node)]
-        applied = subprocess.run([*command, f"node-{node}/data"], stdout=log, stderr=log)
+        args = ["repair.plan", "--yes", "--node", str(node), f"node-{node}/data"]
+        applied = kraftlens.run(binary, "apply", *args)
+        print(applied.stderr, applied.stdout, sep="", file=log, flush=True)
         if applied.returncode != 0:
             return None
     return recover.stdout
@@ -269,17 +302,18 @@ def start_without_users(cluster, advice):
 
 
 def is_guest_denied(cluster):
-    metadata = AdminClient(cluster.client("guest")).list_topics("orders", timeout=PATIENCE)
+    metadata = AdminClient(cluster.client("guest")).list_topics("orders", timeout=REQUEST_TIMEOUT)
     error = metadata.topics["orders"].error
     return error is not None and error.code() == KafkaError.TOPIC_AUTHORIZATION_FAILED
 
 
 def judge(cluster, old):
+    """Writes new messages, and reports whether those and the `old` ones can be read."""
     client = cluster.client("shop")
     new = produce(client, "new")
     found = consume(client, old | new)
     group = Consumer(client | {"group.id": "billing"})
-    [committed] = group.committed([TopicPartition("payments", 0)], PATIENCE)
+    [committed] = group.committed([TopicPartition("payments", 0)], REQUEST_TIMEOUT)
 
     shows_uncommitted = any(value == UNCOMMITTED for *_, value in found)
     has_all = old | new <= found and len(new) == len(old) > 0
@@ -295,7 +329,8 @@ def judge(cluster, old):
     }
 
 
-def drill(cluster, binary, release, disaster):
+def drill(cluster, binary, disaster):
+    """Fills, breaks and repairs the cluster, and returns the report."""
     cluster.format()
     assert cluster.start(), "the new cluster did not start"
     admin = AdminClient(cluster.client("admin"))
@@ -308,7 +343,7 @@ def drill(cluster, binary, release, disaster):
     ledger = Producer(client | {"transactional.id": "ledger", "transaction.timeout.ms": 40000})
     old = fill(cluster, admin, group, ledger)
 
-    options = strike(cluster, admin, release, disaster)
+    options = strike(cluster, admin, disaster)
     if disaster != "none":
         advice = repair(binary, options, cluster.log)
         if advice is None:
@@ -331,42 +366,45 @@ def drill(cluster, binary, release, disaster):
     return report
 
 
-def fetch_jars(release):
-    jars = PROJECT / f"target/oracle/kafka-{release}"
-    if not (jars / "done").exists():
-        command = ["mvn", "-q", "-B", "-f", PROJECT / "tests/oracle/pom.xml", "-Pkafka"]
-        command += [f"-Dkafka.version={release}", "dependency:copy-dependencies"]
-        command += ["-DincludeScope=runtime", f"-DoutputDirectory={jars}"]
-        subprocess.run(command, stdout=sys.stderr, check=True)
-        (jars / "done").touch()
-    return jars
-
-
-def main(binary, release, disaster, directory, is_secured):
-    # It starts again in a network of its own, so that its fixed ports are free.
-    if "DRILL_JARS" not in os.environ:
-        os.environ["DRILL_JARS"] = str(fetch_jars(release))
-        script = 'ip link set lo up && hostname localhost && exec "$@"'
-        command = ["unshare", "-nu", "sh", "-c", script, "sh", sys.executable, *sys.argv]
-        os.execvp(command[0], command)
-
-    binary = Path(binary).absolute()
+def run(binary, release, disaster, directory, is_secured):
+    """Runs the drill in a new directory, prints its report, and ends the process."""
     os.makedirs(directory)
     os.chdir(directory)
     with open("drill.log", "w") as log:
-        cluster = Cluster(os.environ["DRILL_JARS"], log, is_secured)
+        cluster = Cluster(release, log, is_secured)
         try:
-            report = drill(cluster, binary, release, disaster)
+            report = drill(cluster, binary, disaster)
         finally:
             cluster.kill()
 
-    title = {"release": release, "disaster": disaster, "secured": is_secured}
+    title = {
+        "release": release,
+        "disaster": disaster,
+        "secured": is_secured,
+        "partitions": sum(topic_sizes().values()),
+    }
     print(json.dumps(title | report), flush=True)
     # librdkafka would wait for the killed brokers.
     os._exit(report["verdict"] != "whole")
 
 
+def usage():
+    lines = [f"  {name:16}{text}" for name, text in DISASTERS.items()]
+    return "\n".join([__doc__, *lines])
+
+
+def main(args):
+    is_secured = args[4:] == ["--secured"]
+    if is_secured:
+        args = args[:4]
+    if len(args) != 4 or args[2] not in DISASTERS:
+        sys.exit(usage())
+
+    name, release, disaster, directory = args
+    binary = kraftlens.find(name)
+    kafka.isolate(release)
+    run(binary, release, disaster, directory, is_secured)
+
+
 if __name__ == "__main__":
-    if len(sys.argv) < 5 or sys.argv[3] not in DISASTERS or sys.argv[5:] not in ([], ["--secured"]):
-        sys.exit(__doc__ + "".join(f"\n  {name:16}{text}" for name, text in DISASTERS.items()))
-    main(*sys.argv[1:5], is_secured="--secured" in sys.argv)
+    main(sys.argv[1:])

@@ -1,84 +1,88 @@
 #!/usr/bin/env -S python3 -B
-"""Repairs the drills again, and has real Kafka judge them. See README.md beside this file.
+"""Repairs the drills again, and has real Kafka judge them. See tests/drills/README.md.
 
-rerun.py KRAFTLENS [LINE...]
+rerun_drills.py KRAFTLENS [LINE...]
 
 Prints a new row for each LINE of results.jsonl, or for all. Exits with 1 if one differs from the
-old row in more than the id of its plan.
+old row in more than the ID of its plan.
 """
 
 import json
 import re
-import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
+from support import kafka, kraftlens
+from support.clusters import nodes, write_hosts
+from support.project import TESTS, read_rows, unpack
+
+RECORDINGS = TESTS / "drills"
 REPORTED = ("verdict", "messages", "groupOffsets", "newMessages", "missing", "problems")
 
 
-def nodes(cluster):
-    return sorted(config.parent for config in cluster.glob("*/server.properties"))
-
-
-def run(*command):
-    """Returns the output. Status 1 is an answer, not a failure."""
-    ran = subprocess.run(command, capture_output=True, text=True)
-    if ran.returncode not in (0, 1):
-        raise RuntimeError(f"{command} failed: {ran.stderr}")
-    return ran.stdout
+def bundle_nodes(binary, cluster):
+    """Returns a new directory with a bundle of each node."""
+    bundles = cluster.with_name("bundles")
+    bundles.mkdir()
+    for node in nodes(cluster):
+        kraftlens.output(
+            binary, "bundle", "--reveal", node, "--out", bundles / f"{node.name}.tar.gz"
+        )
+    return bundles
 
 
 def repair(binary, row, cluster):
-    """Returns the id of the plan."""
-    source = cluster
-    if row["bundles"]:
-        source = cluster.with_name("bundles")
-        source.mkdir()
-        for node in nodes(cluster):
-            run(binary, "bundle", "--reveal", node, "--out", source / f"{node.name}.tar.gz")
-
+    """Runs `recover` and `apply`, and returns the ID of the plan."""
+    source = bundle_nodes(binary, cluster) if row["bundles"] else cluster
     plan = cluster.with_name("plan")
-    answer = run(binary, "recover", source, "--out", plan, "-o", "json", *row["options"])
+    answer = kraftlens.output(
+        binary, "recover", source, "--out", plan, "-o", "json", *row["options"]
+    )
+
     for node in nodes(cluster):
+        node_id = node.name.rpartition("-")[2]
         disks = [path for path in node.iterdir() if path.is_dir()]
-        run(binary, "apply", plan, "--yes", "--node", node.name.rpartition("-")[2], *disks)
+        kraftlens.output(binary, "apply", plan, "--yes", "--node", node_id, *disks)
     return json.loads(answer)["planId"]
 
 
-def write_hosts(cluster):
+def host_names(cluster):
+    """The hosts of all listeners, and localhost."""
     names = {"localhost"}
     for node in nodes(cluster):
-        names.update(re.findall(r"://([^:]+):", (node / "server.properties").read_text()))
-    (cluster / "hosts").write_text("".join(f"127.0.0.1 {name}\n" for name in sorted(names)))
+        settings = (node / "server.properties").read_text()
+        names.update(re.findall(r"://([^:]+):", settings))
+    return sorted(names)
 
 
 def judge(row, cluster):
+    """Starts the cluster, and returns the fields of a row that describe what Kafka has."""
+    write_hosts(cluster, host_names(cluster))
     steps = ["start", "wait", "produce", "stop"] if row["restarted"] else []
-    command = [HERE.parent / "oracle/run", "drill", *steps, "start", "judge"]
-    output = subprocess.run(command, cwd=cluster, stdout=subprocess.PIPE, text=True).stdout
-    if not output:
-        raise RuntimeError(f"Kafka gave no report for {row['drill']}")
-    report = json.loads(output.splitlines()[-1])
+    report = kafka.judge(cluster, steps)
     return {key: report.get(key) for key in REPORTED}
 
 
 def rerun(binary, row):
+    """Returns the row with a new plan ID and a new report."""
     with tempfile.TemporaryDirectory() as scratch:
         cluster = Path(scratch, row["drill"])
-        run("tar", "-xf", HERE / "clusters.tar.zst", "-C", scratch, row["drill"])
+        unpack(RECORDINGS / "clusters.tar.zst", scratch, row["drill"])
         plan = repair(binary, row, cluster)
 
         # The repair must not see the answers.
-        run("tar", "-xf", HERE / "expected.tar.zst", "-C", scratch, row["drill"])
-        write_hosts(cluster)
+        unpack(RECORDINGS / "expected.tar.zst", scratch, row["drill"])
         return row | {"plan": plan} | judge(row, cluster)
 
 
-def main(binary, *lines):
-    rows = [json.loads(line) for line in (HERE / "results.jsonl").read_text().splitlines()]
-    if lines:
+def main(args):
+    if not args or args[0].startswith("-"):
+        return __doc__
+
+    binary = kraftlens.find(args[0])
+    rows = read_rows(RECORDINGS / "results.jsonl")
+    if lines := args[1:]:
         rows = [rows[int(line) - 1] for line in lines]
 
     status = 0
@@ -91,4 +95,4 @@ def main(binary, *lines):
 
 
 if __name__ == "__main__":
-    sys.exit(main(*sys.argv[1:]) if sys.argv[1:] else __doc__)
+    sys.exit(main(sys.argv[1:]))

@@ -3,20 +3,23 @@
 import json
 import re
 import shlex
-import subprocess
 from pathlib import Path
 
-from clusters import acknowledged, copy, count_gone, disks, healthy, nodes, remove, setting
+from disasters.saved_clusters import acknowledged, count_gone, healthy
+from support import kraftlens
+from support.clusters import copy, disks, nodes, remove, setting
 
 # More messages than any partition has.
 ALL = 10**6
 
 
 class Refusal(Exception):
-    pass
+    """kraftlens printed an error instead of an answer."""
 
 
-class Kraftlens:
+class Operator:
+    """Uses kraftlens on the cluster of a row, as an operator would."""
+
     def __init__(self, binary, row):
         self.binary = binary
         self.moved_away = []
@@ -27,18 +30,16 @@ class Kraftlens:
         )
 
     def run(self, cluster, *args):
-        command = [self.binary, *args]
+        """Returns the output of a command, or raises `Refusal`."""
         if self.needs_deep and args[0] != "apply":
-            command.append("--deep")
-        ran = subprocess.run(command, cwd=cluster, capture_output=True, text=True, timeout=300)
-        if ran.returncode not in (0, 1, 2) or "panicked" in ran.stderr:
-            raise RuntimeError(f"{args[0]} crashed: {ran.stderr}")
-        if ran.returncode and not ran.stdout.startswith("{"):
-            raise Refusal(ran.stderr.strip())
-        return ran.stdout
+            args = [*args, "--deep"]
+        result = kraftlens.run(self.binary, *args, cwd=cluster, timeout=300)
+        if result.returncode and not result.stdout.startswith("{"):
+            raise Refusal(result.stderr.strip())
+        return result.stdout
 
     def check(self, cluster, command, usual=None):
-        """What a check says, apart from `usual`, its answer for the healthy cluster."""
+        """Summarizes a check, without what is also in `usual`, the healthy cluster's summary."""
         usual = usual or {"codes": [], "steps": []}
         try:
             answers = json.loads(self.run(cluster, command, ".", "-o", "json"))["clusters"]
@@ -49,14 +50,8 @@ class Kraftlens:
         steps = []
         at_risk = []
         for answer in answers:
-            for cause in answer["problems"]:
-                problem = cause["problem"]
-                if problem["severity"] != "info" and problem["code"] not in usual["codes"]:
-                    causes.append(cause)
-            for step in answer["plan"]["steps"]:
-                text = drill_step(answer, step)
-                if text and not (text.startswith("#") and text in usual["steps"]):
-                    steps.append(text)
+            causes += new_causes(answer, usual)
+            steps += drill_steps(answer, usual)
             losses = answer["start"]["loss"]["messages"]
             at_risk += [loss["partition"] for loss in losses if loss["atRisk"]]
 
@@ -116,13 +111,33 @@ class Kraftlens:
         }
 
 
+def new_causes(answer, usual):
+    """Yields the errors and warnings that the healthy cluster does not have."""
+    for cause in answer["problems"]:
+        problem = cause["problem"]
+        if problem["severity"] != "info" and problem["code"] not in usual["codes"]:
+            yield cause
+
+
+def drill_steps(answer, usual):
+    """Yields the steps of the plan, except manual ones that the healthy cluster also has."""
+    for step in answer["plan"]["steps"]:
+        text = drill_step(answer, step)
+        if not text:
+            continue
+        if text.startswith("#") and text in usual["steps"]:
+            continue
+        yield text
+
+
 def worst(objects, key, order):
+    """The first value in `order` that one of the objects has for the key, or None."""
     values = [item[key] for item in objects]
     return next((value for value in order if value in values), None)
 
 
 def announced_counts(notes):
-    """By partition, how many messages the notes give up."""
+    """Counts the messages that the notes declare lost, for each partition."""
     counts = {}
     for note in notes:
         for item in note["items"]:
@@ -145,7 +160,7 @@ def mentioned(cluster, document):
 
 
 def drill_step(answer, step):
-    """A step of a plan as a step of Drill.java. What only a person can do begins with `#`."""
+    """Translates a step of a plan for Drill.java. A manual step begins with `#`."""
     if step["onlyIf"] and step["onlyIf"]["kind"] in ("loss-accepted", "voters-lost", "has-leader"):
         return None
     match step["action"]:
@@ -155,7 +170,8 @@ def drill_step(answer, step):
         case {"kind": "wait-for-leader"}:
             return "try wait"
         case {"kind": "start", "nodes": indexes}:
-            return "start " + " ".join(Path(answer["nodes"][i]["path"]).parts[0] for i in indexes)
+            paths = [Path(answer["nodes"][index]["path"]) for index in indexes]
+            return "start " + " ".join(path.parts[0] for path in paths)
         case {"edit": {"kind": "move-away", "paths": paths}}:
             return "sh rm -r " + " ".join(paths)
         case {"edit": {"kind": "rename", "from": source, "to": target}}:
@@ -174,19 +190,20 @@ def has_step(audit, prefix):
 
 def ask(row, binary, cluster, repaired):
     """Adds the answers and the doubts to a row, and repairs a copy of the cluster."""
-    kraftlens = Kraftlens(binary, row)
-    usual = kraftlens.check(healthy(row), "audit")
-    row["audit"] = kraftlens.check(cluster, "audit", usual)
-    others = [kraftlens.check(cluster, command, usual) for command in ("info", "verify")]
+    operator = Operator(binary, row)
+    usual = operator.check(healthy(row), "audit")
+    row["audit"] = operator.check(cluster, "audit", usual)
+    others = [operator.check(cluster, command, usual) for command in ("info", "verify")]
 
     copy(cluster, repaired)
-    row["recover"] = kraftlens.repair(repaired)
+    row["recover"] = operator.repair(repaired)
     if "refused" not in row["recover"]:
-        row["auditAfterRepair"] = kraftlens.check(repaired, "audit")
+        row["auditAfterRepair"] = operator.check(repaired, "audit")
     row["doubts"] = [*doubts_about_audit(row, others), *doubts_about_repair(row)]
 
 
 def doubts_about_audit(row, others):
+    """Yields the ways in which `audit` contradicts the other checks or the files."""
     audit = row["audit"]
     for other in others:
         has_same_plan = audit["safety"] == other["safety"] and audit["steps"] == other["steps"]
@@ -198,6 +215,7 @@ def doubts_about_audit(row, others):
 
 
 def doubts_about_repair(row):
+    """Yields the ways in which `recover` contradicts `audit` or the files."""
     audit = row["audit"]
     recover = row["recover"]
     if "refused" in recover:

@@ -1,14 +1,16 @@
 """Turns a seed into a damaged cluster.
 
 Each fault changes one node and describes the change, or returns None if there is nothing to change.
-A new fault, weight or random draw gives every seed another meaning.
+A new fault, weight or random draw gives every seed another meaning. The names of the faults and
+their descriptions are recorded in verdicts.jsonl.
 """
 
 import random
 import re
 from collections import namedtuple
 
-from clusters import copy, count_gone, disks, metadata, nodes, remove, roles, saved
+from disasters.saved_clusters import count_gone, saved
+from support.clusters import copy, disks, metadata, nodes, remove, roles
 
 KINDS = ("single", "static-combined", "static-combined", "dynamic", "dynamic")
 PARTITIONS = """orders-0 orders-1 orders-3 customers-0 clicks-0 clicks-1 payments-0 refunds-0
@@ -19,6 +21,8 @@ FAULTS = []
 
 
 def fault(weight, role=""):
+    """Registers a fault for the nodes that have the role, or for all nodes."""
+
     def register(function):
         FAULTS.append(Fault(function, weight, role))
         return function
@@ -30,21 +34,29 @@ def pick(rng, paths):
     """One of the paths, most often the last or the first. It always draws once."""
     paths = sorted(paths)
     index = int(rng.uniform(-0.3, 1.6) * len(paths))
-    return paths[min(max(index, 0), len(paths) - 1)] if paths else None
+    if not paths:
+        return None
+    index = min(max(index, 0), len(paths) - 1)
+    return paths[index]
 
 
 def pick_partition(node, rng):
+    """The directory of a random partition, which the node may not have."""
     name = rng.choice(PARTITIONS)
     return next(node.glob("data*/" + name), node / "data" / name)
 
 
 def pick_peer(node, rng):
+    """Another node with the same roles, or None. Both must still have their data."""
     alike = [other for other in nodes(node.parent) if roles(other) == roles(node)]
     peers = [other for other in alike if other != node and (other / "data").exists()]
-    return rng.choice(peers) if peers and (node / "data").exists() else None
+    if not peers or not (node / "data").exists():
+        return None
+    return rng.choice(peers)
 
 
 def damage_file(node, rng, file, ways=("lose", "empty", "cut", "flip", "zero")):
+    """Damages a file in one of the ways. It draws the same numbers even without a file."""
     way = rng.choice(ways)
     fraction = rng.random()
     bit = rng.randrange(8)
@@ -71,6 +83,7 @@ def damage_file(node, rng, file, ways=("lose", "empty", "cut", "flip", "zero")):
 
 
 def restore(node, rng, moments, path, overlay=False):
+    """Replaces a directory with its backup, or with `overlay` copies the backup over it."""
     age = rng.choice(("older", "newer"))
     source = moments / f"{age}-backup" / path.relative_to(node.parent)
     if not source.exists() or not path.parent.exists():
@@ -270,9 +283,18 @@ def strike(cluster, rng, moments):
     seed = rng.random()
     changes = []
     for node in victims:
-        if did := chosen.apply(node, random.Random(seed), moments):
-            changes.append({"node": node.name, "fault": chosen.apply.__name__, "did": did})
+        if description := chosen.apply(node, random.Random(seed), moments):
+            changes.append({"node": node.name, "fault": chosen.apply.__name__, "did": description})
     return changes
+
+
+def replaced_nodes(changes):
+    """The names of the nodes on which a disk was replaced with a backup or a new one."""
+    replaced = set()
+    for change in changes:
+        if change["fault"] in ("old_disk", "new_disk") and "copy over" not in change["did"]:
+            replaced.add(change["node"])
+    return replaced
 
 
 def damage(seed, cluster):
@@ -294,10 +316,6 @@ def damage(seed, cluster):
             changes += new_changes
             remaining -= 1
 
-    replaced = set()
-    for change in changes:
-        if change["fault"] in ("old_disk", "new_disk") and "copy over" not in change["did"]:
-            replaced.add(change["node"])
     return {
         "seed": seed,
         "kind": kind,
@@ -305,5 +323,5 @@ def damage(seed, cluster):
         "expired": is_expired,
         "faults": changes,
         "gone": count_gone(cluster),
-        "traceless": len(replaced) == len(nodes(cluster)),
+        "traceless": len(replaced_nodes(changes)) == len(nodes(cluster)),
     }

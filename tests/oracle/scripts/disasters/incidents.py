@@ -1,7 +1,8 @@
 """Turns a seed into an incident: up to two faults, at a moment in the life of a busy cluster.
 
 Each fault changes the cluster and describes the change, or returns None if it does not apply.
-A new fault, weight, moment or random draw gives every seed another meaning.
+A new fault, weight, moment or random draw gives every seed another meaning. The names of the
+faults and their descriptions are recorded in verdicts.jsonl.
 """
 
 import json
@@ -9,18 +10,8 @@ import random
 import re
 import string
 
-from clusters import (
-    MOMENTS,
-    copy,
-    count_gone,
-    disks,
-    expected,
-    metadata,
-    nodes,
-    remove,
-    saved,
-    segment_bytes,
-)
+from disasters.saved_clusters import MOMENTS, count_gone, expected, saved, segment_bytes
+from support.clusters import copy, disks, metadata, nodes, remove
 
 KINDS = ("busy",) * 6 + ("five",) * 3 + ("full",)
 WEIGHTS = {}
@@ -44,6 +35,7 @@ def earlier_moment(row, steps_back):
 
 
 def roll_back(node, row, moment):
+    """Replaces all files of a node with those of an earlier moment."""
     remove(node)
     copy(saved(row["kind"]) / moment / node.name, node)
 
@@ -100,6 +92,7 @@ def power_loss(cluster, rng, row):
 
 
 def forget_missing_messages(cluster):
+    """Removes the messages that no node has from expected.json."""
     document = expected(cluster)
     for name, messages in document["messages"].items():
         data = segment_bytes(cluster, name)
@@ -172,6 +165,7 @@ def controllers_rolled_back(cluster, rng, row):
 
 
 def older_segment_files(directory):
+    """The files of all segments of a partition but the active one."""
     files = []
     for segment in sorted(directory.glob("*.log"))[:-1]:
         files += directory.glob(segment.stem + ".*")
@@ -224,6 +218,6 @@ def damage(seed, cluster):
     count = rng.choice((0, 1, 1, 1, 1, 1, 2, 2))
     while len(row["faults"]) < count:
         [chosen] = rng.choices(list(WEIGHTS), WEIGHTS.values())
-        if did := chosen(cluster, rng, row):
-            row["faults"].append({"fault": chosen.__name__, "did": did})
+        if description := chosen(cluster, rng, row):
+            row["faults"].append({"fault": chosen.__name__, "did": description})
     return row | {"gone": count_gone(cluster)}

@@ -1,12 +1,14 @@
-"""The lives whose moments are in incident-moments.tar.zst, as steps of Drill.java and Life.java.
+"""The steps of Drill.java and Life.java that produced the clusters in incident-moments.tar.zst.
 
-A life gives other IDs, offsets and leaders each time it runs.
+Each run gives different IDs, offsets and leaders.
 """
 
 import json
 import subprocess
 
-from clusters import DRILL, copy, expected, nodes, remove, saved
+from disasters.saved_clusters import expected, saved
+from support import kafka
+from support.clusters import copy, nodes, remove, write_hosts
 
 CLUSTER_ID = "ZHJpbGwtY2x1c3Rlci0wMQ"
 # Small metadata segments and frequent snapshots make a young log look like an old one.
@@ -77,8 +79,8 @@ def write_nodes(cluster, controllers, brokers, quorum, broker_disks):
         disks = broker_disks.format(name=f"broker-{node_id}")
         write_node(cluster, "broker", node_id, [disks, quorum])
 
-    hosts = ["localhost", *(f"{node.name}.example" for node in nodes(cluster))]
-    (cluster / "hosts").write_text("".join(f"127.0.0.1 {host}\n" for host in hosts))
+    hosts = [f"{node.name}.example" for node in nodes(cluster)]
+    write_hosts(cluster, ["localhost", *hosts])
 
 
 def format_step(node, option=""):
@@ -102,6 +104,7 @@ def write(more_topics=""):
 
 
 def busy(cluster):
+    """Writes three static controllers and four brokers, and returns their steps."""
     controllers = (1, 2, 3)
     voters = ",".join(f"{node_id}@{controller_address(node_id)}" for node_id in controllers)
     disks = "log.dirs={name}/data\nmetadata.log.dir={name}/meta"
@@ -166,13 +169,18 @@ def interrupt_a_reassignment():
     return steps + ["stop broker", "stop controller", "sh cp -a --sparse=always . ../stopped"]
 
 
+def initial_voter(node_id):
+    return f"{node_id}@{controller_address(node_id)}:initial-voter-dir-00{node_id}A"
+
+
 def five(cluster):
+    """Writes five controllers of a dynamic quorum and three brokers, and returns their steps."""
     controllers = (1, 2, 3, 4, 5)
     servers = ",".join(controller_address(node_id) for node_id in controllers)
     quorum = f"controller.quorum.bootstrap.servers={servers}"
     write_nodes(cluster, controllers, (6, 7, 8), quorum, "log.dirs={name}/data,{name}/data2")
 
-    voters = ",".join(f"{i}@{controller_address(i)}:initial-voter-dir-00{i}A" for i in (1, 2, 3))
+    voters = ",".join(initial_voter(node_id) for node_id in (1, 2, 3))
     voter_nodes = nodes(cluster, "controller")[:3]
     steps = []
     for node in nodes(cluster):
@@ -228,6 +236,7 @@ LIVES = {"busy": busy, "five": five, "full": full}
 
 
 def tidy(cluster):
+    """Removes what only the recording needed from a saved moment."""
     for file in cluster.glob("*/server.properties"):
         file.write_text(file.read_text().replace(TEMPORARY_SETTINGS, ""))
     for file in cluster.glob("*/*/filler"):
@@ -241,11 +250,12 @@ def tidy(cluster):
 
 
 def live(kind, out):
-    """Runs a life on real Kafka, and writes each moment to a directory in `out`."""
+    """Runs the steps of a cluster on real Kafka, and writes each moment to a directory in `out`."""
     cluster = out / "live"
     steps = LIVES[kind](cluster)
     # The small disks are mounted in a namespace that ends with Kafka.
-    subprocess.run(["unshare", "--mount", *DRILL, *steps], cwd=cluster, check=True)
+    command = [*kafka.PRIVATE_MOUNTS, kafka.RUN, "drill", *steps]
+    subprocess.run(command, cwd=cluster, check=True)
 
     remove(cluster)
     for directory in out.iterdir():

@@ -1,15 +1,13 @@
-"""The files of a cluster: NODE/server.properties, NODE/data, hosts and expected.json."""
+"""The clusters saved in tests/chaos, and the messages that Kafka had acknowledged in them."""
 
 import functools
 import json
-import re
-import shutil
-import subprocess
 import tempfile
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-DRILL = [HERE.parent / "oracle/run", "drill"]
+from support.project import TESTS, unpack
+
+RECORDINGS = TESTS / "chaos"
 # The moments of each cluster in incident-moments.tar.zst, oldest first.
 MOMENTS = {
     "busy": """early calm open-transaction lagging shrunk elr offline unclean healed moving
@@ -22,8 +20,9 @@ CALM_MOMENTS = {"busy": "calm", "five": "five", "full": "room"}
 
 @functools.cache
 def unpacked(archive):
+    """Unpacks an archive once. The directory is removed when the script ends."""
     directory = tempfile.TemporaryDirectory()
-    subprocess.run(["tar", "xf", HERE / archive, "-C", directory.name], check=True)
+    unpack(RECORDINGS / archive, directory.name)
     return directory
 
 
@@ -38,48 +37,13 @@ def healthy(row):
     return saved(row["kind"]) / CALM_MOMENTS.get(row["kind"], row["state"])
 
 
-def nodes(cluster, prefix=""):
-    return sorted(file.parent for file in cluster.glob(prefix + "*/server.properties"))
-
-
-def setting(node, key):
-    found = re.search(f"(?m)^{key}=(.*)", (node / "server.properties").read_text())
-    return found[1] if found else None
-
-
-def roles(node):
-    return setting(node, "process.roles")
-
-
-def disks(node):
-    paths = setting(node, "log.dirs").split(",")
-    if metadata_path := setting(node, "metadata.log.dir"):
-        paths.append(metadata_path)
-    return [node.parent / path for path in paths]
-
-
-def metadata(node):
-    return node / "data" / "__cluster_metadata-0"
-
-
-def copy(source, target):
-    target.parent.mkdir(parents=True, exist_ok=True)
-    subprocess.run(["cp", "-aT", "--sparse=always", source, target], check=True)
-
-
-def remove(path):
-    if path.is_dir():
-        shutil.rmtree(path)
-    else:
-        path.unlink(missing_ok=True)
-
-
 def expected(cluster):
+    """What Kafka had when the cluster was saved."""
     return json.loads((cluster / "expected.json").read_text())
 
 
 def acknowledged(cluster):
-    """By partition, the offset of each message by its text."""
+    """The acknowledged messages, as {partition: {text: offset}}."""
     return expected(cluster)["messages"]
 
 
@@ -89,7 +53,7 @@ def segment_bytes(cluster, pattern):
 
 
 def count_gone(cluster, suffix="*"):
-    """By partition, how many acknowledged messages are in no segment.
+    """Counts the acknowledged messages that are in no segment, for each partition.
 
     With an empty suffix, only the directories in use count.
     """

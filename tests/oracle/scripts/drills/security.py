@@ -1,4 +1,4 @@
-"""The secured cluster of release.py: TLS on every listener, SCRAM, and ACLs that are enforced.
+"""The secured cluster of release_drill.py: TLS on every listener, SCRAM, and enforced ACLs.
 
 Controllers identify each other by a certificate, which is in super.users because the quorum must
 form before any ACL is loaded. Brokers log in to each other with SCRAM. Their user is often a super
@@ -24,10 +24,7 @@ CERTIFICATE = Path("tls/certificate.pem")
 KEYSTORE = Path("tls/keystore.pem")
 TOOL_CONFIG = Path("tls/tool.conf")
 TEMPORARY_ADDRESS = "localhost:9201"
-TOOLS = {
-    "kafka-acls.sh": "org.apache.kafka.tools.AclCommand",
-    "kafka-configs.sh": "org.apache.kafka.tools.ConfigCommand",
-}
+TOOLS = {"kafka-acls.sh": "acls", "kafka-configs.sh": "configs"}
 # What a plan must mention if the users and ACLs are lost.
 EXPECTED_ADVICE = ("temporary listener", "super.users", *TOOLS)
 
@@ -70,6 +67,7 @@ super.users=User:CN=node;User:admin
 
 
 def format_options():
+    """The options of kafka-storage that create all users."""
     options = []
     for user in ("broker", *CLIENT_USERS):
         options += ["--add-scram", f"{MECHANISM}=[name={user},password={password(user)}]"]
@@ -135,4 +133,4 @@ def restore_access(cluster, advice):
     for user in CLIENT_USERS:
         entity = ["--entity-type", "users", "--entity-name", user]
         change = ["--alter", "--add-config", f"{MECHANISM}=[password={password(user)}]"]
-        cluster.run_tool(TOOLS["kafka-configs.sh"], *connection, *entity, *change)
+        cluster.run_tool("configs", *connection, *entity, *change)

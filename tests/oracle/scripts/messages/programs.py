@@ -1,65 +1,68 @@
 """Runs Kafka's servers and tools in one JVM, and keeps what they print."""
 
+import functools
 import itertools
 import re
 import shlex
 import shutil
 import subprocess
-import time
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
+from support import kafka
+
 ROOT = Path("/mnt")
 CLUSTER_ID = "XuKV9HAAQNGKQ3zEPwcnPw"
 STARTED = "Kafka Server started"
-TOOLS = {
-    "acls": "org.apache.kafka.tools.AclCommand",
-    "cluster": "org.apache.kafka.tools.ClusterTool",
-    "configs": "org.apache.kafka.tools.ConfigCommand",
-    "election": "org.apache.kafka.tools.LeaderElectionCommand",
-    "features": "org.apache.kafka.tools.FeatureCommand",
-    "produce": "org.apache.kafka.tools.ProducerPerformance",
-    "quorum": "org.apache.kafka.tools.MetadataQuorumCommand",
-    "reassign": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
-    "server": "kafka.Kafka",
-    "storage": "kafka.tools.StorageTool",
-    "topics": "org.apache.kafka.tools.TopicCommand",
-}
 NUMBERS = itertools.count(1)
 PORTS = itertools.count(9092)
 
-# Without these capabilities, permissions apply to root too.
-JVM = subprocess.Popen(
-    ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
-    + [HERE.parent / "oracle/run", "programs"],
-    stdin=subprocess.PIPE,
-    text=True,
-)
+
+@functools.cache
+def jvm():
+    """Starts Programs.java, once."""
+    # Without these capabilities, permissions apply to root too.
+    without_override = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
+    command = [*without_override, kafka.RUN, "programs"]
+    return subprocess.Popen(command, stdin=subprocess.PIPE, text=True)
+
+
+def send(*fields):
+    """Sends a request to Programs.java."""
+    print(*fields, sep="\t", file=jvm().stdin, flush=True)
 
 
 class Program:
+    """A running server or tool. The first word of its command is a key of `MAIN_CLASSES`."""
+
     def __init__(self, command):
         tool, *args = shlex.split(command)
-        self.out = ROOT / f"{next(NUMBERS)}.out"
-        self.out.touch()
-        print(self.out, TOOLS[tool], *args, sep="\t", file=JVM.stdin, flush=True)
+        self.output_file = ROOT / f"{next(NUMBERS)}.out"
+        self.output_file.touch()
+        send(self.output_file, kafka.MAIN_CLASSES[tool], *args)
 
     def wait(self, pattern=None, seconds=90):
         """Returns its output once it has ended, or has printed the pattern."""
-        deadline = time.time() + seconds
-        while time.time() < deadline and not Path(f"{self.out}.exit").exists():
-            if pattern and re.search(pattern, self.out.read_text()):
-                break
-            time.sleep(0.2)
-        return self.out.read_text()
+
+        def is_done():
+            if Path(f"{self.output_file}.exit").exists():
+                return True
+            return pattern and re.search(pattern, self.output_file.read_text())
+
+        kafka.wait_until(is_done, seconds, interval=0.2)
+        return self.output_file.read_text()
 
     def stop(self, seconds=60):
-        print(self.out, file=JVM.stdin, flush=True)
+        """Shuts a server down, and returns its output."""
+        send(self.output_file)
         return self.wait(seconds=seconds)
 
 
 class Node:
-    """A controller and broker, or a broker of `controller`. In keys, _ is a dot."""
+    """A combined node, or a broker of `controller`.
+
+    In the names of settings, an underscore stands for a dot. The methods that return the node can
+    be chained, and `output` has what its last format or start printed.
+    """
 
     def __init__(self, node_id=1, controller=None, **settings):
         self.home = ROOT / f"kafka{next(NUMBERS)}"
@@ -68,6 +71,7 @@ class Node:
         self.file = self.home / "server.properties"
         self.address = f"localhost:{next(PORTS)}"
         self.quorum = controller.quorum if controller else f"localhost:{next(PORTS)}"
+
         listeners = f"PLAINTEXT://{self.address}"
         if not controller:
             listeners += f",CONTROLLER://{self.quorum}"
@@ -86,6 +90,7 @@ class Node:
         self.set(**settings)
 
     def set(self, **settings):
+        """Rewrites server.properties. A value of None removes the setting."""
         self.settings.update(settings)
         with self.file.open("w") as file:
             for key, value in self.settings.items():
@@ -103,22 +108,27 @@ class Node:
         return self
 
     def try_start(self, until=STARTED):
-        """Returns the log of a start. The node does not keep running."""
-        self.start(until).program.stop(seconds=0)
+        """Starts the node, stops it again, and returns its log."""
+        self.start(until)
+        self.program.stop(seconds=0)
         return self.output
 
     def copy(self):
+        """Returns a new node with a copy of this log directory."""
         node = Node()
         shutil.copytree(self.data, node.data, dirs_exist_ok=True)
         return node
 
     def shell(self, command):
+        """Runs a shell command in the log directory."""
         subprocess.run(command, shell=True, cwd=self.data, check=True)
         return self
 
     def admin(self, command):
+        """Runs a tool against this node, and returns its output."""
         tool, args = command.split(" ", 1)
         server = f"--bootstrap-server {self.address}"
+        # kafka-cluster takes the server only after its subcommand.
         if tool == "cluster":
             return Program(f"{tool} {args} {server}").wait()
         return Program(f"{tool} {server} {args}").wait()

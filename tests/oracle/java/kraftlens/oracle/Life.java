@@ -21,7 +21,7 @@ import org.apache.kafka.common.resource.*;
 import org.apache.kafka.common.utils.Utils;
 
 /**
- * The steps of a drill that tests/chaos/lives.py uses to bring a cluster into a state. They keep
+ * The steps of a drill that disasters/lives.py uses to bring a cluster into a state. They keep
  * track of what Kafka has acknowledged, and `expect` and `moment` save that in expected.json.
  */
 final class Life {

@@ -1,0 +1,1 @@
+"""The server.properties files that properties.py generates."""

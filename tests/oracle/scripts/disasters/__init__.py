@@ -1,0 +1,1 @@
+"""The random disasters of chaos.py. See tests/chaos/README.md."""

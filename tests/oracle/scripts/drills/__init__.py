@@ -1,0 +1,1 @@
+"""The parts of release_drill.py. See tests/drills/README.md."""

@@ -1,0 +1,1 @@
+"""The scenarios of record_messages.py. See tests/messages/README.md."""

@@ -1,0 +1,1 @@
+"""What the scripts share: running Kafka, running kraftlens, and the files of a cluster."""

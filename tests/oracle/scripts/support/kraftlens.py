@@ -1,0 +1,32 @@
+"""Runs the kraftlens binary under test."""
+
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+
+def find(name):
+    """Returns the absolute path of the binary named on the command line, or exits."""
+    path = shutil.which(name)
+    if not path:
+        print(f"{name} is not an executable program", file=sys.stderr)
+        sys.exit(2)
+    return Path(path).absolute()
+
+
+def run(binary, *args, cwd=None, timeout=None):
+    """Returns the completed process, with its output. A crash raises an error."""
+    command = [binary, *args]
+    result = subprocess.run(command, cwd=cwd, capture_output=True, text=True, timeout=timeout)
+    if result.returncode not in (0, 1, 2) or "panicked" in result.stderr:
+        raise RuntimeError(f"kraftlens {args[0]} crashed: {result.stderr}")
+    return result
+
+
+def output(binary, *args):
+    """Returns the output of a command that must not fail. Status 1 is an answer, not a failure."""
+    result = run(binary, *args)
+    if result.returncode == 2:
+        raise RuntimeError(f"kraftlens {args[0]} failed: {result.stderr}")
+    return result.stdout
