@@ -2,23 +2,38 @@
 //! changing any files.
 //!
 //! A [`Log`] is one node's `__cluster_metadata-0` directory: snapshots and segments. Replaying it
-//! gives a [`State`], whose [`Image`] is what Kafka calls the `MetadataImage`. To audit a cluster,
-//! [`collect`] finds its nodes, [`diagnose`] finds its problems, and [`plan`] lists what to do.
+//! gives a [`State`], whose [`Image`] is what Kafka calls the `MetadataImage`.
 //!
-//! The examples run on the demo cluster in `sample-snapshots`. Use `default-features = false` to
-//! leave out the command line and the browser.
+//! | to get | start at |
+//! |---|---|
+//! | Batches and records | [`Log::batches`], [`records`] |
+//! | Brokers, controllers and topics | [`Image::cluster`], [`Image::topics`], [`metadata`] |
+//! | Configs | [`Image::dynamic_configs`], [`Image::static_configs`] |
+//! | ACLs | [`Image::acl_bindings`] |
+//! | Any object's fields, such as a quota's | [`ids`], [`Object`] |
+//! | The differences between two states | [`diff()`] |
+//! | A cluster's problems, and what to do | [`unstable`], which may change in any release |
+//!
+//! Use `default-features = false` to leave out the command line and the browser. The code on this
+//! page runs on the demo cluster in `sample-snapshots`, and `examples/` has three small programs.
+//!
+//! Passwords and keys are printed as `[redacted]`, also by `Debug`. To get one, you have to ask for
+//! it: with [`metadata::ConfigValue::reveal`] or [`records::RecordData::to_json_with_secrets`], by
+//! matching [`Value::Secret`], or by reading raw bytes. Names come straight from the files, so
+//! [`escape`] them before you print them.
 //!
 //! # Opening
 //!
 //! Opening fails only if there is nothing to read. Damage is not an [`Error`]. It is recorded as
-//! a [`Defect`], with its file, byte position and offset, and reading continues.
+//! a [`Defect`], with its file, byte position and offset, and reading continues. Check
+//! [`State::damage`] before you rely on an image.
 //!
 //! ```
 //! use kraftlens::{Log, LogOptions, State};
 //!
 //! let log = Log::open("sample-snapshots/demo/controller-3001".as_ref(), &LogOptions::default())?;
 //! let state = State::read(log.into());
-//! assert!(!state.defects().has_damage_errors());
+//! assert_eq!(state.damage().count(), 0);
 //!
 //! let audit = state.image().topics().by_name("audit").expect("the demo has this topic");
 //! assert_eq!(audit.partitions()[0].leader().0, -1, "its only broker is down");
@@ -45,8 +60,8 @@
 //!
 //! # Diffing
 //!
-//! [`LogOptions::at`] gives an earlier state. [`diff`] streams the differences, so memory use does
-//! not grow with their number.
+//! [`LogOptions::at`] gives an earlier state. [`diff()`] streams the differences, so memory use
+//! does not grow with their number.
 //!
 //! ```
 //! use kraftlens::{DiffAction, Kind, Log, LogOptions, Moment, Selection, State, Timestamp, diff};
@@ -70,51 +85,19 @@
 //! assert_eq!(deleted, ["topic:invoices"]);
 //! # Ok::<(), kraftlens::Error>(())
 //! ```
-//!
-//! # Diagnosing
-//!
-//! Pass the directories or archives of all nodes together, because some problems, such as a split
-//! brain, only show up across nodes. Match on a problem's [`Code`], never on its text.
-//!
-//! ```
-//! use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
-//!
-//! let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
-//! // A node that cannot be read could change any conclusion.
-//! assert!(evidence.read_errors.is_empty());
-//! let cluster = &evidence.clusters[0];
-//! assert_eq!(cluster.nodes.len(), 3);
-//!
-//! let diagnosis =
-//!     diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
-//! assert_eq!(diagnosis.causes[0].problem.code.as_str(), "broker-down");
-//! ```
-//!
-//! # Planning
-//!
-//! A [`Plan`] is a list of typed steps. It has been simulated on the files, and reports what it
-//! would lose. [`assess`] runs both the diagnosis and the planning, as the commands do.
-//!
-//! ```
-//! use kraftlens::{Safety, plan};
-//! # use kraftlens::{DiagnoseOptions, LogOptions, collect, diagnose};
-//! # let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
-//! # let cluster = &evidence.clusters[0];
-//! # let diagnosis = diagnose(cluster, &DiagnoseOptions::default(), &()).unwrap();
-//!
-//! let plan = plan(cluster, &diagnosis);
-//! assert_eq!(plan.safety, Safety::Safe);
-//! assert!(!plan.steps.is_empty());
-//! for step in &plan.steps {
-//!     println!("{}", step.describe(cluster));
-//! }
-//! ```
 
 #![deny(missing_docs)]
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 #![cfg_attr(
     not(feature = "cli"),
     allow(dead_code, unused_imports, reason = "the screens and commands use the rest")
+)]
+// `internal` gives a name to nearly everything, so only a build without it shows whether a user of
+// the library can name every type: `cargo check --no-default-features`.
+#![cfg_attr(
+    not(any(feature = "cli", test)),
+    deny(unnameable_types),
+    allow(unreachable_pub, reason = "the tests reach these items through `internal`")
 )]
 
 // Read: every input byte, records, batches and directories.
@@ -157,26 +140,178 @@ compile_error!("kraftlens needs Linux, macOS or another Unix. On Windows, build 
 
 pub use base::error::{Error, ErrorKind, Location, Result};
 pub use base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
-pub use base::problem::{
-    AffectedObject, AffectedObjects, Code, Command, Consequence, ConsequenceKind, DataLoss, Defect,
-    DefectSpecialCase, Defects, Fix, Problem, Severity, StartupEffect,
-};
-pub use diagnosis::{Cause, DiagnoseOptions, Diagnosis, MaxAge, Scope, Situation, diagnose};
+pub use base::problem::{Code, Defect, Defects, Severity};
+pub use base::text::escape;
 pub use diff::{Action as DiffAction, Difference, Selection, SelectionTerm, diff};
-pub use evidence::{Cluster, Evidence, Node, NodeIndex, Sighting, collect};
-pub use image::{
-    Broker, BrokerList, Cluster as ClusterImage, Controller, Features, Image, Partition,
-    PartitionView, Progress, Provenance, Quorum, State, Topic, Topics, Voter, VoterSet,
-};
-pub use log::{
-    BaseSnapshot, LiveProbe, Log, LogOptions, Moment, ServerProperties, SystemProbe, TrustMode,
-};
+pub use image::{Image, State};
+pub use log::{BaseSnapshot, Log, LogOptions, Moment, TrustMode};
 pub use model::{FieldChange, Id, Kind, Object, Value, ids};
-pub use plan::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step, assess, plan};
-pub use predict::{Loss, ReplicaFate, ReplicaLoss};
+
+/// The files of a [`Log`]: segments, snapshots, and the small files beside them.
+pub mod files {
+    pub use crate::log::{
+        FileKind, IgnoredFile, LeaderEpochs, LogFile, MetaProperties, OffsetRange,
+        PartitionMetadata, QuorumState, SideFiles,
+    };
+    pub use crate::model::SideFile;
+    pub use crate::source::ArchiveCache;
+}
+
+/// The batches and records of a [`Log`]. Start at [`Log::batches`].
+pub mod records {
+    pub use crate::image::{DecodeError, RecordData};
+    pub use crate::log::{
+        Batch, BatchHeader, Codec, Origin, Record, RecordError, RecordErrorKind, Records,
+    };
+    pub use crate::source::RecordRef;
+}
+
+/// The parts of an [`Image`]: features, nodes, the quorum, topics, configs and ACLs.
+pub mod metadata {
+    pub use crate::image::{
+        Broker, BrokerList, Cluster as ClusterImage, ConfigResource, Controller, Directories,
+        Endpoint, EpochLeader, Features, Partition, PartitionCounts, PartitionView, Provenance,
+        Quorum, QuotaEntity, Topic, Topics, Transaction, TransactionEnd, Voter, VoterSet,
+    };
+    pub use crate::kafka::codes::{
+        AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType,
+    };
+    pub use crate::model::access::AclBinding;
+    pub use crate::model::{ConfigValue, DynamicConfig};
+    pub use crate::record::{Array, ArrayIter};
+}
+
+/// The fields of an [`Object`], and the selectors that narrow a [`diff()`].
+pub mod objects {
+    pub use crate::model::{Field, FieldType, Fields, NamePattern, NamedValue, Selector};
+}
+
+/// The details of a [`Defect`] or an [`Error`].
+pub mod problems {
+    pub use crate::base::bytes::{CursorError, CursorErrorKind};
+    pub use crate::base::error::PermissionDenied;
+    pub use crate::base::ids::ParseUuidError;
+    pub use crate::base::problem::{
+        BoundedProblemList, DataLoss, DefectSpecialCase, RuleCode, SalvageableBatch, StartupEffect,
+    };
+    pub use crate::image::NewerKafkaRecords;
+}
+
+/// Auditing a cluster. **Anything in here may change in any release**, including a patch release.
+///
+/// These types change whenever kraftlens learns about another failure. If you use them, pin the
+/// exact version (`=0.1.0`). For a stable interface, use `kraftlens audit -o json`.
+///
+/// # Diagnosing
+///
+/// Pass the directories or archives of all nodes together, because some problems, such as a split
+/// brain, only show up across nodes. Match on a problem's [`Code`], never on its text.
+///
+/// ```
+/// use kraftlens::LogOptions;
+/// use kraftlens::unstable::diagnosis::{DiagnoseOptions, diagnose};
+/// use kraftlens::unstable::evidence::collect;
+/// use kraftlens::unstable::plan::{Safety, plan};
+///
+/// let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
+/// // A node that cannot be read could change any conclusion.
+/// assert!(evidence.read_errors.is_empty());
+/// let cluster = &evidence.clusters[0];
+/// assert_eq!(cluster.nodes.len(), 3);
+///
+/// let diagnosis =
+///     diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
+/// assert_eq!(diagnosis.causes[0].problem.code.as_str(), "broker-down");
+///
+/// // The plan has been simulated on the files, and reports what it would lose.
+/// let plan = plan(cluster, &diagnosis);
+/// assert_eq!(plan.safety, Safety::Safe);
+/// assert!(!plan.steps.is_empty());
+/// for step in &plan.steps {
+///     println!("{}", step.describe(cluster));
+/// }
+/// ```
+pub mod unstable {
+    /// Unstable: which clusters, nodes and log directories are in the given paths.
+    pub mod evidence {
+        pub use crate::evidence::inventory::Presence;
+        pub use crate::evidence::log_dirs::{
+            Checkpointed, DamageKind, DirSuffix, EpochRange, LateSegment, LogDir,
+            MetaPropertiesError, OffsetCheckpoints, PartitionDir, PartitionSummary, SegmentDamage,
+            TopicIdFile, WrongEpoch, WrongOwner,
+        };
+        pub use crate::evidence::{
+            Assumed, Assumption, Cluster, ClusterRelation, CommitProof, Evidence, Fork, ForkKind,
+            IdCollision, LogLineage, Node, NodeIndex, RunState, Sighting, Support, collect,
+        };
+        pub use crate::log::{LiveProbe, ReadDepth, ServerProperties, SystemProbe};
+        pub use crate::source::Volume;
+    }
+
+    /// Unstable: what Kafka would do if the nodes were started.
+    pub mod predict {
+        pub use crate::base::offset_set::OffsetSet;
+        pub use crate::kafka::releases::{ParseReleaseError, Release};
+        pub use crate::predict::partition_dirs::{
+            DirClass, DirClassification, DirClassifications, DirStartupAction,
+        };
+        pub use crate::predict::upgrade::{ClusterOverrides, VoterSource};
+        pub use crate::predict::{
+            ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss, NodeStart, Obstacle,
+            Outcome, PartitionOutcome, QuorumOutcome, ReplicaFate, ReplicaFault, ReplicaLoss,
+            ReplicaRecovery, StartCondition, StartupEvent, StartupPrediction, UnknownNumber,
+        };
+    }
+
+    /// Unstable: what is wrong, and which problem causes which.
+    pub mod diagnosis {
+        pub use crate::base::problem::{
+            AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem,
+        };
+        pub use crate::diagnosis::rule_runner::{Audit, AuditOptions, Baseline};
+        pub use crate::diagnosis::{
+            Cause, DiagnoseOptions, Diagnosis, Disproof, Disproved, MaxAge, Scope, Situation,
+            diagnose,
+        };
+        pub use crate::history::PointInTime;
+        pub use crate::history::shutdown::{BrokerStop, Shutdown, StopKind};
+        pub use crate::image::Progress;
+    }
+
+    /// Unstable: which steps to take. [`assess`](plan::assess) runs both the diagnosis and the
+    /// planning, as the commands do.
+    pub mod plan {
+        pub use crate::plan::{
+            Action, Assessment, Condition, FileEdit, Plan, Preparation, Safety, Step, assess, plan,
+        };
+    }
+
+    /// Unstable: the record schemas of a newer or patched Kafka, for
+    /// [`LogOptions::schemas`](crate::LogOptions::schemas).
+    pub mod schema {
+        pub use crate::record::schema::{
+            DefaultValue, Field, RecordSchema, Schemas, SkippedFile, Struct, SuppliedSchemas, Type,
+            Versions,
+        };
+    }
+
+    /// The types of hidden methods and fields, and of the bounds of `Array`.
+    #[doc(hidden)]
+    pub mod details {
+        pub use crate::base::bytes::Cursor;
+        pub use crate::image::{Change, Quota, Tally, TypeTally};
+        pub use crate::kafka::codes::ZkMigrationState;
+        pub use crate::log::{
+            CopySeries, MomentRange, ReadProgress, RecoveredLog, RecoveryFailure, Truncation,
+        };
+        pub use crate::record::{Decode, SpanSink, Text};
+        pub use crate::source::{BufferId, Overlay, SourceBuffers};
+    }
+}
 
 /// For this package's binary, tests, benchmarks and fuzz targets. It is not part of the library's
 /// interface.
+#[cfg(any(feature = "cli", test))]
 #[doc(hidden)]
 pub mod internal {
     macro_rules! expose {

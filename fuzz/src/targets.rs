@@ -709,7 +709,9 @@ pub fn bundle(data: &[u8]) {
             let config = dir.join("server.properties");
             let key = ["log.dirs=", "listeners=", "super.users=", ""][usize::from(choice >> 1 & 3)];
             std::fs::write(&config, [key.as_bytes(), rest].concat()).expect("a temporary file");
-            let configs = Vec::from_iter(kraftlens::ServerProperties::read_from_disk(&config));
+            let configs = Vec::from_iter(
+                kraftlens::unstable::evidence::ServerProperties::read_from_disk(&config),
+            );
             let Ok(contents) = BundleContents::find(std::slice::from_ref(&node), &configs, &log)
             else {
                 return;
@@ -722,7 +724,9 @@ pub fn bundle(data: &[u8]) {
             bytes.truncate(bytes.len() * usize::from(choice >> 3) / 32);
             std::fs::write(&path, &bytes).expect("a temporary file");
             let evidence = collect(&[path], &[], &LogOptions::default());
-            let is_damaged = |node: &Arc<kraftlens::Node>| node.defects().has_damage_errors();
+            let is_damaged = |node: &Arc<kraftlens::unstable::evidence::Node>| {
+                node.defects().has_damage_errors()
+            };
             assert!(
                 !evidence.read_errors.is_empty()
                     || evidence.clusters.iter().all(|all| all.nodes.iter().any(is_damaged))

@@ -17,6 +17,16 @@ pub(crate) fn damage_defects(state: &State) -> impl Iterator<Item = &Defect> {
         .filter(move |defect| is_error(defect) || loses_records(defect, state))
 }
 
+impl State {
+    /// The [defects](State::defects) that can make the image wrong: damaged files, and records that
+    /// are missing or not understood. Check that there are none before you rely on it.
+    ///
+    /// A half-written last batch does not count, since any copy of a running node may end in one.
+    pub fn damage(&self) -> impl Iterator<Item = &Defect> {
+        damage_defects(self)
+    }
+}
+
 fn loses_records(defect: &Defect, state: &State) -> bool {
     match defect.code {
         Code::TruncatedBatch | Code::ZeroTail => defect.severity == Severity::Error,

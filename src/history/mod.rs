@@ -22,9 +22,10 @@ pub(crate) use cluster::{BrokerPhase, Interval};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use events::HistoryRecorder;
+pub use events::event::PointInTime;
 pub(crate) use events::event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects,
-    PointInTime, ReleaseChange, TopicChange,
+    ReleaseChange, TopicChange,
 };
 pub use events::index::HistoryIndex;
 pub(crate) use events::subject::EventSubject;

@@ -12,6 +12,7 @@ mod decoded;
 pub(crate) mod entity_names;
 mod live;
 mod progress;
+mod record_data;
 mod record_resolver;
 mod replay;
 mod retired_records;
@@ -22,30 +23,33 @@ pub use change::Change;
 pub(crate) use conflict::{Conflict, record_location};
 pub(crate) use decoded::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
 pub use live::{LiveState, LiveUpdate};
-pub(crate) use record_resolver::RecordResolver;
+pub use record_resolver::RecordResolver;
 pub(crate) use replay::observer::EventFilter;
 pub use replay::observer::{NoObserver, Observer};
 pub use state_machine::broker_lists::BrokerList;
 pub use state_machine::cluster::{Broker, Cluster, Controller};
 pub(crate) use state_machine::cluster::{BrokerState, BrokerView};
-pub(crate) use state_machine::configs::{ConfigResource, Configs, ResourceConfigs};
+pub use state_machine::configs::ConfigResource;
+pub(crate) use state_machine::configs::{Configs, ResourceConfigs};
 pub(crate) use state_machine::features::KRAFT_VERSION;
 pub use state_machine::features::{Features, METADATA_VERSION};
-pub(crate) use state_machine::partition::Directories;
-pub use state_machine::partition::{Partition, PartitionView};
+pub use state_machine::partition::{Directories, Partition, PartitionView};
 pub use state_machine::partition_counts::PartitionCounts;
-pub(crate) use state_machine::quorum::{EpochLeader, QuorumKind};
-pub use state_machine::quorum::{Quorum, Voter, VoterSet};
-pub(crate) use state_machine::quotas::{Quota, QuotaEntity, Quotas};
+pub(crate) use state_machine::quorum::QuorumKind;
+pub use state_machine::quorum::{Endpoint, EpochLeader, Quorum, Voter, VoterSet};
+pub(crate) use state_machine::quotas::Quotas;
+pub use state_machine::quotas::{Quota, QuotaEntity};
 pub(crate) use state_machine::record_map::RecordMap;
 pub(crate) use state_machine::static_configs::StaticConfigs;
 pub use state_machine::topics::{Topic, Topics};
 
 pub use progress::Progress;
+pub use record_data::{DecodeError, RecordData};
 pub(crate) use replay::state::ReplayPass;
 pub use replay::state::State;
-pub use replay::tally::TypeTally;
-pub(crate) use state_machine::transaction::{Transaction, TransactionEnd};
+pub use replay::tally::{Tally, TypeTally};
+pub use replay::unapplied::NewerKafkaRecords;
+pub use state_machine::transaction::{Transaction, TransactionEnd};
 pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
@@ -75,7 +79,8 @@ impl Provenance {
     }
 }
 
-/// The state of a cluster.
+/// The state of a cluster (Kafka's `MetadataImage`). Its parts are in
+/// [`metadata`](crate::metadata).
 #[derive(Clone, Debug)]
 pub struct Image {
     log: Arc<Log>,
@@ -138,7 +143,7 @@ impl Image {
     }
 
     /// Resolves the image's handles to records.
-    pub fn records(&self) -> RecordResolver<'_> {
+    pub(crate) fn records(&self) -> RecordResolver<'_> {
         RecordResolver::from_log(&self.log)
     }
 

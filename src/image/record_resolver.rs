@@ -15,7 +15,8 @@ use std::borrow::Cow;
 pub struct RecordResolver<'a>(&'a Log);
 
 impl<'a> RecordResolver<'a> {
-    pub(crate) fn from_log(log: &'a Log) -> Self {
+    /// Resolves the handles of any image that was read from `log`.
+    pub fn from_log(log: &'a Log) -> Self {
         Self(log)
     }
 

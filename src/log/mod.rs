@@ -22,13 +22,14 @@ pub mod writer;
 mod tests;
 
 pub use crate::source::{LiveProbe, SystemProbe};
-pub(crate) use available_offsets::OffsetRange;
+pub use available_offsets::OffsetRange;
 pub use batch::codec::decompress;
-pub(crate) use batch::entry::{Batch, BatchEntry, Origin, slice_or_empty};
+pub use batch::entry::{Batch, Origin};
+pub(crate) use batch::entry::{BatchEntry, slice_or_empty};
 pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, TimestampType};
 pub(crate) use batch::outline::read_outline;
-pub(crate) use batch::records::{Record, RecordError, RecordErrorKind, Records};
+pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub(crate) use batch::torn_tail::Tail;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
@@ -51,8 +52,8 @@ pub(crate) use file_selection::reset::{FormerLog, Reset, ResetKind};
 pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
-pub use kafka_recovery::log_loader::simulate_dir_recovery;
-pub(crate) use kafka_recovery::truncation::Truncation;
+pub use kafka_recovery::log_loader::{RecoveredLog, RecoveryFailure, simulate_dir_recovery};
+pub use kafka_recovery::truncation::Truncation;
 pub use moment::Moment;
 pub(crate) use plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 pub use salvage::trust_mode::TrustMode;
@@ -60,11 +61,10 @@ pub(crate) use side_files::server_properties::{
     BUNDLED_SERVER_PROPERTIES, MASKED_PROPERTIES_HEADER, STATIC_VOTERS_KEY,
 };
 pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
+pub use side_files::{LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFiles};
 pub(crate) use side_files::{
-    LeaderEpochs, METADATA_DIR_SIDE_FILES, QuorumState, SideFileError, SideFiles,
-    enclosing_metadata_dir, is_valid_side_file,
+    METADATA_DIR_SIDE_FILES, SideFileError, enclosing_metadata_dir, is_valid_side_file,
 };
-pub use side_files::{MetaProperties, PartitionMetadata};
 
 use crate::base::error::Result;
 use crate::base::ids::{Offset, Position};
@@ -107,22 +107,28 @@ pub struct LogOptions {
     /// Whether the log will be followed; see `LogFollower`. The last segment is then never mapped,
     /// since the node may truncate it, and a partial batch at its end is skipped instead of
     /// reported.
+    #[doc(hidden)]
     pub follow: bool,
     /// How much to read of each partition directory.
     pub partition_depth: ReadDepth,
     /// Where to report how far that reading is.
+    #[doc(hidden)]
     pub partition_progress: Option<Arc<dyn ReadProgress>>,
     /// How to find out whether a node runs; `None` takes all files as a copy. A process that holds
     /// the `.lock` of a log directory itself must not ask, since that would drop it.
     pub live_probe: Option<Arc<dyn LiveProbe>>,
     /// Changes to the files that exist only in memory.
+    #[doc(hidden)]
     pub overlay: Option<Arc<Overlay>>,
     /// Copies from other times. They serve [`BaseSnapshot::EarliestWithDeleted`], and a moment
     /// before the log begins.
+    #[doc(hidden)]
     pub series: Option<Arc<dyn CopySeries>>,
     /// The part of the history that is needed. Copies from other times than this are not read.
+    #[doc(hidden)]
     pub period: MomentRange,
     /// Where to report how many of those copies have been read.
+    #[doc(hidden)]
     pub copy_progress: Option<Arc<dyn ReadProgress>>,
 }
 
@@ -243,9 +249,10 @@ pub(crate) enum BufferOwner {
     Batch(usize),
 }
 
-/// Everything read for one state. It is immutable: following a log produces a new `Log` that shares
-/// the existing data.
-#[derive(Clone, Debug)]
+/// One node's metadata log: a base snapshot, if there is one, and the segments.
+///
+/// It is immutable, and clones share their data. Open it again to see new records.
+#[derive(Clone)]
 pub struct Log {
     path: PathBuf,
     dir: Option<PathBuf>,
@@ -279,6 +286,18 @@ pub struct Log {
     /// Whether a newer copy has later records.
     is_continued_elsewhere: bool,
     gap_after_cutoff: Option<BridgedGap>,
+}
+
+// The contents can include secrets.
+impl std::fmt::Debug for Log {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Log")
+            .field("path", &self.path)
+            .field("files", &self.files)
+            .field("cutoff", &self.cutoff)
+            .field("defects", &self.defects)
+            .finish_non_exhaustive()
+    }
 }
 
 impl Log {
@@ -391,6 +410,7 @@ impl Log {
     }
 
     /// The bytes of all its files.
+    #[doc(hidden)]
     pub fn buffers(&self) -> &Arc<SourceBuffers> {
         &self.buffers
     }
@@ -502,6 +522,7 @@ impl Log {
     }
 
     /// Where Kafka would truncate the log at start, if anywhere.
+    #[doc(hidden)]
     pub fn startup_truncation(&self) -> Option<&Truncation> {
         self.startup_truncation.as_ref()
     }
@@ -666,8 +687,8 @@ impl Log {
         parser.read(bytes, position)
     }
 
-    /// Where a record comes from.
-    pub(crate) fn origin(&self, reference: RecordRef) -> Option<Origin> {
+    /// Where and when a record was written. Returns `None` if it is unreadable.
+    pub fn origin(&self, reference: RecordRef) -> Option<Origin> {
         self.origin_in_snapshot(reference).or_else(|| {
             let batch = self.batch_of_record(reference)?;
             let record = self.record(reference)?;

@@ -103,6 +103,7 @@ impl Id {
     }
 
     /// The topic's name, if that name resolves to this topic. Two topics can share a name.
+    #[doc(hidden)]
     pub fn topic_name_unless_taken<'a>(&self, image: &'a Image) -> Option<&'a str> {
         let topic = image.topics().by_id(self.topic()?)?;
         image.topics().is_reachable_by_name(topic).then(|| &**topic.name())
@@ -266,6 +267,7 @@ impl Id {
     /// Whether Kafka's image tree includes this object. It omits quotas of default entities,
     /// credentials with unknown mechanisms, and everything outside the image.
     // Kafka: ClientQuotasImageNode, ScramImageNode.
+    #[doc(hidden)]
     pub fn is_in_kafka_tree(&self) -> bool {
         match self {
             Self::Feature(name) => **name != *KRAFT_VERSION,

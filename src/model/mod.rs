@@ -37,13 +37,12 @@ pub(crate) use lookup::{find_data_in_image, ids_in_image, static_config_ids};
 pub use object::Object;
 pub(crate) use object::ObjectData;
 pub(crate) use object::changes::{ObjectChange, for_each_changed_object};
+pub use object::configs::{ConfigValue, DynamicConfig};
 pub(crate) use object::replica::{Replica, ReplicaState};
-pub use selector::Selector;
 pub(crate) use selector::subject::{ObjectKey, RecordSubject, TopicNames};
+pub use selector::{NamePattern, Selector};
 pub(crate) use selector::{SELECTOR_HELP, selected_paths, suggest_selectors};
-pub(crate) use side_file::SideFile;
-pub use value::Value;
+pub use side_file::SideFile;
 pub(crate) use value::writer::{ValueFormat, ValueWriter};
-pub(crate) use value::{
-    Fields, NamedValue, ValueSink, WriteValue, format_version_range, reserved_directory_name,
-};
+pub use value::{Fields, NamedValue, Value};
+pub(crate) use value::{ValueSink, WriteValue, format_version_range, reserved_directory_name};

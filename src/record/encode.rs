@@ -52,10 +52,11 @@ type EncodeResult<T> = Result<T, EncodeError>;
 /// A record to be written, by its schema name.
 ///
 /// ```
+/// # #[cfg(feature = "cli")] {
 /// use kraftlens::internal::{base::ids::Uuid, record::record};
 /// let topic = record("TopicRecord", 0).set("Name", "orders").set("TopicId", Uuid::LOST);
-/// let value = topic.to_bytes()?;
-/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// let value = topic.to_bytes().unwrap();
+/// # }
 /// ```
 #[derive(Clone, Debug, PartialEq)]
 pub struct RecordBuilder {

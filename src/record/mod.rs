@@ -34,8 +34,7 @@ pub use generated::metadata::*;
 pub use json::template::JsonTemplate;
 pub use owned::{Fields, OwnedValue, fields};
 pub(crate) use reencode::reencode_as_builtin;
-pub(crate) use value::{Array, Decode, Text};
-pub use value::{Field, SpanSink};
+pub use value::{Array, ArrayIter, Decode, Field, SpanSink, Text};
 
 use crate::base::bytes::{Cursor, CursorError};
 use schema::Schemas;

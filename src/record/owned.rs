@@ -29,8 +29,10 @@ pub enum OwnedValue {
 /// The explicitly set fields of a record or nested struct. Absent fields have their schema default.
 ///
 /// ```
+/// # #[cfg(feature = "cli")] {
 /// use kraftlens::internal::record::fields;
 /// let endpoint = fields().set("Name", "PLAINTEXT").set("Host", "broker-1").set("Port", 9092);
+/// # }
 /// ```
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Fields {

@@ -242,7 +242,8 @@ impl<T> Array<'_, T> {
         self.len as usize
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    /// Whether it has no items.
+    pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 }

@@ -27,9 +27,8 @@ pub(crate) use growing::GrowingFile;
 pub(crate) use links::{LinkError, Links, SYMLINK_REASON};
 pub use live_files::Volume;
 pub use live_probe::{LiveProbe, SystemProbe};
-pub(crate) use storage::{
-    ArchiveCache, DirEntry, EntryKind, FileReader, Overlay, Storage, default_to_current_dir,
-};
+pub use storage::{ArchiveCache, Overlay};
+pub(crate) use storage::{DirEntry, EntryKind, FileReader, Storage, default_to_current_dir};
 
 use crate::base::ids::Position;
 use std::fs::File;
@@ -43,8 +42,10 @@ use std::time::Duration;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct BufferId(u32);
 
-/// A record: its buffer and the byte where its frame begins. The file, the offset, the epoch and
-/// the time all follow from it.
+/// An 8-byte handle to a record: its buffer and the byte where its frame begins.
+///
+/// It is only meaningful for the [`Log`](crate::Log) that it came from, which gives
+/// [the record](crate::Log::record) and [its file, offset and time](crate::Log::origin).
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 // Stored plus one, which leaves zero for the tag of an enum around it.
 pub struct RecordRef(std::num::NonZeroU64);

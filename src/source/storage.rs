@@ -535,8 +535,15 @@ impl Overlay {
 }
 
 /// The archives that were opened, so that each is read once while a command runs.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Default)]
 pub struct ArchiveCache(Arc<Mutex<CachedArchives>>);
+
+// The contents can include secrets.
+impl std::fmt::Debug for ArchiveCache {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ArchiveCache").finish_non_exhaustive()
+    }
+}
 
 type CachedArchives = BTreeMap<PathBuf, (ArchiveVersion, Arc<Archive>)>;
 

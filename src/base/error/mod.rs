@@ -3,7 +3,7 @@
 
 mod denied;
 
-pub(crate) use denied::PermissionDenied;
+pub use denied::PermissionDenied;
 
 use crate::base::ids::{Offset, Position};
 use crate::base::text::without_errno;

@@ -14,8 +14,8 @@ pub type Defects = BoundedProblemList<Defect>;
 /// What a diagnosis found.
 pub(crate) type Problems = BoundedProblemList<Problem>;
 
-/// Defects or problems in the order found. At most [`Self::MAX_STORED_PER_CODE`] per code and
-/// severity are stored, or fewer if they use too much memory. The rest are only counted.
+/// Defects or problems in the order found. Only the first ones of each code and severity are
+/// stored, to limit memory use. The rest are only counted.
 #[derive(Clone, Debug)]
 pub struct BoundedProblemList<T> {
     stored: Vec<T>,

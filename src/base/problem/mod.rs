@@ -7,14 +7,13 @@ mod diagnosed;
 mod explanations;
 mod list;
 
-pub use code::Code;
 pub(crate) use code::Layer;
-pub(crate) use code::RuleCode;
+pub use code::{Code, RuleCode};
 pub use diagnosed::{
     AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem,
 };
-pub use list::Defects;
 pub(crate) use list::Problems;
+pub use list::{BoundedProblemList, Defects};
 
 use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, Offset, Position};

@@ -40,8 +40,11 @@ impl fmt::Display for Escaped<'_> {
     }
 }
 
-/// [`Escaped`] text; borrowed when there is nothing to escape.
-pub(crate) fn escape(text: &str) -> Cow<'_, str> {
+/// Makes text from Kafka's files safe to print on a terminal.
+///
+/// Control, bidirectional and invisible characters become escapes such as `\n`, `\x1b` and
+/// `\u{202e}`, and a backslash is doubled. Text without any of these is borrowed.
+pub fn escape(text: &str) -> Cow<'_, str> {
     if !is_plain_ascii(text) && text.contains(needs_escape) {
         Cow::Owned(Escaped(text).to_string())
     } else {

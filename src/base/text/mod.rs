@@ -25,7 +25,8 @@ pub(crate) use amount::{
 };
 pub(crate) use append::{Append, lookup_padded_digits};
 pub(crate) use encoded::{Base64, Hex};
-pub(crate) use escape::{Escaped, escape, is_plain_ascii};
+pub use escape::escape;
+pub(crate) use escape::{Escaped, is_plain_ascii};
 pub use glob::GlobPattern;
 pub(crate) use java::double::JavaDouble;
 pub(crate) use java::order::{java_cmp, lexicographic_sort_key};

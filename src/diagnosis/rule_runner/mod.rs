@@ -10,7 +10,7 @@ mod partition_scan;
 
 pub use super::rules::RULES;
 pub(crate) use super::rules::{find_rule, means_no_quorum_leader};
-pub(crate) use baseline::Baseline;
+pub use baseline::Baseline;
 pub use options::AuditOptions;
 
 use super::causes::links::{demote_rule_symptoms, demote_to_symptom};

@@ -25,6 +25,7 @@ pub struct Fork {
     pub offset: Offset,
     /// The last offset that they have in common, if any.
     pub last_common: Option<Offset>,
+    /// How the two histories came about.
     pub kind: ForkKind,
     /// Whether both end in the same state, so that either can be given up without loss.
     pub has_equal_states: bool,

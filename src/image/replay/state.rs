@@ -43,6 +43,7 @@ impl State {
 
     /// Reads all of a log and hands each change to `on_change`, in the order in which they take
     /// effect.
+    #[doc(hidden)]
     pub fn read_with_changes(log: Arc<Log>, on_change: &mut dyn FnMut(RecordRef, &Change)) -> Self {
         Self::read_with(log, ChangeCallback(on_change), |_| true)
     }
@@ -141,11 +142,13 @@ impl State {
     }
 
     /// Record counts of the snapshot.
+    #[doc(hidden)]
     pub fn snapshot_tally(&self) -> &Tally {
         &self.snapshot_tally
     }
 
     /// Record counts of the segments, including those older than the snapshot.
+    #[doc(hidden)]
     pub fn log_tally(&self) -> &Tally {
         &self.log_tally
     }

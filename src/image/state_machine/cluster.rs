@@ -17,7 +17,9 @@ use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A broker's registration. Fields not stored here are read from the record on demand.
+/// A broker's registration (Kafka's `BrokerRegistration`).
+///
+/// For its rack, endpoints and features, use an [`Object`](crate::Object).
 #[derive(Clone, Debug)]
 pub struct Broker {
     /// `node.id`.
@@ -78,7 +80,7 @@ impl Broker {
     }
 }
 
-/// A controller's registration.
+/// A controller's registration (Kafka's `ControllerRegistration`, KIP-919).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Controller {
     /// `node.id`.
@@ -90,6 +92,14 @@ pub struct Controller {
     /// Set while its registration lists `__decommissioned_controller`: the first such record after
     /// the last normal registration.
     pub decommission_record: Option<RecordRef>,
+}
+
+impl Controller {
+    /// Whether it is marked as retired, but still registered: its registration lists the feature
+    /// `__decommissioned_controller`. Only patched Kafka writes this mark.
+    pub fn is_decommissioned(&self) -> bool {
+        self.decommission_record.is_some()
+    }
 }
 
 /// PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.
@@ -131,7 +141,7 @@ impl<'a> RecordResolver<'a> {
     }
 }
 
-/// Brokers and controllers by id.
+/// Brokers and controllers by id (Kafka's `ClusterImage`).
 #[derive(Clone, Debug, Default)]
 pub struct Cluster {
     brokers: BTreeMap<i32, Arc<Broker>>,
@@ -144,8 +154,9 @@ impl Cluster {
         &self.brokers
     }
 
-    /// Registered controllers in ascending id order.
-    pub(crate) fn controllers(&self) -> &BTreeMap<i32, Arc<Controller>> {
+    /// Registered controllers in ascending id order, including decommissioned ones. Controllers
+    /// register from metadata.version 3.7-IV0 on (KIP-919), so this is empty before that.
+    pub fn controllers(&self) -> &BTreeMap<i32, Arc<Controller>> {
         &self.controllers
     }
 

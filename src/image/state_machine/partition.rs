@@ -451,7 +451,10 @@ struct ListSummary {
 #[derive(Clone, Copy, Debug)]
 pub enum Directories<'a> {
     /// No record named any: every replica counts as MIGRATING.
-    AllMigrating { replica_count: usize },
+    AllMigrating {
+        /// How many replicas the partition has.
+        replica_count: usize,
+    },
     /// The directories listed in a record.
     Listed(Array<'a, Uuid>),
 }

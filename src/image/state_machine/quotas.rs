@@ -27,8 +27,9 @@ impl QuotaEntity {
         Self(parts.into_iter().collect())
     }
 
-    /// Its parts by type, `client-id`, `ip` and `user` in releases so far.
-    pub(crate) fn parts(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
+    /// Its parts by type, `client-id`, `ip` and `user` in releases so far. A name of `None` is the
+    /// default.
+    pub fn parts(&self) -> impl Iterator<Item = (&str, Option<&str>)> {
         self.0.iter().map(|(kind, name)| (&**kind, name.as_deref()))
     }
 

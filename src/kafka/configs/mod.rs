@@ -54,7 +54,7 @@ named! {
     // Kafka: ConfigDef.Type.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Deserialize)]
     #[serde(rename_all = "lowercase")]
-    #[expect(missing_docs, reason = "the names say it")]
+    #[allow(missing_docs, reason = "the names say it")]
     pub enum Type {
         Boolean = "BOOLEAN",
         String = "STRING",

@@ -2,7 +2,7 @@
 
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets;
-use crate::record::dynamic::{Struct, Value};
+use crate::record::dynamic::{DynamicRecord, Struct, Value};
 use crate::record::schema::Type;
 
 /// Whether to redact field `index` of `data`.
@@ -55,4 +55,17 @@ pub(crate) fn should_redact_field(data: &Struct<'_>, index: usize) -> bool {
 
 pub(crate) fn field_value<'a>(data: &Struct<'a>, name: &str) -> Option<Value<'a>> {
     data.get(name)?.value.present()
+}
+
+/// Whether to redact the whole value of a record decoded with a user-supplied schema. It is also
+/// correct for a built-in schema.
+pub(crate) fn redacts_supplied_schema_value(
+    has_valid_crc: bool,
+    record: &DynamicRecord<'_>,
+) -> bool {
+    let key = record.frame.api_key;
+    let secret = secrets::carries_secrets(key);
+    (secret && (!has_valid_crc || !record.leftover.is_empty()))
+        || (!has_valid_crc && !record.leftover.is_empty())
+        || secrets::redefines_secret_record_type(key, record.schema.name())
 }

@@ -10,7 +10,7 @@ mod name_heuristics;
 mod server_properties;
 mod values;
 
-pub(crate) use fields::{field_value, should_redact_field};
+pub(crate) use fields::{field_value, redacts_supplied_schema_value, should_redact_field};
 pub(crate) use server_properties::{
     is_secret_property, is_setting, mask_property, redact_free_text,
 };

@@ -7,6 +7,7 @@ use crate::base::ids::{Epoch, Offset, Position, Timestamp};
 use crate::log::Log;
 use crate::log::file::LogFile;
 use crate::source::BufferId;
+use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -128,25 +129,37 @@ pub(crate) fn slice_or_empty(bytes: &[u8], from: u64, to: u64) -> &[u8] {
     }
 }
 
-/// A record batch of a segment or snapshot.
-#[derive(Clone, Copy, Debug)]
+/// A record batch of a segment or snapshot (Kafka's `DefaultRecordBatch`).
+///
+/// [`Log::batches`] includes damaged batches, so check [`Batch::is_trusted`] before you rely on
+/// one.
+#[derive(Clone, Copy)]
 pub struct Batch<'a> {
     pub(crate) log: &'a Log,
     pub(crate) file: &'a LogFile,
     pub(crate) entry: &'a BatchEntry,
-    /// Its index in the batch table.
+    /// Its index among all batches of the log, from 0.
     pub index: usize,
     /// Its header.
     pub header: BatchHeader,
 }
 
+impl fmt::Debug for Batch<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Batch")
+            .field("location", &self.location())
+            .field("header", &self.header)
+            .finish_non_exhaustive()
+    }
+}
+
 impl<'a> Batch<'a> {
-    /// Where it begins in the file.
+    /// Where it begins in the file, in bytes.
     pub fn position(&self) -> Position {
         self.entry.position
     }
 
-    /// Its bytes as they are in the file.
+    /// Its bytes as they are in the file, including any secrets.
     pub fn bytes(&self) -> &'a [u8] {
         slice_or_empty(&self.file.bytes, self.entry.position.0, self.entry.end_position().0)
     }
@@ -157,7 +170,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Whether the stored CRC matches its bytes.
-    pub(crate) fn has_valid_crc(&self) -> bool {
+    pub fn has_valid_crc(&self) -> bool {
         self.entry.has_flag(BatchEntry::VALID_CRC)
     }
 
@@ -191,6 +204,7 @@ impl<'a> Batch<'a> {
     }
 
     /// The buffer that its records are in: the file's, or one of its own when it is compressed.
+    #[doc(hidden)]
     pub fn record_buffer(&self) -> BufferId {
         self.entry.record_buffer
     }
@@ -209,6 +223,7 @@ impl<'a> Batch<'a> {
     }
 
     /// A record's bytes in [`Batch::record_buffer`], including the length prefix.
+    #[doc(hidden)]
     pub fn record_bytes(&self, record: &Record<'_>) -> &'a [u8] {
         let from = record.reference.position().0;
         slice_or_empty(

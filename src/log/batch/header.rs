@@ -119,6 +119,7 @@ impl BatchHeader {
     ///
     /// # Errors
     /// When there are fewer than 61 bytes.
+    #[doc(hidden)]
     pub fn parse(bytes: &[u8]) -> Result<Self, CursorError> {
         let Some(header) = bytes.first_chunk::<HEADER_SIZE>() else {
             return Err(Cursor::new(bytes).unexpected_end(HEADER_SIZE as u64));

@@ -8,9 +8,11 @@ use crate::record::{Frame, NoOpRecord};
 use crate::source::{BufferId, RecordRef};
 use std::fmt;
 
-/// One record of a batch, with its raw key and value.
-// Kafka: DefaultRecord.
-#[derive(Clone, Copy, Debug)]
+/// One record of a batch, with its raw key and value (Kafka's `DefaultRecord`).
+///
+/// [`Batch::decode`](crate::log::Batch::decode) gives its fields. The raw bytes can contain
+/// secrets, so `Debug` leaves them out.
+#[derive(Clone, Copy)]
 pub struct Record<'a> {
     /// The handle of this record.
     pub reference: RecordRef,
@@ -32,6 +34,17 @@ pub struct Record<'a> {
     header_count: u32,
     /// Bytes of the whole frame, its length field included.
     pub(crate) length: u32,
+}
+
+impl fmt::Debug for Record<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Record")
+            .field("reference", &self.reference)
+            .field("offset", &self.offset)
+            .field("timestamp", &self.timestamp)
+            .field("length", &self.length)
+            .finish_non_exhaustive()
+    }
 }
 
 impl<'a> Record<'a> {
@@ -312,7 +325,7 @@ impl RecordParser {
 ///
 /// Iteration continues after a malformed record with a valid length. After an invalid length or a
 /// record count mismatch, it yields one error and ends.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct Records<'a> {
     parser: RecordParser,
     /// The buffer up to the end of the batch.
@@ -322,6 +335,15 @@ pub struct Records<'a> {
     declared_count: i32,
     is_done: bool,
     is_not_decompressed: bool,
+}
+
+impl fmt::Debug for Records<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Records")
+            .field("position", &self.position)
+            .field("index", &self.index)
+            .finish_non_exhaustive()
+    }
 }
 
 impl<'a> Records<'a> {

@@ -121,6 +121,7 @@ impl Log {
     }
 
     /// Says that `*.deleted` files were read, if any were.
+    #[doc(hidden)]
     pub fn deleted_files_note(&self) -> Option<String> {
         let count = self.files.iter().filter(|file| is_deleted(&file.path)).count();
         let files = counted(count, "*.deleted file that leads", "*.deleted files that lead");

@@ -285,6 +285,7 @@ pub fn simulate_dir_recovery(
 
 impl Log {
     /// Simulates recovery of its directory; `None` if a single file was opened.
+    #[doc(hidden)]
     pub fn simulate_recovery(&self) -> Option<Result<RecoveredLog, RecoveryFailure>> {
         let summarize = |path: &Path, base| match self.file(path) {
             Some(file) => SegmentSummary::from_entries(

@@ -72,6 +72,7 @@ pub(crate) fn mark_applicable_and_find_truncation(
 
 impl Log {
     /// Describes how the log was read, if that was unusual.
+    #[doc(hidden)]
     pub fn damage_handling_note(&self) -> Option<String> {
         match self.options.trust {
             TrustMode::VerifiedOnly => self.snapshot_damage_note.clone(),

@@ -21,8 +21,8 @@ pub(crate) const BUNDLED_SERVER_PROPERTIES: &str = "given-server.properties";
 pub(crate) const MASKED_PROPERTIES_HEADER: &str =
     "# Masked by kraftlens: secrets and comments are left out.";
 
-/// A `server.properties`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A `server.properties`. Its values can be secrets, so `Debug` shows only the path.
+#[derive(Clone, PartialEq, Eq)]
 pub struct ServerProperties {
     /// Where the file is.
     pub path: Arc<Path>,
@@ -30,6 +30,12 @@ pub struct ServerProperties {
     properties: BTreeMap<String, (usize, String)>,
     has_original_lines: bool,
     is_known_complete: bool,
+}
+
+impl std::fmt::Debug for ServerProperties {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ServerProperties").field("path", &self.path).finish_non_exhaustive()
+    }
 }
 
 impl ServerProperties {

@@ -2,7 +2,7 @@
 
 use super::{Hosts, Period, Principal, Resources, Scope};
 use crate::base::ids::Uuid;
-use crate::image::RecordResolver;
+use crate::image::{Image, RecordResolver};
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
@@ -22,17 +22,35 @@ pub struct Acl {
     pub period: Period,
 }
 
-/// The fields of an ACL as they were written.
-// Kafka: StandardAcl.
+/// The fields of an ACL as they were written (Kafka's `StandardAcl`, KIP-801). The text is not
+/// escaped.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct AclBinding {
+pub struct AclBinding {
+    /// `TYPE:NAME`, such as `User:alice`. `User:*` matches everyone.
     pub principal: Arc<str>,
+    /// The kind of resource.
     pub resource_type: AclResourceType,
+    /// A name or a prefix. The literal `*` matches any name.
     pub resource_name: Arc<str>,
+    /// Whether `resource_name` is a literal or a prefix.
     pub pattern_type: AclPatternType,
+    /// The client's address. `*` matches any.
     pub host: Arc<str>,
+    /// What it allows or denies.
     pub operation: AclOperation,
+    /// `ALLOW` or `DENY`.
     pub permission: AclPermissionType,
+}
+
+impl Image {
+    /// All ACLs with their IDs, in ID order (Kafka's `AclsImage`).
+    pub fn acl_bindings(&self) -> impl Iterator<Item = (Uuid, AclBinding)> {
+        self.acls().values().filter_map(|record| {
+            // Support for address ranges affects only the scope.
+            let acl = Acl::read(self.records(), *record, false)?;
+            Some((acl.id, acl.binding))
+        })
+    }
 }
 
 impl Acl {

@@ -16,8 +16,8 @@ mod scope;
 mod settings;
 mod users;
 
-pub use acl::Acl;
 pub(crate) use acl::is_harmless_operation;
+pub use acl::{Acl, AclBinding};
 pub use acl_set::AclSet;
 pub use authorizer::{Authorizer, Decision, Reason};
 pub use history::AccessHistory;

@@ -463,8 +463,8 @@ impl<'a> Object<'a> {
             .fold(Fields::new(), |all, field| all.with(field.name, field.value(self, derived)))
     }
 
-    /// The value of a field that does not depend on the whole state, or `None` if the kind has no
-    /// such field.
+    /// The value of a field, or `None` if [the kind](Kind::fields) has no such field. A field that
+    /// depends on the whole state, and not just on this object, is [`Value::Null`] here.
     pub fn get(&self, name: &str) -> Option<Value> {
         Some(self.id().kind().fields().find(|field| field.name == name)?.value(self, None))
     }

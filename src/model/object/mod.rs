@@ -2,6 +2,7 @@
 //! use.
 
 pub(super) mod changes;
+pub(super) mod configs;
 pub(super) mod replica;
 
 use super::{Id, Replica};
@@ -95,8 +96,7 @@ impl ObjectData<'_> {
     }
 }
 
-/// A view of one object that decodes its records lazily.
-#[derive(Debug)]
+/// A view of one object, such as a broker or an ACL, that decodes its records lazily.
 pub struct Object<'a> {
     log: &'a Log,
     id: Id,
@@ -107,6 +107,16 @@ pub struct Object<'a> {
     origin: OnceCell<Option<Origin>>,
     /// The min.insync.replicas that its topic sets.
     pub(super) topic_min_isr_override: OnceCell<Option<i32>>,
+}
+
+// The decoded records can include secrets.
+impl std::fmt::Debug for Object<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Object")
+            .field("id", &self.id)
+            .field("data", &self.data)
+            .finish_non_exhaustive()
+    }
 }
 
 impl<'a> Object<'a> {

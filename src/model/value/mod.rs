@@ -12,9 +12,10 @@ use crate::model::nodes::EventTime;
 use crate::record::{Array, Text};
 use serde::ser::{Serialize, SerializeMap, Serializer};
 use std::borrow::{Borrow, Cow};
+use std::fmt;
 
-/// A field value. Text is unescaped, so callers must escape it for a terminal.
-#[derive(Clone, Debug)]
+/// A field value. Text is unescaped, so callers must [`escape`](crate::escape) it for a terminal.
+#[derive(Clone)]
 pub enum Value {
     /// No value, such as no rack or no leader.
     Null,
@@ -43,7 +44,8 @@ pub enum Value {
     Endpoint(String, u16, Option<i16>),
     /// A string from the input, or a name from Kafka.
     Text(String),
-    /// Compared by its real value, but printed as `[redacted]`.
+    /// A password or key. It is compared by its real value, but `Debug`, `Serialize` and
+    /// [`Value::to_line`] give `[redacted]`.
     Secret(String),
     /// An ordered list, such as replicas.
     List(Vec<Value>),
@@ -312,6 +314,32 @@ impl Value {
     }
 }
 
+// As if derived, except for secrets.
+impl fmt::Debug for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Null => f.write_str("Null"),
+            Self::Bool(value) => write!(f, "Bool({value:?})"),
+            Self::Int(value) => write!(f, "Int({value:?})"),
+            Self::Count(value) => write!(f, "Count({value:?})"),
+            Self::Size(value) => write!(f, "Size({value:?})"),
+            Self::Real(value) => write!(f, "Real({value:?})"),
+            Self::Time(value) => write!(f, "Time({value:?})"),
+            Self::TimeAtOrBefore(time, after) => write!(f, "TimeAtOrBefore({time:?}, {after:?})"),
+            Self::Uuid(value) => write!(f, "Uuid({value:?})"),
+            Self::Directory(value) => write!(f, "Directory({value:?})"),
+            Self::LevelRange(min, max) => write!(f, "LevelRange({min:?}, {max:?})"),
+            Self::Endpoint(host, port, protocol) => {
+                write!(f, "Endpoint({host:?}, {port:?}, {protocol:?})")
+            }
+            Self::Text(value) => write!(f, "Text({value:?})"),
+            Self::Secret(_) => write!(f, "Secret({})", secrets::REDACTED),
+            Self::List(value) => write!(f, "List({value:?})"),
+            Self::Fields(value) => write!(f, "Fields({value:?})"),
+        }
+    }
+}
+
 // A quota can be NaN, so NaN must equal itself here.
 impl PartialEq for Value {
     fn eq(&self, other: &Self) -> bool {
@@ -388,7 +416,8 @@ impl Fields {
         self
     }
 
-    pub(crate) fn get(&self, name: &str) -> Option<&Value> {
+    /// The value with this name.
+    pub fn get(&self, name: &str) -> Option<&Value> {
         self.0.iter().find(|field| field.name == name).map(|field| &field.value)
     }
 

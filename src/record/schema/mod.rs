@@ -12,7 +12,7 @@ mod parse;
 mod supplied;
 mod validate;
 
-pub use supplied::SuppliedSchemas;
+pub use supplied::{SkippedFile, SuppliedSchemas};
 pub use validate::{SchemaFile, load};
 
 use crate::base::ids::Uuid;

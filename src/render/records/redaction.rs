@@ -3,11 +3,13 @@
 use crate::kafka::secrets;
 use crate::log::{Batch, Record};
 use crate::record::Frame;
-use crate::record::dynamic::{self, DynamicRecord};
+use crate::record::dynamic;
 use crate::record::json::RedactFn;
 use crate::record::schema::Schemas;
 
-pub(crate) use secrets::{REDACTED, field_value, should_redact_field};
+pub(crate) use secrets::{
+    REDACTED, field_value, redacts_supplied_schema_value, should_redact_field,
+};
 
 /// The redaction callback for a built-in record type, or `None` if nothing needs redacting.
 pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
@@ -19,18 +21,6 @@ pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {
 pub(crate) fn reuses_secret_api_key(schemas: &Schemas, frame: &Frame<'_>) -> bool {
     let schema = schemas.metadata_for_version(frame.api_key, frame.version);
     schema.is_some_and(|schema| secrets::redefines_secret_record_type(frame.api_key, schema.name()))
-}
-
-/// Whether to redact the whole value of a record decoded with a user-supplied schema.
-pub(crate) fn redacts_supplied_schema_value(
-    has_valid_crc: bool,
-    record: &DynamicRecord<'_>,
-) -> bool {
-    let key = record.frame.api_key;
-    let secret = secrets::carries_secrets(key);
-    (secret && (!has_valid_crc || !record.leftover.is_empty()))
-        || (!has_valid_crc && !record.leftover.is_empty())
-        || secrets::redefines_secret_record_type(key, record.schema.name())
 }
 
 /// Whether to redact a whole value because its fields cannot be identified reliably: its type may

@@ -761,8 +761,11 @@ fn unformatted_disks_do_not_hide_each_other() {
         );
         fs::write(disks.path("k.conf"), config).unwrap();
         let configs = [ServerProperties::read_from_disk(&disks.path("k.conf")).unwrap()];
-        let found =
-            kraftlens::collect(&[disks.path("")], &configs, &kraftlens::LogOptions::default());
+        let found = kraftlens::unstable::evidence::collect(
+            &[disks.path("")],
+            &configs,
+            &kraftlens::LogOptions::default(),
+        );
         let nodes = found.clusters.iter().flat_map(|cluster| &cluster.nodes);
         assert_eq!(nodes.flat_map(|node| &node.log_dirs).count(), 2, "{node_id}");
     }

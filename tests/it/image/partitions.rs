@@ -4,7 +4,9 @@
 use crate::support::builder::{T, partition, partition_change, state, topic};
 use crate::support::random_history::History;
 use kraftlens::internal::base::ids::{Offset, Uuid};
-use kraftlens::internal::image::{BrokerList, Image, PartitionCounts, StepSize, Timeline};
+use kraftlens::internal::image::{
+    BrokerList, Image, PartitionCounts, RecordResolver, StepSize, Timeline,
+};
 use kraftlens::internal::log::LogOptions;
 
 const LISTS: [BrokerList; 6] = [
@@ -28,7 +30,8 @@ fn check(image: &Image) {
             for (list, broker) in LISTS.iter().flat_map(|list| (-30..80).map(move |id| (*list, id)))
             {
                 assert_eq!(
-                    image.records().is_broker_in_list(partition, list, broker),
+                    RecordResolver::from_log(image.log())
+                        .is_broker_in_list(partition, list, broker),
                     view.list(list).contains(&broker),
                     "{list:?} of {}-{} and {broker}",
                     topic.name(),

@@ -6,7 +6,7 @@ use crate::support::random_history::{History, LEVELS};
 use crate::support::sweep;
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::history::{HistoryBounds, ObjectEvent, ObjectHistory as Events};
-use kraftlens::internal::image::{BrokerList, State};
+use kraftlens::internal::image::{BrokerList, RecordResolver, State};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::model::{Kind, Selector};
 use std::path::Path;
@@ -118,7 +118,7 @@ fn bulk_replay_matches_record_by_record_replay() {
         );
         // A partition's cached summary of its lists matches its records.
         for partition in state.image().topics().iter().flat_map(|topic| topic.partitions()) {
-            let records = state.image().records();
+            let records = RecordResolver::from_log(state.image().log());
             let view = state.image().partition_view(partition);
             assert_eq!(
                 partition.has_preferred_leader(),

@@ -4,8 +4,9 @@ use crate::assessed::{assess_path, describe};
 use crate::recover::Drill;
 use crate::support::builder::{LogBuilder, WRITE_TIME, config, feature};
 use crate::support::{case, copy_dir};
+use kraftlens::Code;
 use kraftlens::internal::record::record;
-use kraftlens::{Code, Safety};
+use kraftlens::unstable::plan::Safety;
 use std::fs;
 
 #[test]

@@ -5,7 +5,9 @@ use super::{Drill, contents, none, subjects};
 use crate::cli::{arg, items, kraftlens};
 use crate::support::{project, subdirs, sweep};
 use kraftlens::internal::recover::{NoteCode, RecoveryPlan};
-use kraftlens::{Code, DiagnoseOptions, Safety, Scope, Severity, assess};
+use kraftlens::unstable::diagnosis::{DiagnoseOptions, Scope};
+use kraftlens::unstable::plan::{Safety, assess};
+use kraftlens::{Code, Severity};
 use serde_json::Value;
 use std::fs;
 

@@ -38,7 +38,7 @@ const INVALID_VALUE: &str = " has an invalid value: ";
 named! {
     /// What a mistake violates.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    #[expect(missing_docs, reason = "each is described where it is reported")]
+    #[allow(missing_docs, reason = "each is described where it is reported")]
     pub enum Check {
         Value = "value",
         Variable = "variable",

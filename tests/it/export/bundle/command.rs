@@ -223,7 +223,11 @@ fn summary_cannot_name_a_path_outside_its_log_directory() {
     let lines = fs::read_to_string(&file).unwrap();
     for (name, is_accepted) in [("..orders-0", true), ("../orders-0", false), ("orders", false)] {
         fs::write(&file, lines.replace("orders-0", name)).unwrap();
-        let evidence = kraftlens::collect(std::slice::from_ref(&dir), &[], &LogOptions::default());
+        let evidence = kraftlens::unstable::evidence::collect(
+            std::slice::from_ref(&dir),
+            &[],
+            &LogOptions::default(),
+        );
         assert_eq!(evidence.read_errors.is_empty(), is_accepted, "{name}");
     }
 }

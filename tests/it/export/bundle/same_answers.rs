@@ -4,8 +4,11 @@ use super::{pack, unpack};
 use crate::assessed::{assess_all, assess_path, assess_paths, codes};
 use crate::cli::{arg, kraftlens};
 use crate::support::{all_cases, case, copy_dir, samples, subdirs, sweep, walk};
+use kraftlens::LogOptions;
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
-use kraftlens::{Action, Assessment, DiagnoseOptions, FileEdit, LogOptions, collect};
+use kraftlens::unstable::diagnosis::DiagnoseOptions;
+use kraftlens::unstable::evidence::collect;
+use kraftlens::unstable::plan::{Action, Assessment, FileEdit};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 

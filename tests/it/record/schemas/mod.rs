@@ -8,7 +8,7 @@ use crate::cli::{RunOutput, arg, write_raw_segment};
 use crate::log::trust::run;
 use crate::support::{self, Golden};
 use kraftlens::internal::base::problem::Code;
-use kraftlens::internal::image::State;
+use kraftlens::internal::image::{RecordResolver, State};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::query::tree::{KafkaShellTree, Secrets, Tree, read_as_kafka_shell};
 use kraftlens::internal::record::schema::{
@@ -489,9 +489,7 @@ fn assume_compatible_applies_unknown_version_without_leftover() {
     let supplied = fixture.state(true, false);
     assert_eq!(codes(&supplied), []);
     assert_eq!(brokers(&supplied), [(3, false, true)]);
-    let rack = supplied
-        .image()
-        .records()
+    let rack = RecordResolver::from_log(supplied.image().log())
         .broker_record(supplied.image().cluster().brokers()[&3].registration);
     assert_eq!(rack.unwrap().rack.unwrap().to_str(), "r");
     let out = fixture.with_schemas(&["records", "--type", "0"]).out;
