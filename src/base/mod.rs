@@ -3,6 +3,7 @@
 
 pub mod bytes;
 pub mod error;
+pub(crate) mod huge_pages;
 pub mod ids;
 pub(crate) mod lazy;
 pub mod offset_set;

@@ -3,6 +3,7 @@
 //! its bytes. A busy log is mostly partition changes.
 
 use super::tally::TypeTally;
+use crate::base::huge_pages;
 use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
@@ -49,6 +50,9 @@ pub(crate) enum RunRecords {
 const CHUNK_BYTES: u64 = 1 << 20;
 /// How many chunks a thread may decode ahead of the consumer.
 const MAX_CHUNKS_AHEAD: usize = 2;
+/// The partitions in this many bytes of input fill most of what [`huge_pages::prepare_heap`]
+/// provides. A smaller input gets no huge pages.
+const INPUT_BYTES_PER_HEAP_BLOCK: u64 = 64 << 20;
 
 /// Passes every item in `batches` to `consume`, in order. With `groups_partition_changes`,
 /// partition changes come in runs.
@@ -72,13 +76,26 @@ fn read_chunks<'a>(
 ) {
     let threads =
         std::thread::available_parallelism().map_or(1, NonZeroUsize::get).min(chunks.len());
+    let total_bytes: u64 = chunks.iter().map(|chunk| size_in_file(log, chunk)).sum();
+    let is_large = total_bytes > INPUT_BYTES_PER_HEAP_BLOCK;
+    if is_large {
+        huge_pages::prepare_heap();
+    }
+
     std::thread::scope(|scope| {
         // Chunks are assigned to threads round-robin.
         let begin = |first: usize| {
             let (send, receive) = mpsc::sync_channel(MAX_CHUNKS_AHEAD);
             let assigned_chunks = chunks.iter().skip(first).step_by(threads).cloned();
             let work = move || {
+                let mut prepared_bytes: u64 = 0;
                 for chunk in assigned_chunks {
+                    if is_large && prepared_bytes == 0 {
+                        huge_pages::prepare_heap();
+                        prepared_bytes = INPUT_BYTES_PER_HEAP_BLOCK;
+                    }
+                    prepared_bytes = prepared_bytes.saturating_sub(size_in_file(log, &chunk));
+
                     let mut items = Vec::new();
                     read_sequential(log, chunk, groups_partition_changes, &mut |item| {
                         items.push(item)
@@ -100,6 +117,12 @@ fn read_chunks<'a>(
             }
         }
     });
+}
+
+/// The size of these batches in bytes, before decompression.
+fn size_in_file(log: &Log, batches: &Range<usize>) -> u64 {
+    let batches = batches.clone().filter_map(|index| log.batch(index));
+    batches.map(|batch| u64::from(batch.header.length)).sum()
 }
 
 /// Splits batches into chunks of at least `min_bytes` bytes. The last chunk may be smaller.

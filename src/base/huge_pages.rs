@@ -1,0 +1,34 @@
+//! Huge pages for the heap of a thread that is about to allocate many small objects.
+//!
+//! Without them, a quarter of the time to read a large snapshot goes to page faults. An allocator
+//! that always uses them would add more than 10 MiB to every small run, so they are requested only
+//! for large inputs.
+
+/// Asks Linux to back the next 30 MiB that this thread allocates with huge pages.
+///
+/// This is only a hint. It advises a large block and frees it again, and relies on glibc to serve
+/// the following allocations from that block.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[expect(unsafe_code, reason = "there is no safe way to advise memory of the heap")]
+pub(crate) fn prepare_heap() {
+    /// Just below the largest block that glibc takes from a heap (M_MMAP_THRESHOLD in mallopt(3)).
+    const BLOCK_BYTES: usize = 30 << 20;
+    const HUGE_PAGE_BYTES: usize = 2 << 20;
+
+    // glibc maps the first block of this size separately. Once that is freed, it uses the heap.
+    for _ in 0..2 {
+        let mut block: Vec<u8> = Vec::new();
+        if block.try_reserve_exact(BLOCK_BYTES).is_err() {
+            return;
+        }
+
+        let padding = block.as_ptr().align_offset(HUGE_PAGE_BYTES);
+        let Some(aligned) = block.spare_capacity_mut().get_mut(padding..) else { return };
+        // SAFETY: the range is inside `block`, and this advice does not change its contents.
+        unsafe { libc::madvise(aligned.as_mut_ptr().cast(), aligned.len(), libc::MADV_HUGEPAGE) };
+    }
+}
+
+/// The static binary's allocator asks for huge pages itself, and other systems have no such hint.
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+pub(crate) fn prepare_heap() {}
