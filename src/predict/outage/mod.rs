@@ -192,7 +192,9 @@ impl<'a> Outage<'a> {
         let image = self.cluster.image;
         let mut placement = Placement::for_topic(&self.cluster, topic);
         placement.load(partition);
-        placement.take_away(&self.failed);
+        let mut lost_positions: Vec<usize> = (0..placement.replicas.len()).collect();
+        lost_positions.retain(|position| placement.is_on(*position, &self.failed));
+        placement.take_away(&lost_positions);
         let Service { leader, lacks_messages, .. } = placement.service();
 
         let left: BTreeSet<i32> = placement.remaining().map(|it| it.broker).collect();
@@ -258,22 +260,32 @@ fn compare_topics<'a>(
         }
     }
 
+    // For the current partition: the outages that take replicas away, and which ones each takes.
     let mut concerned: Vec<usize> = Vec::new();
-    for topic in topics {
+    let mut lost_positions: Vec<Vec<usize>> = vec![Vec::new(); outages.len()];
+
+    for &topic in topics {
+        cluster.image.records().prefetch_partitions([topic.as_ref()]);
         let mut placement = Placement::for_topic(cluster, topic);
         for partition in topic.partitions() {
             placement.load(partition);
-            for replica in &placement.replicas {
-                concerned.extend(by_broker.get(&replica.broker).into_iter().flatten());
+            for (position, replica) in placement.replicas.iter().enumerate() {
+                for &index in by_broker.get(&replica.broker).into_iter().flatten() {
+                    if !placement.is_on(position, &outages[index].failed) {
+                        continue;
+                    }
+                    if lost_positions[index].is_empty() {
+                        concerned.push(index);
+                    }
+                    lost_positions[index].push(position);
+                }
             }
-            concerned.sort_unstable();
-            concerned.dedup();
 
             let before = placement.service();
             for index in concerned.drain(..) {
-                if placement.take_away(&outages[index].failed) {
-                    outages[index].add_difference(topic, partition, before, placement.service());
-                }
+                placement.take_away(&lost_positions[index]);
+                lost_positions[index].clear();
+                outages[index].add_difference(topic, partition, before, placement.service());
             }
         }
     }

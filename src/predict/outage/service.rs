@@ -150,15 +150,22 @@ impl<'c> Placement<'c> {
         }
     }
 
-    /// Takes away the replicas on the `failed` parts, and puts all others back. Returns whether
-    /// there are any on those parts.
-    pub(super) fn take_away(&mut self, failed: &FailedComponents) -> bool {
+    /// Whether the replica at this position is on one of the `failed` parts.
+    pub(super) fn is_on(&self, position: usize, failed: &FailedComponents) -> bool {
+        let replica = &self.replicas[position];
+        failed.brokers.contains(&replica.broker)
+            || failed.directories.contains(&replica.directory)
+            || failed.replicas.contains(&(self.id, replica.broker))
+    }
+
+    /// Takes away the replicas at these positions, and puts all others back.
+    pub(super) fn take_away(&mut self, positions: &[usize]) {
         for replica in &mut self.replicas {
-            replica.is_away = failed.brokers.contains(&replica.broker)
-                || failed.directories.contains(&replica.directory)
-                || failed.replicas.contains(&(self.id, replica.broker));
+            replica.is_away = false;
         }
-        self.replicas.iter().any(|replica| replica.is_away)
+        for position in positions {
+            self.replicas[*position].is_away = true;
+        }
     }
 
     /// The replicas that are served.
