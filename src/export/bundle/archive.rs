@@ -85,30 +85,32 @@ impl<'a> ArchiveWriter<'a> {
         access: Option<FilePermissions>,
         bytes: &[u8],
     ) -> io::Result<()> {
-        if !self.add_to_manifest_if_new(name, || Some(sha256_hex(bytes))) {
+        let key = Manifest::file_key(name);
+        if self.manifest.files.contains_key(&key) {
             return Ok(());
         }
+
+        // Hashing a snapshot can take longer than compressing it, so both run at once.
         let mut header = self.header(EntryType::Regular, access, bytes.len());
-        self.tar.append_data(&mut header, self.top_dir.join(name), bytes)
+        let mut hash = None;
+        rayon::in_place_scope(|scope| {
+            scope.spawn(|_| hash = Some(sha256_hex(bytes)));
+            self.tar.append_data(&mut header, self.top_dir.join(name), bytes)
+        })?;
+        self.manifest.files.insert(key, hash);
+        Ok(())
     }
 
     /// Adds a dangling link, which fails to open like the file that it represents.
     pub(super) fn add_unreadable(&mut self, name: &Path) -> io::Result<()> {
-        if !self.add_to_manifest_if_new(name, || None) {
+        let key = Manifest::file_key(name);
+        if self.manifest.files.contains_key(&key) {
             return Ok(());
         }
+
+        self.manifest.files.insert(key, None);
         let mut header = self.header(EntryType::Symlink, None, 0);
         self.tar.append_link(&mut header, self.top_dir.join(name), "unreadable-when-packed")
-    }
-
-    fn add_to_manifest_if_new(
-        &mut self,
-        name: &Path,
-        hash: impl FnOnce() -> Option<String>,
-    ) -> bool {
-        let name = Manifest::file_key(name);
-        !self.manifest.files.contains_key(&name)
-            && self.manifest.files.insert(name, hash()).is_none()
     }
 
     fn header(&self, kind: EntryType, permissions: Option<FilePermissions>, size: usize) -> Header {

@@ -14,6 +14,8 @@ use crate::log::{
 use crate::record::dynamic::{self, Struct, Value};
 use crate::record::schema::Schemas;
 use crate::record::{self, Field, Frame, FrameError};
+use rayon::prelude::*;
+use std::borrow::Cow;
 use std::ops::Range;
 
 /// Replaces bytes that cannot be parsed. A run of it is not a valid length or varint, so it cannot
@@ -33,27 +35,45 @@ const FOOTER_RECORD: [u8; 14] = [0x1a, 0, 0, 0, 8, 0, 0, 0, 4, 6, 0, 0, 0, 0];
 /// Returns the masked bytes of a file.
 pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
     let bytes = file.bytes();
+    let batches: Vec<_> =
+        file.entries.par_iter().map(|entry| mask_entry(file, entry, schemas)).collect();
+
     let mut out = Vec::with_capacity(bytes.len());
     let mut end = 0;
-    for entry in file.entries.iter().filter(|entry| !entry.has_flag(BatchEntry::TRUNCATED)) {
-        let Some(header) = entry.header(bytes) else { continue };
+    for (entry, batch) in file.entries.iter().zip(batches) {
+        let Some(batch) = batch else { continue };
         out.extend(blank_garbage(&bytes[end..entry.position.0 as usize]));
+        out.extend_from_slice(&batch);
         end = entry.end_position().0 as usize;
-        let batch = &bytes[entry.position.0 as usize..end];
-        if entry.is_readable_by_kafka() {
-            out.extend(mask_batch(file, entry, &header, batch, schemas));
-        } else {
-            out.extend(blank_batch(file, entry, &header, batch));
-        }
     }
+
     let tail = &bytes[end..];
-    let is_truncated = file.tail == Tail::Truncated;
-    out.extend(if is_truncated {
-        blank_except(tail, &KEPT_HEADER_FIELDS)
+    if file.tail == Tail::Truncated {
+        out.extend(blank_except(tail, &KEPT_HEADER_FIELDS));
     } else {
-        blank_garbage(tail)
-    });
+        out.extend(blank_garbage(tail));
+    }
     out
+}
+
+/// The masked bytes of a batch, or `None` if the file does not have all of it.
+fn mask_entry<'a>(
+    file: &'a ScannedFile,
+    entry: &BatchEntry,
+    schemas: &Schemas,
+) -> Option<Cow<'a, [u8]>> {
+    if entry.has_flag(BatchEntry::TRUNCATED) {
+        return None;
+    }
+    let bytes = file.bytes();
+    let header = entry.header(bytes)?;
+    let batch = &bytes[entry.position.0 as usize..entry.end_position().0 as usize];
+
+    if entry.is_readable_by_kafka() {
+        Some(mask_batch(file, entry, &header, batch, schemas))
+    } else {
+        Some(Cow::Owned(blank_batch(file, entry, &header, batch)))
+    }
 }
 
 /// Zeros stay zeros. Anything else becomes bytes that are neither a batch nor text.
@@ -122,13 +142,13 @@ fn blank_batch(
     out
 }
 
-fn mask_batch(
+fn mask_batch<'a>(
     file: &ScannedFile,
     entry: &BatchEntry,
     header: &BatchHeader,
-    raw: &[u8],
+    raw: &'a [u8],
     schemas: &Schemas,
-) -> Vec<u8> {
+) -> Cow<'a, [u8]> {
     let (buffer, start) = entry.record_buffer_and_start(file.source.bytes(entry.record_buffer));
     let original = &buffer[start..];
     let mut out = [&raw[..HEADER_SIZE], original].concat();
@@ -147,7 +167,7 @@ fn mask_batch(
         }
     }
     if out[HEADER_SIZE..] == *original {
-        return raw.to_vec();
+        return Cow::Borrowed(raw);
     }
     const CODEC_BITS: i16 = 7;
     let size = (out.len() - LOG_OVERHEAD) as u32;
@@ -155,7 +175,7 @@ fn mask_batch(
     out[21..23]
         .copy_from_slice(&(header.attributes & !CODEC_BITS | MASKED_SECRETS_FLAG).to_be_bytes());
     update_crc(&mut out);
-    out
+    Cow::Owned(out)
 }
 
 /// The records of a batch, and the copy of them that is being masked.
