@@ -37,6 +37,9 @@ PARTITION_COUNT = int(os.environ.get("DRILL_PARTITIONS", 200))
 BASE_TOPICS = {"orders": 3, "payments": 2}
 MAX_PARTITIONS_PER_TOPIC = 500
 MESSAGES_PER_PARTITION = 5 if PARTITION_COUNT <= 1000 else 1
+# A broker handles one request of a connection at a time, and librdkafka sends one request for each
+# partition. A single producer would need many minutes for a large cluster.
+MESSAGES_PER_PRODUCER = 250
 # A larger cluster gets more memory and more time.
 SCALE = 1 + PARTITION_COUNT // 1000
 HEAP_MB = 200 + 200 * SCALE
@@ -186,20 +189,48 @@ def identify(message):
     return message.topic(), message.partition(), message.offset(), message.value()
 
 
-def produce(client, label):
-    """Writes to every partition, and returns the acknowledged messages."""
+def send(client, messages):
+    """Sends each (topic, partition, value) once, and returns the acknowledged messages."""
     acknowledged = set()
+    errors = set()
 
     def on_delivery(error, message):
-        if not error:
+        if error:
+            errors.add(error.name())
+        else:
             acknowledged.add(identify(message))
 
     options = {"enable.idempotence": True, "delivery.timeout.ms": 300_000 * SCALE}
-    producer = Producer(client | options)
+    producers = []
+    for index, (topic, number, value) in enumerate(messages):
+        if index % MESSAGES_PER_PRODUCER == 0:
+            producers.append(Producer(client | options))
+        producers[-1].produce(topic, value, partition=number, on_delivery=on_delivery)
+    for producer in producers:
+        producer.flush(PATIENCE)
+
+    if errors:
+        failed = len(messages) - len(acknowledged)
+        print(f"{failed} messages were rejected: {', '.join(sorted(errors))}", file=sys.stderr)
+    return acknowledged
+
+
+def produce(client, label):
+    """Writes to every partition, retrying what is rejected. Returns the acknowledged messages."""
+    unsent = set()
     for topic, number in partitions():
         for index in range(MESSAGES_PER_PARTITION):
-            producer.produce(topic, f"{label}{index}", partition=number, on_delivery=on_delivery)
-    producer.flush(PATIENCE)
+            unsent.add((topic, number, f"{label}{index}".encode()))
+
+    acknowledged = set()
+
+    def has_sent_all():
+        acknowledged.update(send(client, sorted(unsent)))
+        for topic, number, _, value in acknowledged:
+            unsent.discard((topic, number, value))
+        return not unsent
+
+    kafka.wait_until(has_sent_all, PATIENCE)
     return acknowledged
 
 
