@@ -34,7 +34,7 @@ use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
 use crate::image::{Progress, State};
 use crate::predict::{Outcome, QuorumElection, Scenario};
-use causes::{cause, disproved, links, severity_ranking};
+use causes::{cause, disproved, severity_ranking};
 pub(crate) use consequences::{describe_consequence, describe_consequences, describe_objects};
 pub(crate) use cross_node::config_files;
 use cross_node::too_new_records::TooNewRecord;
@@ -113,8 +113,7 @@ pub fn diagnose(
 ) -> Option<Diagnosis> {
     // The rules come first, because a refused configuration is a condition of a start.
     let audit_options = rule_causes::options_for_cluster(cluster, options);
-    let (mut audit, replayed) =
-        audit_longest_replay(cluster.best_node(), &audit_options, progress)?;
+    let (audit, replayed) = audit_longest_replay(cluster.best_node(), &audit_options, progress)?;
     let of_rules = rule_causes::check_rules(cluster, &audit, options);
     let too_new = TooNewRecord::find(cluster, &options.audit_options.overrides);
     let checks = start_checks::collect(cluster, &of_rules, too_new.as_ref(), options);
@@ -128,20 +127,26 @@ pub fn diagnose(
     };
     let outcome = Outcome::new(&election, &scenario);
 
-    // What is wrong with each node, and between them.
-    let mut of_nodes = check_nodes(&election, &outcome, &mut audit, replayed.as_ref(), options);
+    // What is wrong with the cluster, and with each node.
+    let mut of_cluster = node_files::check_interrupted_applies(cluster);
+    of_cluster.extend(cross_node::check_quorum(&election));
+    of_cluster.extend(all_disks::check_disks(cluster, &outcome));
+    of_cluster.extend(replicas::describe_incomplete_replicas(&outcome));
+    let mut of_nodes =
+        check_nodes(&election, &outcome, &audit, replayed.as_ref(), too_new.as_ref(), options);
+    let situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
+    of_nodes.extend(too_new.map(|record| record.to_cause(cluster)));
     of_nodes.extend(of_rules);
-    let situation = Situation::from_audit(&audit);
+    of_cluster.extend(denied::check_denied_paths(cluster, &of_nodes));
 
-    let mut causes = cross_node::check_quorum(&election);
-    causes.extend(all_disks::check_disks(cluster, &outcome));
-    causes.extend(replicas::describe_incomplete_replicas(&outcome));
-    causes.extend(group_across_nodes(of_nodes, too_new.as_ref()));
+    // Which problem follows from which, and which comes first. Nothing in the files explains a
+    // silent node, and it explains nothing in them.
+    let mut causes = causes::group(cluster, of_cluster, of_nodes);
+    causes.extend(liveness::check_liveness(cluster, options.max_age));
+    severity_ranking::sort_by_harm(&mut causes, &outcome);
 
-    // Which problem follows from which, and which comes first.
-    let mut causes = link_and_rank(causes, cluster, &outcome, options);
-    let impact = causes.first().map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));
-    denied::report_denied_paths(cluster, &mut causes);
+    let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
+    let impact = worst.map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));
 
     let mut diagnosis = Diagnosis {
         situation,
@@ -162,38 +167,13 @@ pub fn diagnose(
     Some(diagnosis)
 }
 
-/// Reports a problem that several nodes share only once.
-fn group_across_nodes(causes: Vec<Cause>, too_new: Option<&TooNewRecord>) -> Vec<Cause> {
-    let mut causes = cause::merge_across_nodes(cause::group_by_cause(causes));
-    if let Some(record) = too_new {
-        record.name_older_nodes(&mut causes);
-    }
-    causes
-}
-
-/// Puts symptoms under their causes, and the largest harm first.
-fn link_and_rank(
-    causes: Vec<Cause>,
-    cluster: &Cluster,
-    outcome: &Outcome,
-    options: &DiagnoseOptions,
-) -> Vec<Cause> {
-    let mut causes = links::move_symptoms_under_causes(causes);
-    node_files::report_interrupted_applies(cluster, &mut causes);
-
-    // Nothing in the files explains a silent node, and it explains nothing in them.
-    causes.extend(liveness::check_liveness(cluster, options.max_age));
-
-    severity_ranking::sort_by_harm(&mut causes, outcome);
-    causes
-}
-
 /// The problems of each node's own files. `replayed` is the longest replay of the best node's log.
 fn check_nodes(
     election: &QuorumElection<'_>,
     outcome: &Outcome,
-    audit: &mut Audit,
+    audit: &Audit,
     replayed: Option<&State>,
+    too_new: Option<&TooNewRecord>,
     options: &DiagnoseOptions,
 ) -> Vec<Cause> {
     let cluster = election.cluster;
@@ -203,21 +183,26 @@ fn check_nodes(
         let node = &cluster.nodes[index];
         let start = &outcome.nodes[index];
 
-        let in_files;
-        if index == cluster.best_node_index {
-            in_files = metadata_files::check_files(node, start, replayed, options);
-            audit.read_problems = in_files.clone();
-            audit.read_problems.extend(in_dirs.clone());
+        let mut in_files = if index == cluster.best_node_index {
+            metadata_files::check_files(node, start, replayed, options)
+        } else if node.has_shared_log {
+            metadata_files::check_files(node, start, None, options)
         } else {
-            let mut state = None;
-            if !node.has_shared_log {
-                state = metadata_files::reopen_from_earliest(&node.log).map(State::read);
-            }
-            in_files = metadata_files::check_files(node, start, state.as_ref(), options);
+            let state = metadata_files::reopen_from_earliest(&node.log).map(State::read);
+            metadata_files::check_files(node, start, state.as_ref(), options)
+        };
+        if let Some(record) = too_new {
+            in_files.retain_stored(|problem| !record.reports(problem));
         }
         causes.extend(node_causes(election, index, &in_files, &in_dirs));
     }
     causes
+}
+
+/// Whether any of a node's files shows that its log once had more records.
+fn lacks_log_end(of_nodes: &[Cause], node: NodeIndex) -> bool {
+    let causes = of_nodes.iter().filter(|cause| cause.nodes == [node]);
+    causes.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogEnd)
 }
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest

@@ -76,13 +76,19 @@ pub enum Situation {
 impl Situation {
     /// Derives the situation from the end of the log and the files beside it.
     pub fn from_audit(audit: &Audit) -> Self {
+        Self::new(audit, false)
+    }
+
+    /// `lacks_log_end` says whether other files of the node show that its log was longer.
+    pub(super) fn new(audit: &Audit, lacks_log_end: bool) -> Self {
         let image = audit.state.image();
         let log = image.log();
         let provenance = image.provenance();
         let last = PointInTime { offset: provenance.offset, time: provenance.time };
-        let mut counts = audit.state.defects().counts().chain(audit.read_problems.counts());
+        let mut counts = audit.state.defects().counts();
+        let is_truncated = lacks_log_end || counts.any(|(code, ..)| code == Code::MissingLogEnd);
         let known = Some(last).filter(|last| last.offset >= Offset(0));
-        if counts.any(|(code, ..)| code == Code::MissingLogEnd) && !log.has_records_past_cutoff() {
+        if is_truncated && !log.has_records_past_cutoff() {
             return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
         if audit.rule_problems.iter().any(|problem| means_no_quorum_leader(problem.code)) {

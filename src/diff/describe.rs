@@ -555,9 +555,7 @@ pub(crate) fn describe_setting_change(
 /// A node's old and new release, inferred from its supported levels, if these differ.
 fn old_and_new_releases(difference: &Difference) -> [Option<String>; 2] {
     difference.old_and_new(&format!("features.{METADATA_VERSION}")).map(|range| match range {
-        Some(Value::LevelRange(_, max)) => {
-            NodeRelease::from_max_level(*max).assuming_stable().map(|release| release.to_string())
-        }
+        Some(&Value::LevelRange(_, max_level)) => NodeRelease { max_level }.describe(),
         _ => None,
     })
 }

@@ -8,18 +8,13 @@ use super::log_dirs::{LogDir, PartitionDir};
 use super::{Node, RunState};
 use crate::base::ids::Offset;
 use crate::image::{Broker, Image, PartitionView};
+use crate::kafka::timing::{DEFAULT_SESSION_TIMEOUT_MS, MAX_BACKUP_SPREAD_MS, MAX_LAG_MS};
 use crate::log::Log;
 use itertools::Itertools as _;
 
-const MINUTE_MS: i64 = 60_000;
-/// The default of `broker.session.timeout.ms`, after which a dead broker is fenced.
-const DEFAULT_SESSION_TIMEOUT_MS: i64 = 9_000;
 /// What a loss of power can take from the metadata of a broker, which does not flush it. Linux
 /// writes a page back after 30 seconds, or later if the disk is busy.
-const MAX_UNFLUSHED_MS: i64 = MINUTE_MS;
-/// The nodes of a running cluster are copied one after the other, but hardly further apart. Such a
-/// copy has the same bytes as a backup, so no file can replace this limit.
-const MAX_COPY_SPREAD_MS: i64 = 60 * MINUTE_MS;
+const MAX_UNFLUSHED_MS: i64 = 60_000;
 
 /// The disks of a broker that went on serving after the moment that they are from.
 pub(super) fn find_outdated_disks<'a>(
@@ -191,8 +186,9 @@ impl<'a> LastRun<'a> {
         let log = self.image.log();
         let mut limit_ms = self.max_unnoticed_death_ms();
         if !self.registered.fenced {
+            // A copy of a running broker has the same bytes as a disk that was restored.
             if !self.node.is_in_place() {
-                limit_ms = limit_ms.max(MAX_COPY_SPREAD_MS);
+                limit_ms = limit_ms.max(MAX_BACKUP_SPREAD_MS);
             }
             return uptime_ms(log, offset, self.image.provenance().offset) > limit_ms;
         }
@@ -236,7 +232,7 @@ fn uptime_ms(log: &Log, from: Offset, to: Offset) -> i64 {
 fn has_later_messages(disk: &LogDir, node: &Node) -> bool {
     let last_record = node.state().image().provenance().time.0;
     let mut times = disk.partitions.iter().filter_map(|dir| dir.loaded_summary()?.max_timestamp);
-    times.any(|time| time > last_record.saturating_add(MINUTE_MS))
+    times.any(|time| time > last_record.saturating_add(MAX_LAG_MS))
 }
 
 /// Whether a disk has a topic or a leader epoch that `image` has not.

@@ -27,6 +27,7 @@ pub use collect::{Evidence, collect, collect_sharing_logs};
 pub(crate) use copies::Voters;
 pub(crate) use copies::copy_identity::CopyIdentity;
 pub(crate) use copies::node_names::strip_common_prefix;
+pub(crate) use copies::profile::NodeProfile;
 pub use copies::{Cluster, CommitProof, LogLineage};
 pub(crate) use divergence::altered::find_altered_records;
 pub use divergence::fork::{Fork, ForkKind};

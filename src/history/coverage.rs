@@ -5,12 +5,10 @@ use super::{HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
 use crate::base::text::HumanTime;
+use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
 use serde::Serialize;
 use std::fmt;
-
-/// How far the log of a running node may be behind a `--to` that means now.
-const MAX_LAG_MS: i64 = 60_000;
 
 /// The parts of a cluster's life that are on record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

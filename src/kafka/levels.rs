@@ -334,26 +334,21 @@ pub(crate) fn level_writes_record(number: i16, api_key: i16, version: i16) -> bo
 /// The release that a node runs. Its registration shows that only through the highest level of
 /// metadata.version that it supports, and a level can be unstable in one release and final in the
 /// next.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct NodeRelease {
-    max_level: i16,
+    /// 0 if the node has not registered.
+    pub(crate) max_level: i16,
 }
 
 impl NodeRelease {
-    pub(crate) fn from_max_level(max_level: i16) -> Self {
-        Self { max_level }
-    }
-
     /// The oldest release that registers this level without `unstable.feature.versions.enable`.
-    pub(crate) fn assuming_stable(self) -> Option<Release> {
-        first_production_release(self.max_level)
-    }
-
-    /// The same, but `None` for a level that the upcoming release shares with the previous one.
-    pub(crate) fn unambiguous(self) -> Option<Release> {
-        self.assuming_stable().filter(|&release| {
-            release != NEXT_RELEASE || first_release_knowing(self.max_level) == Some(release)
-        })
+    /// `None` for an unknown level, and for one that the upcoming release shares with the previous.
+    pub(crate) fn known(self) -> Option<Release> {
+        let release = first_production_release(self.max_level)?;
+        if release == NEXT_RELEASE && first_release_knowing(self.max_level) != Some(release) {
+            return None;
+        }
+        Some(release)
     }
 
     /// `4.3`, or `4.4 unstable or 4.5`.

@@ -14,6 +14,7 @@ pub mod features;
 pub mod levels;
 pub mod releases;
 pub(crate) mod secrets;
+pub(crate) mod timing;
 
 pub(crate) const MAX_TOPIC_NAME_LEN: usize = 249;
 

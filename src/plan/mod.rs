@@ -35,7 +35,7 @@ use crate::base::text::{join_with_noun, serialize_path, serialize_paths, to_sent
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Situation, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
-use crate::predict::{Loss, choose_worst_copies, safety_without_simulation};
+use crate::predict::{Loss, choose_worst_copies};
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -248,12 +248,6 @@ pub enum Condition {
 }
 
 impl Plan {
-    /// Replaces the steps with others that were not simulated, and so are not known to be safe.
-    pub(crate) fn replace_steps(&mut self, steps: Vec<Step>) {
-        self.steps = steps;
-        self.safety = safety_without_simulation(Some(self.safety));
-    }
-
     /// Looking for a better copy must not be the last word for somebody who has none.
     fn add_way_on_without_copy(&mut self) {
         let has_way_on = self.steps.iter().any(|step| {

@@ -9,6 +9,7 @@ use crate::log::LogOptions;
 use crate::predict::outage::{
     Component, FailedComponents, Impact, Outage, Readiness, ServingCluster,
 };
+use crate::predict::verdict;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -76,7 +77,7 @@ pub(super) fn keep_cluster_running(Assessment { cluster, diagnosis, plan }: &mut
     if has_quorum_to_keep(diagnosis, &whatif.serving) {
         let to_stop = running_nodes_to_stop(&plan.steps, &running);
         if let Some(cost) = whatif.cost_of_stopping(&to_stop) {
-            avoid_outage(plan, &whatif, &to_stop, &cost);
+            avoid_outage(plan, diagnosis, &whatif, &to_stop, &cost);
         }
         restrict_fixes(plan, diagnosis, &whatif);
     }
@@ -148,7 +149,13 @@ impl WhatIf<'_> {
     }
 }
 
-fn avoid_outage(plan: &mut Plan, whatif: &WhatIf<'_>, to_stop: &[NodeIndex], cost: &str) {
+fn avoid_outage(
+    plan: &mut Plan,
+    diagnosis: &Diagnosis,
+    whatif: &WhatIf<'_>,
+    to_stop: &[NodeIndex],
+    cost: &str,
+) {
     if plan.safety == Safety::Safe
         && let Some(steps) = plan_rolling_repair(whatif, &plan.steps)
     {
@@ -173,7 +180,13 @@ fn avoid_outage(plan: &mut Plan, whatif: &WhatIf<'_>, to_stop: &[NodeIndex], cos
         Fix::new(format!("stop {names}, and run `kraftlens audit` again for the next steps"));
     steps.insert(0, Step::advice(keep));
     steps.push(Step::advice(repair.when(IN_AN_OUTAGE)));
-    plan.replace_steps(steps);
+    plan.steps = steps;
+
+    // What was judged safe was a start on the edited files, and these steps edit none.
+    if plan.safety == Safety::Safe {
+        plan.safety = verdict(&diagnosis.outcome).safety();
+        plan.loss = diagnosis.outcome.loss.clone();
+    }
 }
 
 /// The same edits, on one node after the other. `None` if they depend on each other, or if the

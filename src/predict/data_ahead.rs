@@ -8,10 +8,8 @@ use crate::evidence::inventory::Inventory;
 use crate::evidence::log_dirs::{PartitionDir, PartitionSummary, missing_records_error};
 use crate::evidence::{Cluster, NodeIndex, RunState};
 use crate::image::Image;
+use crate::kafka::timing::MAX_PRODUCER_CLOCK_SKEW_MS;
 use std::path::PathBuf;
-
-/// Producers set the times of messages, and their clocks may be off by a time zone.
-const CLOCK_TOLERANCE_MILLIS: i64 = 24 * 60 * 60 * 1000;
 
 /// The partition directories of one node that are newer than the metadata.
 #[derive(Clone, Debug)]
@@ -80,7 +78,7 @@ pub(crate) fn find_later_message<'a>(
     metadata_end: Timestamp,
 ) -> Option<Timestamp> {
     let newest = summaries.filter_map(|summary| summary.max_timestamp).max()?;
-    if newest <= metadata_end.0.saturating_add(CLOCK_TOLERANCE_MILLIS) {
+    if newest <= metadata_end.0.saturating_add(MAX_PRODUCER_CLOCK_SKEW_MS) {
         return None;
     }
     Some(Timestamp(newest))

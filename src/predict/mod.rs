@@ -31,6 +31,5 @@ pub use partition_start::{
 pub use quorum_election::QuorumElection;
 pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction};
-pub(crate) use verdict::safety_without_simulation;
 pub use verdict::{Safety, Unknown, Verdict, verdict};
 pub(crate) use worst_copies::choose_worst_copies;

@@ -62,15 +62,6 @@ pub fn verdict(outcome: &Outcome) -> Verdict {
     Verdict::Safe
 }
 
-/// Judges steps that lead to no simulated start, and so are never known to be safe. If they take
-/// the place of other steps, `replaced` is the safety of those: "do not start" still holds.
-pub(crate) fn safety_without_simulation(replaced: Option<Safety>) -> Safety {
-    match replaced {
-        Some(Safety::DoNotStart) => Safety::DoNotStart,
-        Some(Safety::Safe | Safety::Unknown) | None => Safety::Unknown,
-    }
-}
-
 /// Whether a start is safe, and if not, why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
@@ -194,7 +185,7 @@ impl StartContext {
 }
 
 fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
-    if !original.denied_paths.is_empty() {
+    if !original.denied_paths.is_empty() || original.has_unreadable_input {
         return Some(Unknown::UnreadablePaths);
     }
     if original.is_series() || !original.outdated_bundles.is_empty() {

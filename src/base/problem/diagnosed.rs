@@ -27,6 +27,8 @@ pub struct Problem {
     pub standalone_summary: Option<String>,
     /// Sentences that a short answer shows in place of the list of affected objects.
     pub explanation: Option<String>,
+    /// The code of the problem in `caused_by`, if that is one. Not every problem has a location.
+    pub(crate) cause_code: Option<Code>,
 }
 
 impl Problem {
@@ -51,6 +53,7 @@ impl Problem {
             fixes: Vec::new(),
             standalone_summary: None,
             explanation: None,
+            cause_code: None,
         }
     }
 

@@ -1,11 +1,11 @@
 //! Groups problems under their causes, so that one fault raises one alarm.
 
-use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Problem, Severity};
 use crate::base::text::to_sentence;
 use crate::diagnosis::{Impact, describe_consequences};
 use crate::evidence::{Cluster, NodeIndex};
+use crate::history::Contradiction;
 use crate::log::{FileKind, file_name};
 use serde::Serialize;
 
@@ -51,6 +51,9 @@ pub struct Cause {
     /// The messages that it costs, in sentences, the one with the count first.
     #[serde(skip)]
     pub message_loss: Vec<String>,
+    /// If it reports files that contradict each other, what was found.
+    #[serde(skip)]
+    pub(crate) contradiction: Option<Box<Contradiction>>,
 }
 
 impl Cause {
@@ -69,12 +72,18 @@ impl Cause {
             summary_names_nodes: false,
             may_be_due_to_copying: false,
             message_loss: Vec::new(),
+            contradiction: None,
         }
     }
 
     /// Whether it is a warning or an error.
     pub(crate) fn needs_action(&self) -> bool {
         self.problem.severity > Severity::Info
+    }
+
+    /// Whether it is the one problem for all paths that this user may not read.
+    pub(crate) fn lists_denied_paths(&self) -> bool {
+        self.problem.code == Code::NotPermitted && self.nodes.is_empty()
     }
 
     /// Whether it is an error in a node's files that costs records.
@@ -111,31 +120,31 @@ impl Cause {
     pub(crate) fn standalone_title(&self, cluster: &Cluster) -> String {
         const MAX_NAMED_NODES: usize = 3;
         let summary = self.problem.standalone_summary.as_ref().unwrap_or(&self.problem.summary);
-        let title = self.with_nodes(summary, cluster);
 
         // A first line has no room for a long list of nodes.
         let count = self.nodes.len();
-        if count > MAX_NAMED_NODES && count < cluster.nodes.len() && title != *summary {
+        if count > MAX_NAMED_NODES && count < cluster.nodes.len() && self.needs_nodes(cluster) {
             return format!("on {count} nodes, {summary}");
         }
-        title
+        self.with_nodes(summary, cluster)
     }
 
     fn with_nodes(&self, summary: &str, cluster: &Cluster) -> String {
-        if self.summary_names_nodes {
-            return summary.to_owned();
+        if !self.needs_nodes(cluster) {
+            summary.to_owned()
+        } else if self.nodes.len() == cluster.nodes.len() {
+            format!("on every node, {summary}")
+        } else {
+            format!("on {}, {summary}", cluster.node_names(&self.nodes))
         }
-        if cluster.nodes.len() == 1 || matches!(self.scope, Scope::Quorum | Scope::State) {
-            return summary.to_owned();
-        }
-        if self.nodes.len() == cluster.nodes.len() {
-            return format!("on every node, {summary}");
-        }
+    }
 
-        if self.has_node_as_subject(cluster) {
-            return summary.to_owned();
-        }
-        format!("on {}, {summary}", cluster.node_names(&self.nodes))
+    /// Whether the summary leaves open which nodes it is about.
+    fn needs_nodes(&self, cluster: &Cluster) -> bool {
+        cluster.nodes.len() > 1
+            && matches!(self.scope, Scope::Files | Scope::Node)
+            && !self.summary_names_nodes
+            && !self.has_node_as_subject(cluster)
     }
 
     /// Whether the summary has the ID of its only node, and no other copy has that ID too.
@@ -190,6 +199,13 @@ impl Cause {
         lines
     }
 
+    /// Whether `error[code]: summary` would be printed twice. One heading can stand for several
+    /// nodes only if it is true of each, with every ID and path in it.
+    pub(crate) fn has_same_heading(&self, other: &Problem) -> bool {
+        let own = &self.problem;
+        (own.code, own.severity, &own.summary) == (other.code, other.severity, &other.summary)
+    }
+
     /// Takes over another cause and its symptoms.
     pub(crate) fn add_as_symptom(&mut self, mut other: Self) {
         self.symptoms.push(other.problem);
@@ -201,9 +217,6 @@ impl Cause {
     fn merge_missing_end(&mut self, other: &Self) -> bool {
         let Some((first, last)) = self.missing_end() else { return false };
         let Some((other_first, other_last)) = other.missing_end() else { return false };
-        if self.problem.summary == other.problem.summary {
-            return false;
-        }
 
         let first = first.max(other_first);
         let last = last.max(other_last);
@@ -225,10 +238,11 @@ impl Cause {
     fn explains(&self, other: &Problem) -> bool {
         let problem = &self.problem;
         // Many problems have no place, so that alone does not identify a cause.
-        let is_named = |(location, why): &(Location, String)| {
-            *location == problem.location && (location.file.is_some() || *why == problem.summary)
-        };
-        if other.caused_by.as_ref().is_some_and(is_named) && self.needs_action() {
+        if let Some((location, _)) = &other.caused_by
+            && *location == problem.location
+            && (location.file.is_some() || other.cause_code == Some(problem.code))
+            && self.needs_action()
+        {
             return problem.caused_by.is_none() || problem.code == other.code;
         }
 
@@ -284,21 +298,13 @@ pub(crate) fn group_by_cause(all: impl IntoIterator<Item = Cause>) -> Vec<Cause>
 pub(crate) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
     let mut causes: Vec<Cause> = Vec::new();
     for mut next in all {
-        if causes.iter_mut().any(|cause| cause.merge_missing_end(&next)) {
-            continue;
-        }
-        let is_same = |cause: &&mut Cause| {
-            let one = &cause.problem;
-            let other = &next.problem;
-            (one.code, one.severity, &one.summary) == (other.code, other.severity, &other.summary)
-        };
-        match causes.iter_mut().find(is_same) {
-            Some(cause) if cause.problem == next.problem => cause.nodes.append(&mut next.nodes),
-            Some(cause) => {
-                cause.nodes.append(&mut next.nodes);
+        if let Some(cause) = causes.iter_mut().find(|cause| cause.has_same_heading(&next.problem)) {
+            cause.nodes.append(&mut next.nodes);
+            if cause.problem != next.problem {
                 cause.add_as_symptom(next);
             }
-            None => causes.push(next),
+        } else if !causes.iter_mut().any(|cause| cause.merge_missing_end(&next)) {
+            causes.push(next);
         }
     }
     for cause in &mut causes {

@@ -11,6 +11,7 @@ type CausalLink = (&'static [Code], &'static [Code], fn(&Cause, &Cause) -> bool)
 const CAUSAL_LINKS: &[CausalLink] = {
     use Code::*;
     &[
+        (&[NotPermitted], &[NotPermitted], |cause, _| cause.lists_denied_paths()),
         // Between rules.
         (
             &[Code::SERVER_PROPERTIES, Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS],
@@ -170,6 +171,12 @@ fn link_applies(
     has(causes, cause) && has(symptoms, symptom) && condition(cause, symptom)
 }
 
+fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
+    // The heading and the exit status are those of the cause, so a warning would hide an error.
+    let hides_error = cause.problem.severity == Severity::Warning && is_error(symptom);
+    !hides_error && CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, symptom))
+}
+
 /// Moves problems under causes that were found by another check.
 pub(crate) fn move_symptoms_under_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
     for index in (0..causes.len()).rev() {
@@ -178,15 +185,8 @@ pub(crate) fn move_symptoms_under_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
         let mut others = causes
             .iter_mut()
             .filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
-        match others
-            .find(|cause| CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, &symptom)))
-        {
-            Some(cause) => {
-                if cause.needs_action() {
-                    cause.problem.severity = cause.problem.severity.max(symptom.problem.severity);
-                }
-                cause.add_as_symptom(symptom);
-            }
+        match others.find(|cause| follows_from(&symptom, cause)) {
+            Some(cause) => cause.add_as_symptom(symptom),
             None => causes.insert(index, symptom),
         }
     }
@@ -208,6 +208,7 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
             {
                 add_as_consequence(cause, &symptom.problem);
                 demote_to_symptom(&mut symptom.problem, &cause.location, &cause.summary);
+                symptom.problem.cause_code = Some(cause.code);
             }
             all.insert(index, symptom);
         }

@@ -42,6 +42,8 @@ pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
     let loses_metadata = loses_objects || !outcome.data_ahead.is_empty();
     sort_by_key(causes, |cause| {
         (
+            // Everything else was concluded without those files.
+            !cause.lists_denied_paths(),
             Reverse(severity_for_sorting(cause)),
             rank(cause, loses_metadata),
             Reverse(cause.lost_messages),

@@ -3,16 +3,19 @@
 use crate::base::problem::{Code, Problem};
 use crate::base::text::join_with_noun;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
-use crate::evidence::Cluster;
 use crate::evidence::series::Findings;
+use crate::evidence::{Cluster, NodeIndex};
 use crate::history::Contradiction;
 use crate::log::Reset;
 
-pub(super) fn contradiction_problem(contradiction: &Contradiction) -> Problem {
+pub(super) fn contradiction_cause(contradiction: &Contradiction, nodes: &[NodeIndex]) -> Cause {
     let mut problem = Problem::without_location(Code::Contradiction, contradiction.title());
     let versions = format!("{}.", contradiction.describe_versions());
     problem.labeled_facts.push(("differs".to_owned(), versions));
-    problem
+
+    let mut cause = Cause::new(problem, Scope::Quorum, nodes.iter().copied());
+    cause.contradiction = Some(Box::new(contradiction.clone()));
+    cause
 }
 
 fn reset_problem(reset: &Reset, cluster: &Cluster) -> Problem {
@@ -46,14 +49,15 @@ impl Diagnosis {
             resets = earlier;
         }
 
-        let contradictions = findings.contradictions.iter().map(contradiction_problem);
-        let resets = resets.iter().map(|reset| reset_problem(reset, cluster));
         let mut causes: Vec<Cause> = Vec::new();
-        for problem in contradictions.chain(resets) {
-            let mut known = self.causes.iter().chain(&causes);
-            if known.all(|cause| cause.problem.summary != problem.summary) {
-                causes.push(Cause::new(problem, Scope::Quorum, []));
+        for new in &findings.contradictions {
+            let mut known = self.causes.iter().chain(&causes).flat_map(|it| &it.contradiction);
+            if !known.any(|it| (it.kind, it.from, it.to) == (new.kind, new.from, new.to)) {
+                causes.push(contradiction_cause(new, &[]));
             }
+        }
+        for reset in resets {
+            causes.push(Cause::new(reset_problem(reset, cluster), Scope::Quorum, []));
         }
         causes
     }

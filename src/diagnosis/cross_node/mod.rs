@@ -294,8 +294,12 @@ fn check_repeated_node_ids(
             );
             let fix = "keep one of them stopped, and look for the missing node's data. A clone \
                        does not have its records or partitions";
-            let problem = Problem::without_location(Code::DuplicateNodeId, summary)
-                .severity(Severity::Warning);
+
+            // A backup looks the same, but only a clone has another node's server.properties.
+            let is_clone = node.has_foreign_config() || other.has_foreign_config();
+            let severity = if is_clone { Severity::Error } else { Severity::Warning };
+            let problem =
+                Problem::without_location(Code::DuplicateNodeId, summary).severity(severity);
             return (is_as_long && absent.len() == 1 && voting == voters.ids.len())
                 .then(|| quorum_cause(cluster, &[older, newer], problem.fix(Fix::new(fix))));
         }
@@ -506,7 +510,11 @@ fn check_empty_voters(election: &QuorumElection<'_>) -> Vec<Cause> {
     let is_needed = election.voters.ids.len() - nodes.len() < election.voters.majority();
     let kafka = "An empty voter would vote for any candidate, even one that is missing committed \
                  records.";
-    let severity = if !is_needed && cluster.absent_voters().is_empty() {
+
+    // A formatted voter catches up by itself, but one without meta.properties does not even start.
+    let mut disks = nodes.iter().flat_map(|&node| &cluster.nodes[node].log_dirs);
+    let is_unformatted = disks.any(|disk| matches!(disk.meta_properties, Ok(None)));
+    let severity = if !is_needed && !is_unformatted && cluster.absent_voters().is_empty() {
         Severity::Warning
     } else {
         Severity::Error
@@ -687,11 +695,7 @@ fn check_log_overlaps(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Ve
             find_altered_records(&cluster.best_node().log, &cluster.nodes[node].log)
         {
             let nodes = [cluster.best_node_index, node];
-            return Some(Cause::new(
-                contradictions::contradiction_problem(&found),
-                Scope::Quorum,
-                nodes,
-            ));
+            return Some(contradictions::contradiction_cause(&found, &nodes));
         }
         let summary = format!(
             "{} differ at offset {offset} but have the same state (an epoch had two leaders \

@@ -1,9 +1,9 @@
 //! Compares records that are ahead of metadata.version with the releases that the nodes run.
 
-use crate::base::problem::{Code, Defect, Fix, Problem, Severity};
+use crate::base::problem::{Defect, Fix, Problem, Severity};
 use crate::base::text::{join_with_noun, to_sentence};
-use crate::diagnosis::Cause;
-use crate::evidence::{Cluster, NodeIndex};
+use crate::diagnosis::{Cause, Scope};
+use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
@@ -48,9 +48,8 @@ impl TooNewRecord {
 
         let mut caveats = Vec::new();
         for (index, node) in cluster.nodes.iter().enumerate() {
-            let mut defects = node.defects().stored().iter();
             if node.id().is_none_or(|id| self.older_nodes.contains(&id.0))
-                && defects.any(|defect| defect.needed_level == self.defect.needed_level)
+                && self.is_in_log_of(node)
             {
                 caveats.push((index, text.clone()));
             }
@@ -58,21 +57,22 @@ impl TooNewRecord {
         caveats
     }
 
-    /// Makes the note about this record a warning that names the nodes.
-    pub(in crate::diagnosis) fn name_older_nodes(&self, causes: &mut [Cause]) {
-        let level = self.defect.needed_level;
-        let Some(cause) = causes.iter_mut().find(|cause| {
-            cause.problem.code == Code::PrematureRecordVersion
-                && cause.problems().any(|problem| problem.needed_level == level)
-        }) else {
-            return;
-        };
+    /// Whether a node's defect is about such a record, and so part of [`Self::to_cause`].
+    pub(in crate::diagnosis) fn reports(&self, defect: &Defect) -> bool {
+        defect.needed_level == self.defect.needed_level
+    }
 
-        let warning = describe(&self.defect, &self.older_nodes, self.needed);
-        let former = std::mem::replace(&mut cause.problem, warning);
-        cause.symptoms.insert(0, former);
-        cause.symptoms.retain(|symptom| symptom.summary != self.defect.summary);
-        cause.summary_names_nodes = true;
+    /// A warning that names the nodes with an older release.
+    pub(in crate::diagnosis) fn to_cause(&self, cluster: &Cluster) -> Cause {
+        let mut nodes: Vec<NodeIndex> = cluster.node_indexes().collect();
+        nodes.retain(|&node| self.is_in_log_of(&cluster.nodes[node]));
+
+        let problem = describe(&self.defect, &self.older_nodes, self.needed);
+        Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Files, nodes) }
+    }
+
+    fn is_in_log_of(&self, node: &Node) -> bool {
+        node.defects().stored().iter().any(|defect| self.reports(defect))
     }
 }
 

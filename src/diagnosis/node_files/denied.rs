@@ -6,17 +6,17 @@ use crate::base::text::{Thousands, counted};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::Cluster;
 
-pub(crate) fn report_denied_paths(cluster: &Cluster, causes: &mut Vec<Cause>) {
+pub(crate) fn check_denied_paths(cluster: &Cluster, of_nodes: &[Cause]) -> Option<Cause> {
     // If Kafka's user may not read a file either, another user is no cure.
     let mut paths = cluster.denied_paths.clone();
-    for problem in causes.iter().flat_map(Cause::problems) {
+    for problem in of_nodes.iter().flat_map(Cause::problems) {
         if matches!(problem.code, Code::WrongOwner | Code::WrongMode)
             && let Some(path) = &problem.location.file
         {
             paths.remove(&**path);
         }
     }
-    let Some((path, denied)) = paths.pop_first() else { return };
+    let (path, denied) = paths.pop_first()?;
 
     let mut summary = format!("cannot read {}: {denied}", path.display());
     if !paths.is_empty() {
@@ -26,9 +26,5 @@ pub(crate) fn report_denied_paths(cluster: &Cluster, causes: &mut Vec<Cause>) {
     let problem = Problem::new(Code::NotPermitted, Location::file(path), summary);
     let mut cause = Cause::new(problem.fix(Fix::new(denied.advice())), Scope::Node, []);
     cause.summary_names_nodes = true;
-
-    for single_file in causes.extract_if(.., |other| other.problem.code == Code::NotPermitted) {
-        cause.add_as_symptom(single_file);
-    }
-    causes.insert(0, cause);
+    Some(cause)
 }

@@ -5,11 +5,9 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Problem, Problems, Severity};
 use crate::base::text::join_and;
 use crate::diagnosis::rule_runner::run_log_dir_rules;
-use crate::evidence::Node;
 use crate::evidence::inventory::Presence;
-use crate::evidence::log_dirs::{
-    LogDir, MetaPropertiesError, is_or_was_controller, registered_dirs,
-};
+use crate::evidence::log_dirs::{LogDir, MetaPropertiesError, registered_dirs};
+use crate::evidence::{Node, NodeProfile};
 use crate::image::{Image, State, record_location};
 use crate::kafka::levels;
 use crate::predict::NodeStart;
@@ -94,7 +92,8 @@ fn check_node_id(image: &Image, node: &Node, id: NodeId) -> Option<Problem> {
     let lists_all_nodes = image.features().level(levels::METADATA_VERSION)
         >= levels::CONTROLLER_REGISTRATION
         || !image.quorum().leader_history().is_empty();
-    let is_known = brokers.contains_key(&id.0) || is_or_was_controller(image, id);
+    let registered = NodeProfile::from_metadata(image, id);
+    let is_known = registered.is_broker || registered.is_controller;
     if is_known || !lists_all_nodes || image.log().find_record_loss_defect().is_some() {
         return None;
     }

@@ -6,6 +6,7 @@ use crate::base::problem::{Code, Fix, Problem};
 use crate::base::text::{HumanDuration, HumanTime, capitalize, counted};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, Node, NodeIndex, RunState, state_changing_records};
+use crate::kafka::timing::MAX_LAG_MS;
 use std::path::Path;
 
 /// How old the last record of a node may be.
@@ -19,9 +20,6 @@ pub struct MaxAge {
 
 const CHECK_BACKUP_JOB: &str = "check the backup job";
 const CHECK_QUORUM: &str = "check that the quorum has a leader and that this node can reach it";
-
-/// How long a running node may go without a record. An idle leader writes two a second.
-const MAX_SILENCE_MS: i64 = 60_000;
 
 /// Reports the nodes that show no sign of life.
 pub(in crate::diagnosis) fn check_liveness(
@@ -179,7 +177,7 @@ fn check_cut_off_nodes(cluster: &Cluster) -> Option<Cause> {
 
 fn is_cut_off(node: &Node) -> bool {
     let gets_records = node.sighting.as_ref().is_some_and(|sighting| sighting.is_log_growing);
-    if gets_records || node.last_record_age_ms() <= Some(MAX_SILENCE_MS) {
+    if gets_records || node.last_record_age_ms() <= Some(MAX_LAG_MS) {
         return false;
     }
     let file = node.log.side_files().quorum_state.as_ref();

@@ -144,6 +144,7 @@ pub(crate) fn apply_startup_effects(
         }
         for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
             other.caused_by = Some((problem.location.clone(), problem.summary.clone()));
+            other.cause_code = Some(problem.code);
         }
         first.push(problem);
     }
@@ -156,6 +157,7 @@ pub(crate) fn apply_startup_effects(
             && problem.code != Code::BadArchive
         {
             problem.caused_by = Some((damage.location.clone(), damage.summary.clone()));
+            problem.cause_code = Some(damage.code);
         }
         downgrade_if_refetchable(problem, election, node);
         let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)

@@ -54,23 +54,18 @@ fn may_be_running(cluster: &Cluster, situation: &Situation) -> bool {
         || (may_be_live_copy && matches!(situation, Situation::Running { .. }))
 }
 
-/// Reports each interrupted `apply` in place of all that was concluded from its half-moved files.
-/// Above all, nobody must recreate `meta.properties`: its absence keeps Kafka from starting on
-/// them.
-pub(super) fn report_interrupted_applies(cluster: &Cluster, causes: &mut Vec<Cause>) {
+/// Reports each interrupted `apply`.
+pub(super) fn check_interrupted_applies(cluster: &Cluster) -> Vec<Cause> {
+    let mut causes = Vec::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
         let Some(dir) = node.interrupted_apply_dir() else { continue };
-        causes.retain(|cause| {
-            let is_elsewhere = cause.scope == Scope::Files && !cause.nodes.contains(&index);
-            is_elsewhere || matches!(cause.problem.code, Code::PartlyAppliedPlan | Code::BadArchive)
-        });
-
         let summary = "`kraftlens apply` was interrupted";
         let advice = "run `kraftlens apply` again, with or without --undo. Do not change any \
             files manually";
         let problem = Problem::new(Code::PartlyAppliedPlan, Location::file(dir), summary);
-        causes.insert(0, Cause::new(problem.fix(Fix::new(advice)), Scope::Node, [index]));
+        causes.push(Cause::new(problem.fix(Fix::new(advice)), Scope::Node, [index]));
     }
+    causes
 }
 
 fn check_node_log_dirs(
@@ -94,7 +89,12 @@ fn check_node_log_dirs(
                 | StartCondition::PartitionDirs
         );
         if is_about_log_dirs && !is_reported_with_metadata(node, &obstacle.defect) {
-            problems.push(obstacles::describe_obstacle(&obstacle.defect, node, image));
+            problems.push(obstacles::describe_obstacle(
+                &obstacle.defect,
+                node,
+                cluster.profile(index),
+                image,
+            ));
         }
     }
     for dir in &node.log_dirs {

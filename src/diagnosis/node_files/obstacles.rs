@@ -2,22 +2,27 @@
 
 use super::full_disk::explain_full_disk;
 use crate::base::problem::{Code, Command, Defect, Fix, Problem};
-use crate::evidence::Node;
 use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
+use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
 use crate::kafka::admin_commands::format_storage_command;
 use crate::log::STATIC_VOTERS_KEY;
 use std::path::Path;
 
 /// `image` is the metadata of the node's cluster, if that is here.
-pub(super) fn describe_obstacle(defect: &Defect, node: &Node, image: Option<&Image>) -> Problem {
+pub(super) fn describe_obstacle(
+    defect: &Defect,
+    node: &Node,
+    profile: NodeProfile,
+    image: Option<&Image>,
+) -> Problem {
     let mut problem = Problem::without_advice(defect.clone());
     let Some(path) = defect.location.file.as_deref() else { return problem };
     let disk = node.log_dirs.iter().find(|disk| *disk.path == *path);
 
     match (defect.code, node.find_partition_dir(path)) {
         (Code::NoMetaProperties, _) if disk.is_some_and(LogDir::is_empty) => {
-            problem.fixes = fixes_for_blank_disk(path, node, image);
+            problem.fixes = fixes_for_blank_disk(path, node, profile, image);
             problem
         }
         (Code::DiskFull, _) => {
@@ -54,20 +59,27 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node, image: Option<&Ima
     }
 }
 
-fn fixes_for_blank_disk(disk: &Path, node: &Node, image: Option<&Image>) -> Vec<Fix> {
+fn fixes_for_blank_disk(
+    disk: &Path,
+    node: &Node,
+    profile: NodeProfile,
+    image: Option<&Image>,
+) -> Vec<Fix> {
     let mount = Fix::new("mount it, and do not format the empty mount point")
         .when("if its volume is not mounted");
     let audit_first = Fix::new(
         "audit it together with the other nodes before formatting it. Empty voters can elect a \
          leader with an empty log",
     );
-    let mut format = format_fix(disk, node, image);
+    let mut format = format_fix(disk, node, profile, image);
 
     // The blank disk is not the one that votes.
     if node.has_records() {
         return vec![mount, format.when("if the disk is new")];
     }
-    match is_controller(node, image) {
+    // Without its configuration and the metadata, nothing shows that it has no vote.
+    let are_roles_known = profile.is_controller || node.has_kraft_config() || image.is_some();
+    match are_roles_known.then_some(profile.is_controller) {
         Some(false) => {
             // Without an identity the broker's replicas are not judged, and it may be their leader.
             format.action += ", and run `kraftlens audit` again before you start the broker. It may \
@@ -84,8 +96,8 @@ fn fixes_for_blank_disk(disk: &Path, node: &Node, image: Option<&Image>) -> Vec<
     }
 }
 
-fn format_fix(disk: &Path, node: &Node, image: Option<&Image>) -> Fix {
-    let command = format_command(node, image);
+fn format_fix(disk: &Path, node: &Node, profile: NodeProfile, image: Option<&Image>) -> Fix {
+    let command = format_command(node, profile, image);
     let mut action = format!("format {}", disk.display());
     if command.is_none() {
         action += " with kafka-storage.sh, passing the cluster ID and --ignore-formatted";
@@ -94,7 +106,7 @@ fn format_fix(disk: &Path, node: &Node, image: Option<&Image>) -> Fix {
 }
 
 /// `None` unless the files show all of its arguments.
-fn format_command(node: &Node, image: Option<&Image>) -> Option<Command> {
+fn format_command(node: &Node, profile: NodeProfile, image: Option<&Image>) -> Option<Command> {
     let config = node.config.as_ref()?;
     let cluster_id = image?.log().side_files().cluster_id()?;
     // A path in an archive does not exist on the node.
@@ -102,15 +114,8 @@ fn format_command(node: &Node, image: Option<&Image>) -> Option<Command> {
         return None;
     }
 
-    let joins_quorum = is_controller(node, image)? && config.get(STATIC_VOTERS_KEY).is_none();
+    let joins_quorum = profile.is_controller && config.get(STATIC_VOTERS_KEY).is_none();
     Some(format_storage_command(cluster_id, &config.path, joins_quorum))
-}
-
-/// `None` if neither its configuration nor the metadata shows its roles.
-fn is_controller(node: &Node, image: Option<&Image>) -> Option<bool> {
-    let roles = node.roles(image.unwrap_or(node.state().image()));
-    let is_known = roles.is_controller || node.has_kraft_config() || image.is_some();
-    is_known.then_some(roles.is_controller)
 }
 
 fn fix_for_duplicate(node: &Node, dir: &PartitionDir) -> Fix {

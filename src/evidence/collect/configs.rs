@@ -2,7 +2,8 @@
 
 use super::Collector;
 use crate::base::ids::NodeId;
-use crate::evidence::log_dirs::{LogDir, is_or_was_controller};
+use crate::evidence::NodeProfile;
+use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
@@ -269,16 +270,18 @@ fn is_for_other_role(config: &ServerProperties, node: &Node) -> bool {
     }
 
     let image = node.state().image();
-    is_registered(config, image) && config.is_controller() != is_or_was_controller(image, id)
+    let profile = NodeProfile::from_metadata(image, id);
+    is_registered(config, image) && config.is_controller() != profile.is_controller
 }
 
 /// Whether the metadata has the node of a file, in the role that the file gives it.
 fn is_registered(config: &ServerProperties, image: &Image) -> bool {
     let Some(id) = config.node_id() else { return false };
+    let profile = NodeProfile::from_metadata(image, NodeId(id));
     if config.is_controller() {
-        is_or_was_controller(image, NodeId(id))
+        profile.is_controller
     } else {
-        config.is_broker() && image.cluster().brokers().contains_key(&id)
+        config.is_broker() && profile.is_broker
     }
 }
 

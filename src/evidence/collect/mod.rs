@@ -123,6 +123,7 @@ fn collect_with(
         .collect();
     configs::assign_other_configs(&mut evidence.clusters, configs);
     for cluster in &mut evidence.clusters {
+        cluster.has_unreadable_input = !evidence.read_errors.is_empty();
         cluster.denied_paths.clone_from(&denied_paths);
         for node in &cluster.nodes {
             cluster.denied_paths.extend(denied::find_denied_files(node));

@@ -6,7 +6,7 @@ pub(super) mod copy_identity;
 mod current_copy;
 pub(super) mod node_names;
 pub(super) mod placement;
-mod roles;
+pub(super) mod profile;
 
 use super::log_dirs::LogDir;
 use super::node::{Node, NodeIndex, normalize_cluster_id};
@@ -54,6 +54,8 @@ pub struct Cluster {
     pub superseded_nodes: BTreeMap<NodeId, (Timestamp, PathBuf)>,
     /// What this user may not read of it.
     pub denied_paths: BTreeMap<PathBuf, PermissionDenied>,
+    /// Whether a path that was given with it could not be read. That may be one of its nodes.
+    pub(crate) has_unreadable_input: bool,
 }
 
 /// Nodes whose logs differ only in length.
@@ -142,6 +144,7 @@ impl Cluster {
             other_configs: Vec::new(),
             superseded_nodes: BTreeMap::new(),
             denied_paths: BTreeMap::new(),
+            has_unreadable_input: false,
         };
         // There is nothing to compare, and so no reason to replay the log yet.
         if cluster.nodes.len() == 1 {

@@ -29,7 +29,7 @@ pub use partition_summary::{LateSegment, PartitionSummary};
 pub use segment_scan::{DamageKind, EpochRange, SegmentDamage};
 pub use wrong_epochs::WrongEpoch;
 
-use crate::base::ids::{NodeId, Uuid};
+use crate::base::ids::Uuid;
 use crate::image::Image;
 
 /// The file in a backup directory of `apply` that leaves it with the last step.
@@ -40,12 +40,4 @@ pub(crate) fn registered_dirs(image: &Image, node: i32) -> Vec<Uuid> {
     let broker = image.cluster().brokers().get(&node);
     let view = broker.and_then(|broker| image.broker_view(broker));
     view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect())
-}
-
-/// Whether a node is registered as a controller, or is or was a voter.
-pub(crate) fn is_or_was_controller(image: &Image, node: NodeId) -> bool {
-    let mut past_voters = image.quorum().voter_history().iter().flat_map(|set| &set.voters);
-    image.cluster().controllers().contains_key(&node.0)
-        || image.quorum().voter_ids().contains(&node)
-        || past_voters.any(|voter| voter.id == node)
 }

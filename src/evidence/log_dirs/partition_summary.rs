@@ -8,6 +8,7 @@ use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::sort::sort_by;
 use crate::base::text::without_errno;
+use crate::kafka::timing::MAX_PRODUCER_CLOCK_SKEW_MS;
 use crate::log::{LeaderEpochs, LogOptions, ReadDepth, SideFileError, parse_log_file_offset};
 use crate::source::{DirEntry, EntryKind, Links, Storage};
 use serde::{Deserialize, Serialize};
@@ -316,7 +317,6 @@ impl PartitionSummary {
     // Kafka: LogSegment.largestTimestamp is the last entry of the time index, even if that is the
     // padding of a file that was never closed.
     fn check_time_index(&mut self, storage: &Storage, segment: &Segment<'_>, scan: &SegmentScan) {
-        const DAY_MILLIS: i64 = 24 * 60 * 60 * 1000;
         let is_next_to_expire = segment.base == self.stale_prefix_end.unwrap_or(self.start_offset);
         let is_checked = match self.depth {
             ReadDepth::Listing | ReadDepth::NewestSegment => false,
@@ -327,7 +327,7 @@ impl PartitionSummary {
         if is_checked
             && let Some(written) = scan.max_timestamp
             && let Some(indexed @ 0..) = last_indexed_time(storage, segment)
-            && indexed.saturating_add(DAY_MILLIS) < written
+            && indexed.saturating_add(MAX_PRODUCER_CLOCK_SKEW_MS) < written
         {
             self.stale_time_indexes.push(segment.base);
             if is_next_to_expire {

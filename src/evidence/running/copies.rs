@@ -1,8 +1,8 @@
 //! Whether logs end at different offsets only because they were read at different moments.
 
-use super::MAX_LAG_MS;
 use crate::evidence::disk_age::has_partition_newer_than;
 use crate::evidence::{Cluster, Node, NodeIndex, RunState};
+use crate::kafka::timing::MAX_LAG_MS;
 
 /// Copies that are further apart could just as well be disks of which some were restored.
 const MAX_COPY_SPREAD_MS: i64 = 10_000;

@@ -12,13 +12,11 @@ pub(crate) use reread::reread_mismatches;
 
 use super::{Node, RunState};
 use crate::base::ids::{Timestamp, Uuid};
+use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{DirListing, LiveProbe, Log, LogOptions};
 use changing_partitions::ChangingPartitions;
 use rayon::prelude::*;
 use std::sync::Arc;
-
-/// How long a healthy node may take to fetch a record and to act on it.
-const MAX_LAG_MS: i64 = 60_000;
 
 /// That a node was seen to run.
 #[derive(Clone, Debug)]

@@ -3,6 +3,7 @@
 
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::evidence::normalize_cluster_id;
+use crate::kafka::timing::MAX_BACKUP_SPREAD_MS;
 use crate::log::{Log, Moment, OffsetRange};
 use crate::source::BUNDLE_COMMENT;
 use flate2::bufread::GzDecoder;
@@ -134,8 +135,7 @@ impl CopyPeriod {
 
     /// Whether it ends later than `other`, by more than clocks differ or a backup job takes.
     pub(super) fn ends_long_after(&self, other: &Self) -> bool {
-        const HOUR_MS: i64 = 3_600_000;
-        self.end().time().millis_since(other.end().time()) > HOUR_MS
+        self.end().time().millis_since(other.end().time()) > MAX_BACKUP_SPREAD_MS
     }
 }
 

@@ -36,7 +36,7 @@ const RELEASE: Field =
         .derive(|o, to| {
             to.put(
                 metadata_version_range(o)
-                    .and_then(|(_, max)| NodeRelease::from_max_level(max).describe()),
+                    .and_then(|(_, max_level)| NodeRelease { max_level }.describe()),
             )
         });
 

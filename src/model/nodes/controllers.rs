@@ -6,7 +6,6 @@ use crate::base::text::named;
 use crate::image::Image;
 use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
 use crate::kafka::levels::{self, CONTROLLER_UNREGISTRATION, NodeRelease};
-use crate::kafka::releases::Release;
 use crate::model::nodes::node_history::max_metadata_version;
 use crate::model::nodes::{ControllerEvent, EventTime, NodeHistory};
 use crate::record::RegisterControllerRecord;
@@ -152,9 +151,9 @@ impl ControllerLifecycle {
         sorted_by_key(ids.into_iter().map(lifecycle), |lifecycle| lifecycle.state)
     }
 
-    /// The oldest release that supports [`Self::max_metadata_version`].
-    pub(crate) fn inferred_release(&self) -> Option<Release> {
-        NodeRelease::from_max_level(self.max_metadata_version?).assuming_stable()
+    /// The release that [`Self::max_metadata_version`] shows.
+    pub(crate) fn describe_release(&self) -> Option<String> {
+        NodeRelease { max_level: self.max_metadata_version? }.describe()
     }
 
     /// What its registration means for upgrades. `None` for voters, which are upgraded with the

@@ -15,18 +15,16 @@ use super::node_repair::{
     fall_back_to_snapshot, simulate_node_repair, simulate_partition_file_repair,
 };
 use super::replica_repair::simulate_replica_repair;
-use super::{Action, Condition, FileEdit, Plan, Simulation, Step};
+use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::problem::Code;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
 use crate::predict::{
-    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict,
-    safety_without_simulation, verdict,
+    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
 };
 
 /// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
 pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
-    let unsimulated = safety_without_simulation(None);
     let mut planner = Planner {
         cluster,
         diagnosis,
@@ -34,11 +32,11 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         present_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         nodes_covered_by_steps: Vec::new(),
-        plan: Plan { safety: unsimulated, steps: Vec::new(), loss: Loss::default() },
+        plan: Plan { safety: Safety::Unknown, steps: Vec::new(), loss: Loss::default() },
         verdict: None,
     };
     planner.add_steps();
-    let safety = planner.verdict.map_or(unsimulated, |verdict| verdict.safety());
+    let safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
     Plan { safety, ..planner.plan }
 }
 
@@ -166,6 +164,7 @@ impl Planner<'_> {
             && self.present_nodes.len() > 1
             && self.diagnosis.worst_severity().is_none()
             && !self.cluster.is_series()
+            && !self.cluster.has_unreadable_input
         {
             self.push(Action::Start { nodes: self.nodes_to_start() }, None);
         }

@@ -5,8 +5,7 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Defect, Severity, StartupEffect};
 use crate::evidence::log_dirs::{LogDir, MetaPropertiesError};
-use crate::evidence::{Cluster, Node};
-use crate::image::Image;
+use crate::evidence::{Cluster, Node, NodeProfile};
 use std::collections::HashMap;
 
 pub(super) fn check_identities(node: &Node) -> Vec<Defect> {
@@ -26,7 +25,7 @@ pub(super) fn check_identities(node: &Node) -> Vec<Defect> {
 /// Finds a vote for itself that a node has kept since it was removed from the voters.
 // Kafka: QuorumState.initialize takes such a node for a candidate, and CandidateState throws "Local
 // replica must be in the set of voters".
-pub(super) fn check_own_vote(node: &Node, image: &Image) -> Option<Defect> {
+pub(super) fn check_own_vote(node: &Node, profile: NodeProfile) -> Option<Defect> {
     let id = node.id()?;
     let file = node.log.side_files().quorum_state.as_ref()?;
     let (last_epoch, _) = node.log_end();
@@ -42,7 +41,7 @@ pub(super) fn check_own_vote(node: &Node, image: &Image) -> Option<Defect> {
     }
 
     // The cluster does not miss a controller that it has removed.
-    let severity = if node.roles(image).is_broker { Severity::Error } else { Severity::Warning };
+    let severity = if profile.is_broker { Severity::Error } else { Severity::Warning };
     let summary = "quorum-state has a vote for this node itself, which is no longer a voter";
     let defect = Defect::new(Code::SideFileMismatch, Location::file(&*file.path), summary);
     Some(

@@ -3,10 +3,10 @@
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Severity, StartupEffect};
-use crate::evidence::Node;
 use crate::evidence::log_dirs::{
     LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs,
 };
+use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
 use crate::log::file_name;
 use crate::predict::partition_dirs::{
@@ -16,13 +16,14 @@ use std::path::PathBuf;
 
 pub(super) fn check_entries(
     node: &Node,
+    profile: NodeProfile,
     dirs: &DirClassifications,
     image: Option<&Image>,
 ) -> Vec<Defect> {
     let mut defects = Vec::new();
     for disk in &node.log_dirs {
         check_files(disk, &mut defects);
-        if !image.is_some_and(|image| is_only_for_metadata(node, disk, image)) {
+        if !image.is_some_and(|image| is_only_for_metadata(node, profile, disk, image)) {
             check_unexpected_dirs(disk, &mut defects);
         }
     }
@@ -49,13 +50,13 @@ fn check_files(disk: &LogDir, defects: &mut Vec<Defect>) {
 }
 
 /// Whether a disk is not in `log.dirs`. Kafka then ignores the other directories on it.
-fn is_only_for_metadata(node: &Node, disk: &LogDir, image: &Image) -> bool {
+fn is_only_for_metadata(node: &Node, profile: NodeProfile, disk: &LogDir, image: &Image) -> bool {
     let Some(id) = node.id() else { return false };
     if !disk.has_only_metadata() {
         return false;
     }
     if !image.cluster().brokers().contains_key(&id.0) {
-        return node.roles(image).is_controller;
+        return profile.is_controller;
     }
     let registered = registered_dirs(image, id.0);
     !registered.is_empty() && disk.directory_id().is_some_and(|id| !registered.contains(&id))

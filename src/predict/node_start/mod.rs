@@ -100,6 +100,7 @@ impl NodeStart {
         checks: Option<&StartChecks>,
     ) -> Self {
         let node = &election.cluster.nodes[index];
+        let profile = election.cluster.profile(index);
         let image = metadata_for_node(election.cluster, index).map(State::image);
         let broker = inventory.brokers.values().find(|broker| broker.index == index);
         let mut start = Self {
@@ -114,7 +115,7 @@ impl NodeStart {
         };
 
         start.add_obstacles(node, StartCondition::Identity, identity::check_identities(node));
-        let own_vote = identity::check_own_vote(node, inventory.image);
+        let own_vote = identity::check_own_vote(node, profile);
         start.add_obstacles(node, StartCondition::Identity, own_vote);
         let misplaced = identity::check_place(node, election.cluster);
         start.add_obstacles(node, StartCondition::Identity, misplaced);
@@ -125,12 +126,11 @@ impl NodeStart {
         let full_disks = node.log_dirs.iter().filter_map(check_free_space);
         start.add_obstacles(node, StartCondition::SpaceAndRights, full_disks);
         start.add_metadata_obstacles();
-        let entries = log_dir_entries::check_entries(node, &start.dirs, image);
+        let entries = log_dir_entries::check_entries(node, profile, &start.dirs, image);
         start.add_obstacles(node, StartCondition::PartitionDirs, entries);
 
-        let is_broker =
-            node.id().is_none_or(|id| inventory.image.cluster().brokers().contains_key(&id.0));
-        let may_have_replicas = is_broker && !inventory.image.topics().is_empty();
+        let may_be_broker = profile.is_broker || node.id().is_none();
+        let may_have_replicas = may_be_broker && !inventory.image.topics().is_empty();
         let shows_replicas = broker.is_some_and(|broker| broker.shows_replicas());
         start.mark_checked(node, shows_replicas || !may_have_replicas);
         if let Some(checks) = checks {

@@ -1,8 +1,8 @@
 //! Parses the parts whose failure is simulated, and resolves them to nodes and directories.
 
-use crate::base::ids::Uuid;
-use crate::evidence::Node;
+use crate::base::ids::{NodeId, Uuid};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
+use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
 use crate::log::{LogOptions, ReadDepth};
 use itertools::Itertools as _;
@@ -213,7 +213,7 @@ impl FailedComponents {
     }
 
     fn add_broker(&mut self, id: i32, image: &Image) -> bool {
-        let exists = is_broker(id, image);
+        let exists = image.cluster().brokers().contains_key(&id);
         if exists {
             self.brokers.insert(id);
         }
@@ -312,7 +312,7 @@ fn find_copy_of<'a>(configured: &Path, node: &'a Node) -> Option<&'a LogDir> {
 }
 
 fn is_broker(id: i32, image: &Image) -> bool {
-    image.cluster().brokers().contains_key(&id)
+    NodeProfile::from_metadata(image, NodeId(id)).is_broker
 }
 
 fn rack_names(image: &Image) -> BTreeSet<String> {

@@ -353,20 +353,6 @@ fn find_active_controller(
     ActiveController { leader, release, supported_ranges, source }
 }
 
-impl ClusterFeatures {
-    /// The newest release that any broker has registered with. `None` if one does not show it.
-    pub(crate) fn newest_registered_release(&self) -> Option<Release> {
-        let mut newest = None;
-        for broker in self.brokers.values() {
-            if broker.has_unbounded_ranges() {
-                return None;
-            }
-            newest = newest.max(Some(broker.inferred_release()?));
-        }
-        newest
-    }
-}
-
 /// The newest release among the brokers that are up, or else among all brokers.
 fn newest_broker_release(brokers: &BTreeMap<i32, RegisteredNode>) -> Option<Release> {
     let release = |broker: &RegisteredNode| {

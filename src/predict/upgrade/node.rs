@@ -42,15 +42,10 @@ impl RegisteredNode {
         supported_range(&self.supported_ranges, feature)
     }
 
-    /// What its registration shows of the release that it runs.
-    pub(crate) fn release(&self) -> NodeRelease {
-        let (_, max) = self.supported_range(METADATA_VERSION);
-        NodeRelease::from_max_level(max)
-    }
-
-    /// See [`NodeRelease::unambiguous`].
+    /// The release that this registration shows.
     pub(crate) fn inferred_release(&self) -> Option<Release> {
-        self.release().unambiguous()
+        let (_, max_level) = self.supported_range(METADATA_VERSION);
+        NodeRelease { max_level }.known()
     }
 }
 

@@ -7,7 +7,7 @@ use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanDuration, Thousands, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::{Cause, Scope, Situation};
-use crate::evidence::{IdCollision, Node};
+use crate::evidence::{IdCollision, Node, NodeProfile};
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
 use crate::plan::{Assessment, InstructionOptions};
@@ -374,7 +374,10 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
 
     let mut rows = vec![
         (Priority::Low, Row::new("Cluster", identity)),
-        (Priority::High, Row::new("Read from", describe_node(best, image))),
+        (
+            Priority::High,
+            Row::new("Read from", describe_node(best, cluster.profile(cluster.best_node_index))),
+        ),
     ];
     if best.has_records() {
         let audited = diagnosis.audited_state.image();
@@ -407,16 +410,15 @@ pub(crate) fn describe_not_checked(phrases: &[String]) -> Option<String> {
     (!phrases.is_empty()).then(|| format!("Not checked: {}.", phrases.join(", ")))
 }
 
-/// `controller`, `broker`, both or neither, according to `image`.
-pub(crate) fn roles(node: &Node, image: &Image) -> Vec<&'static str> {
-    let roles = node.roles(image);
-    let all = [(roles.is_controller, "controller"), (roles.is_broker, "broker")];
+/// `controller`, `broker`, both or neither.
+pub(crate) fn roles(profile: NodeProfile) -> Vec<&'static str> {
+    let all = [(profile.is_controller, "controller"), (profile.is_broker, "broker")];
     all.into_iter().filter_map(|(has, role)| has.then_some(role)).collect()
 }
 
 /// `node 1 (controller and broker), up to offset 118`
-fn describe_node(node: &Node, image: &Image) -> String {
-    let name = match (node.id(), roles(node, image).as_slice()) {
+fn describe_node(node: &Node, profile: NodeProfile) -> String {
+    let name = match (node.id(), roles(profile).as_slice()) {
         (Some(id), []) => format!("node {id}"),
         (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
         (None, _) if node.log.is_recovery_plan() => "the state after the recovery plan".to_owned(),

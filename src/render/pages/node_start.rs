@@ -10,7 +10,7 @@ use itertools::Itertools as _;
 /// What Kafka would do with a node's files on startup.
 pub(super) fn start_rows(cluster: &Cluster, outcome: &Outcome, index: NodeIndex) -> Vec<Row> {
     // The prediction is for Apache Kafka, which stops at the records of another distribution.
-    if cluster.nodes[index].state().image().features().distribution().is_some() {
+    if cluster.profile(index).distribution.is_some() {
         return Vec::new();
     }
 

@@ -44,8 +44,8 @@ impl PageBuilder<'_, '_> {
         if let Some(object) = self.derived.object(Id::Controller(controller.id)) {
             rows = address_rows(&object);
         }
-        if let Some(release) = controller.inferred_release() {
-            rows.push(Row::new("Release", release.to_string()));
+        if let Some(release) = controller.describe_release() {
+            rows.push(Row::new("Release", release));
         }
         if self.image().cluster().brokers().contains_key(&controller.id) {
             let broker = Subject::Broker(controller.id);

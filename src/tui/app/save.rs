@@ -1,12 +1,13 @@
 //! `:w FILE`: saves the table that has the focus, in the background.
 
 use super::{Effect, Model};
-use crate::base::error::Result;
+use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::text::{Thousands, counted, escape};
 use crate::evidence::series::Catalog;
 use crate::export::{OutputFile, OutputGuard, OutputOptions};
 use crate::log::ReadDepth;
 use crate::query::tree::Secrets;
+use crate::source::Storage;
 use crate::tui::data::context::Context;
 use crate::tui::data::table_file::{RowSource, TableFile, TableFormat};
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
@@ -103,9 +104,7 @@ impl Model {
                 quits_when_done.then_some(Effect::Quit)
             }
             Err(error) => {
-                // The browser has no options.
-                let reason = error.to_string().replace("add --force", "use :w!");
-                self.status_message = Some(format!("not saved: {}", escape(&reason)));
+                self.status_message = Some(format!("not saved: {}", escape(&error.to_string())));
                 None
             }
         }
@@ -134,6 +133,16 @@ fn write_file(
     progress: &TaskProgress,
 ) -> Result<u64> {
     guard.check(&request.path)?;
+
+    // `OutputFile` refuses this too, but its advice is for the command line.
+    if !request.overwrite
+        && Storage::Disk.is_file(&request.path)
+        && !Storage::Disk.is_link(&request.path)
+    {
+        let message = "already exists: choose another name, or use :w!".to_owned();
+        return Err(Error::new(ErrorKind::Usage(message), Location::file(request.path.as_path())));
+    }
+
     let has_secrets = ctx.secrets == Secrets::Revealed;
     let options = OutputOptions { overwrite: request.overwrite, has_secrets };
     let mut file = OutputFile::create(&request.path, options)?;

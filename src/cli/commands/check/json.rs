@@ -231,7 +231,7 @@ impl<'a> NodeEntry<'a> {
                 node_id: node.id(),
                 ..CopyIdentity::new(node.state(), node.path())
             },
-            roles: roles(node, cluster.best_node().state().image()),
+            roles: roles(cluster.profile(index)),
             log_end: startup.recovered_log_end.1,
             at_start: &startup.events,
             backup: BackupStatus::from_state(node.state()),

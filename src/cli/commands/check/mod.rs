@@ -228,13 +228,6 @@ fn assess_paths_once(
     for assessment in &mut clusters {
         assessment.set_recover_command(&global.suggested_command(&args));
     }
-
-    // What could not be read may contradict an all-clear, so that is no reason to start anything.
-    for assessment in clusters.iter_mut().filter(|assessment| {
-        !read_errors.is_empty() && assessment.diagnosis.worst_severity().is_none()
-    }) {
-        assessment.plan.replace_steps(Vec::new());
-    }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
 }
 

@@ -3,6 +3,7 @@ use super::stalled_reassignments::find_stalled_reassignments;
 use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, will_stay_offline};
 use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
+use crate::kafka::timing::{DEFAULT_SESSION_TIMEOUT_MS, MAX_RESTART_MS};
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
     title: "Brokers that are down",
@@ -22,10 +23,6 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
 
 /// How long a broker may take to come up: 10 minutes, in milliseconds.
 const MAX_STARTUP_MS: i64 = 600_000;
-/// A cluster observed for less than this many milliseconds may still be starting.
-const RESTART_GRACE_MS: i64 = 300_000;
-/// The default of broker.session.timeout.ms.
-const SESSION_TIMEOUT_MS: i64 = 9000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = context.registered_brokers();
@@ -90,7 +87,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let origin = context.log().origin(broker.fenced_change_record);
         origin.is_some_and(|o| {
             o.in_snapshot
-                && context.cluster_uptime_ms_since(broker.fenced_change_record) < RESTART_GRACE_MS
+                && context.cluster_uptime_ms_since(broker.fenced_change_record) < MAX_RESTART_MS
         })
     };
     if is_expected || brokers.clone().all(|broker| broker.fenced && is_only_in_snapshot(broker)) {
@@ -390,7 +387,7 @@ fn is_restarting(
     let is_back = cluster.controllers().get(&broker.id).is_some_and(|controller| {
         context.is_recent(controller.registration)
             && time(controller.registration).saturating_sub(time(broker.registration))
-                > SESSION_TIMEOUT_MS
+                > DEFAULT_SESSION_TIMEOUT_MS
     });
 
     // After a cold start its old session may expire when the others are already back.
@@ -402,7 +399,7 @@ fn is_restarting(
         && longest_up
             .iter()
             .all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)));
-    context.cluster_uptime_ms_since(broker.fenced_change_record) < RESTART_GRACE_MS
+    context.cluster_uptime_ms_since(broker.fenced_change_record) < MAX_RESTART_MS
         && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 

@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         };
         let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
         let runs_4_1_or_later =
-            context.brokers.max_metadata_version(broker) >= levels::HIGHEST_LEVEL_IN_4_1;
+            context.node(broker).release.max_level >= levels::HIGHEST_LEVEL_IN_4_1;
         let saved =
             if runs_4_1_or_later { value_in_snapshot(context, kept, &resource, key) } else { None };
         let is_known = saved.is_some() || context.configs.knows_static_configs(broker);

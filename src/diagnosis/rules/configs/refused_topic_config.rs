@@ -56,12 +56,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             "roll one broker back to the release that allowed the value, then change the config \
              through that broker",
         );
-    } else if image
-        .quorum()
-        .voter_ids()
-        .iter()
-        .any(|id| image.cluster().brokers().contains_key(&id.0))
-    {
+    } else if image.quorum().voter_ids().iter().any(|id| context.node(id.0).is_broker) {
         // Kafka: a combined node exits when its broker fails.
         let detail = "first set process.roles=controller on the combined nodes, and leave only the \
              controller listener in listeners";

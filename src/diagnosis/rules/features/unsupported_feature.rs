@@ -81,7 +81,7 @@ fn describe_mismatch(node: &RegisteredNode, name: &str, level: i16) -> Option<St
     }
     // A registration that omits a feature of its release was not written by Kafka and proves
     // nothing.
-    let release = node.release().assuming_stable();
+    let release = node.inferred_release();
     let knows = release.and_then(|release| features::supported_range(name, release));
     if !node.supported_ranges.contains_key(name) && knows.is_some() {
         return None;

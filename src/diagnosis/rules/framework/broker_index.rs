@@ -2,7 +2,7 @@
 
 use super::broker_map::BrokerMap;
 use crate::base::ids::Uuid;
-use crate::image::{BrokerState, Image, METADATA_VERSION, PartitionView};
+use crate::image::{BrokerState, Image, PartitionView};
 use itertools::Itertools as _;
 use std::collections::HashMap;
 
@@ -26,8 +26,6 @@ pub(crate) enum DirectoryStatus {
 struct BrokerInfo {
     state: BrokerState,
     directories: Vec<Uuid>,
-    /// The newest metadata.version that it supports, which shows its release.
-    max_metadata_version: i16,
     /// Whether its clients may reach another broker instead.
     shares_address: bool,
 }
@@ -61,18 +59,11 @@ impl BrokerIndex {
                 }
             }
 
-            let mut features = registration.iter().flat_map(|record| record.features.iter());
-            let level = features.find(|f| f.name.bytes() == METADATA_VERSION.as_bytes());
             let directories: Vec<Uuid> =
                 view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
             all.directory_owners.extend(directories.iter().map(|id| (*id, broker.id)));
-            let max_metadata_version = level.map_or(0, |f| f.max_supported_version);
-            *all.by_id.entry(broker.id) = BrokerInfo {
-                state: broker.state(),
-                directories,
-                max_metadata_version,
-                shares_address,
-            };
+            *all.by_id.entry(broker.id) =
+                BrokerInfo { state: broker.state(), directories, shares_address };
         }
         // Lookups are faster in a table that is mostly empty.
         all.directory_owners.reserve(all.directory_owners.len());
@@ -91,11 +82,6 @@ impl BrokerIndex {
     /// Whether the broker is up and shares an address with another broker that is up.
     pub(crate) fn shares_address(&self, id: i32) -> bool {
         self.by_id.get(id).is_some_and(|broker| broker.shares_address)
-    }
-
-    /// The newest metadata.version that a broker supports; 0 if unknown.
-    pub(crate) fn max_metadata_version(&self, id: i32) -> i16 {
-        self.by_id.get(id).map_or(0, |broker| broker.max_metadata_version)
     }
 
     /// Formats broker ids, with the status of the inactive ones: `1, 2 (fenced)`.

@@ -2,13 +2,16 @@
 //! has supplied.
 
 use super::broker_index::BrokerIndex;
+use super::broker_map::BrokerMap;
 use super::decommissions::{DecommissionHistory, DecommissionPeriod};
 use super::placement::{BrokerPartitionCounts, PartitionImpact};
 use super::rack_index::RackIndex;
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::HumanTime;
+use crate::evidence::NodeProfile;
 use crate::history::log_activity::LogActivity;
+use crate::history::shutdown::has_broker_files;
 use crate::image::{Broker, Image, Partition, State, Topic};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::kafka::codes::ConfigResourceType;
@@ -77,6 +80,7 @@ pub struct Context<'a> {
     pub(crate) broker_reported_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: AclSet,
+    nodes: BrokerMap<NodeProfile>,
     features: OnceLock<ClusterFeatures>,
     activity: OnceLock<LogActivity>,
     recently_unfenced: OnceLock<HashMap<i32, RecordRef>>,
@@ -125,6 +129,7 @@ impl<'a> Context<'a> {
             decommissions: DecommissionHistory::default(),
             broker_reported_configs: BrokerConfigs::new(state.image(), &[]),
             acls: AclSet::default(),
+            nodes: find_profiles(state.image(), server_properties.into_iter().chain(node_configs)),
             features: OnceLock::new(),
             activity: OnceLock::new(),
             recently_unfenced: OnceLock::new(),
@@ -137,6 +142,12 @@ impl<'a> Context<'a> {
 
     pub(crate) fn log(&self) -> &'a Log {
         self.image().log()
+    }
+
+    /// The roles and the release of a node.
+    #[inline]
+    pub(crate) fn node(&self, id: i32) -> NodeProfile {
+        self.nodes.get(id).copied().unwrap_or_default()
     }
 
     /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since at least` if it
@@ -275,8 +286,13 @@ impl<'a> Context<'a> {
     /// The release that the operator gave, or else the newest that a broker runs. `None` if the
     /// registrations do not show it.
     pub(crate) fn broker_release(&self) -> Option<Release> {
-        let given = self.overrides.active_controller_release;
-        given.or_else(|| self.cluster_features().newest_registered_release())
+        self.overrides.active_controller_release.or_else(|| {
+            let mut newest = None;
+            for broker in self.registered_brokers() {
+                newest = newest.max(Some(self.node(broker.id).release.known()?));
+            }
+            newest
+        })
     }
 
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the
@@ -318,4 +334,26 @@ impl<'a> Context<'a> {
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);
         recently_unfenced.get(&broker).is_some_and(|up| offset(*up) > offset(record))
     }
+}
+
+/// The nodes that are registered or vote, and the one that the log is from.
+fn find_profiles<'a>(
+    image: &Image,
+    files: impl Iterator<Item = &'a ServerProperties>,
+) -> BrokerMap<NodeProfile> {
+    let configs: HashMap<_, _> = files.filter_map(|file| Some((file.node_id()?, file))).collect();
+    let owner = image.log().side_files().meta_properties.as_ref().and_then(|file| file.node_id);
+
+    let mut ids = image.quorum().voter_ids();
+    ids.extend(image.cluster().brokers().keys().copied().map(NodeId));
+    ids.extend(image.cluster().controllers().keys().copied().map(NodeId));
+    ids.extend(owner);
+
+    let mut profiles = BrokerMap::default();
+    for id in ids {
+        let config = configs.get(&id.0).copied();
+        let has_files = Some(id) == owner && has_broker_files(image.log());
+        *profiles.entry(id.0) = NodeProfile::new(image, Some(id), config, has_files);
+    }
+    profiles
 }

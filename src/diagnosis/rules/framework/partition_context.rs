@@ -151,7 +151,7 @@ impl<'a> PartitionContext<'a> {
     /// How many in-sync replicas the leader requires.
     // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
     pub(crate) fn required_isr_count(&self) -> i32 {
-        let clamps = self.context.brokers.max_metadata_version(self.state.leader().0)
+        let clamps = self.context.node(self.state.leader().0).release.max_level
             >= levels::CONTROLLER_REGISTRATION;
         let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
         if clamps { self.min_isr.0.min(replica_count) } else { self.min_isr.0 }

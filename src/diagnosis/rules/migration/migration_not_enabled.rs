@@ -1,4 +1,4 @@
-use super::migration_pending::{MAX_LEVEL_WITH_ZK_MIGRATION, is_zk_broker};
+use super::migration_pending::MAX_LEVEL_WITH_ZK_MIGRATION;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
@@ -43,7 +43,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         0 => "KRaft has no topics".to_owned(),
         count => format!("KRaft has {}", counted(Thousands(count as u64), "topic", "topics")),
     };
-    for broker in context.registered_brokers().filter(|broker| is_zk_broker(context, broker)) {
+    for broker in context.registered_brokers().filter(|broker| context.node(broker.id).is_zk_broker)
+    {
         let registered = context.format_at(broker.registration);
         let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
         violations.add(Id::Broker(broker.id), broker.registration, detail);

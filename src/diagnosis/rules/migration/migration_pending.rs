@@ -87,7 +87,7 @@ pub(crate) fn report_migration_state(
     }
     let in_zk_mode = brokers
         .values()
-        .filter(|broker| is_zk_broker(context, broker))
+        .filter(|broker| context.node(broker.id).is_zk_broker)
         .map(|broker| broker.id)
         .join(", ");
     if !in_zk_mode.is_empty() {
@@ -97,10 +97,4 @@ pub(crate) fn report_migration_state(
         detail.push_str("; if Kafka 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
     }
     violations.add(Id::ZkMigration, record_ref, detail);
-}
-
-/// Whether a broker registered in ZooKeeper mode.
-pub(crate) fn is_zk_broker(context: &Context<'_>, broker: &Broker) -> bool {
-    let record = context.image().records().broker_record(broker.registration);
-    record.is_some_and(|record| record.is_migrating_zk_broker.value())
 }

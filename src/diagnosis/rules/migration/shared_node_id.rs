@@ -1,4 +1,3 @@
-use super::migration_pending::is_zk_broker;
 use super::skipped_migration::has_no_migrated_data;
 use crate::diagnosis::rules::framework::*;
 
@@ -22,7 +21,7 @@ pub(crate) const RULE: Rule = rule!("shared-node-id", Severity::Error, Check::St
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let voters = context.image().quorum().voter_ids();
     for broker in context.registered_brokers() {
-        if voters.contains(&NodeId(broker.id)) && is_zk_broker(context, broker) {
+        if voters.contains(&NodeId(broker.id)) && context.node(broker.id).is_zk_broker {
             let detail = "registered in ZooKeeper mode with the same ID as a voter";
             violations.add(Id::Broker(broker.id), broker.registration, detail);
         }

@@ -1,5 +1,4 @@
 use super::migration_not_enabled::migration_never_began;
-use super::migration_pending::is_zk_broker;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("zk-broker-after-migration",
@@ -31,7 +30,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         _ => String::new(),
     };
     let mut left = Vec::new();
-    for broker in context.registered_brokers().filter(|broker| is_zk_broker(context, broker)) {
+    for broker in context.registered_brokers().filter(|broker| context.node(broker.id).is_zk_broker)
+    {
         let registered = context.format_at(broker.registration);
         let held = match context.broker_partition_counts(broker.id).replicas {
             0 => String::new(),

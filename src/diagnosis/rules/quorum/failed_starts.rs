@@ -1,5 +1,6 @@
 use crate::diagnosis::rules::framework::*;
-use crate::history::shutdown::{has_broker_files, restarted_combined_nodes};
+use crate::history::shutdown::restarted_combined_nodes;
+use crate::kafka::timing::MAX_RESTART_MS;
 
 pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::State(check), {
     title: "Nodes that repeatedly fail to start",
@@ -16,8 +17,6 @@ pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::S
 
 /// One or two starts may be a node that is being set up.
 const MIN_FAILED_STARTS: usize = 3;
-/// A process that ran longer did not give up on its registration: 5 minutes, in milliseconds.
-const MAX_FAILED_START_MS: i64 = 300_000;
 
 /// The elections of the starts that this rule reports; empty if there are too few.
 pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [LeaderElection] {
@@ -27,19 +26,13 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
     let brokers = activity.registrations.iter().filter(|node| node.role == NodeRole::Broker);
     let registered =
         brokers.filter_map(|node| node.registrations.last()).map(|last| last.offset).max();
+    // A process that ran longer did not give up on its registration.
     let has_failed = |start: &LeaderElection| {
         Some(start.offset) > registered
-            && start
-                .active_until
-                .is_none_or(|end| end.millis_since(start.time) < MAX_FAILED_START_MS)
+            && start.active_until.is_none_or(|end| end.millis_since(start.time) < MAX_RESTART_MS)
     };
     let failed_start_elections =
         activity.elections.rsplit(|start| !has_failed(start)).next().unwrap_or_default();
-    let is_broker = || {
-        image.cluster().brokers().contains_key(&voter.0)
-            || context.node_and_directory_id.is_some_and(|(node, _)| node == voter)
-                && has_broker_files(context.log())
-    };
     if activity.trailing_failed_elections().len() >= MIN_FAILED_STARTS {
         // The very first start gets as far as writing the bootstrap records.
         let has_led = |start: &LeaderElection| {
@@ -47,7 +40,7 @@ pub(super) fn failed_start_elections<'a>(context: &'a Context<'_>) -> &'a [Leade
         };
         return activity.elections.rsplit(has_led).next().unwrap_or_default();
     }
-    if failed_start_elections.len() >= MIN_FAILED_STARTS && is_broker() {
+    if failed_start_elections.len() >= MIN_FAILED_STARTS && context.node(voter.0).is_broker {
         failed_start_elections
     } else {
         &[]

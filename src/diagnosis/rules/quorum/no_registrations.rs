@@ -1,5 +1,6 @@
 use super::failed_starts;
 use crate::diagnosis::rules::framework::*;
+use crate::kafka::timing::MAX_RESTART_MS;
 
 pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check::State(check), {
     title: "A quorum leader that no node has registered with",
@@ -16,9 +17,6 @@ pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check
     kafka_references: "ControllerRegistrationManager, BrokerLifecycleManager",
 });
 
-/// Nodes normally register seconds after an election. Allow 5 minutes, in milliseconds.
-const REGISTRATION_GRACE_MS: i64 = 300_000;
-
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let cluster = context.image().cluster();
     let level = context.metadata_version();
@@ -32,7 +30,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let activity = context.activity();
     if !cluster.brokers().is_empty()
         || !cluster.controllers().is_empty()
-        || activity.total_uptime_ms() < REGISTRATION_GRACE_MS
+        || activity.total_uptime_ms() < MAX_RESTART_MS
     {
         return;
     }

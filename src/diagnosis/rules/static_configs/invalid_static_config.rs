@@ -1,6 +1,5 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::checks::{Certainty, OLDEST_CHECKED_RELEASE, Settings};
-use crate::kafka::levels::NodeRelease;
 
 pub(crate) const RULE: Rule = rule!("invalid-static-config",
     Severity::Warning, Check::State(check), {
@@ -20,9 +19,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_reported_configs;
     for broker in context.registered_brokers() {
         let Some(reported) = configs.reported_static_configs(broker.id) else { continue };
-        let level = context.brokers.max_metadata_version(broker.id);
-        let release = NodeRelease::from_max_level(level).assuming_stable();
-        let release = release.unwrap_or(OLDEST_CHECKED_RELEASE);
+        let release = context.node(broker.id).release.known().unwrap_or(OLDEST_CHECKED_RELEASE);
 
         let shown = reported.iter().filter(|(_, it)| !it.is_masked() && !configs.should_redact(it));
         let values = shown.filter_map(|(key, setting)| Some((&**key, setting.value.as_deref()?)));

@@ -22,7 +22,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     for broker in context.registered_brokers().filter(|broker| !reports(broker.id)) {
-        let level = MetadataVersionText(context.brokers.max_metadata_version(broker.id));
+        let level = MetadataVersionText(context.node(broker.id).release.max_level);
         violations.add(
             Id::Broker(broker.id),
             broker.registration,

@@ -1,6 +1,5 @@
 use super::setting_path;
 use crate::diagnosis::rules::framework::*;
-use crate::diagnosis::rules::migration::migration_pending::is_zk_broker;
 use crate::image::BrokerList;
 use crate::image::Image;
 use crate::kafka::configs::checks::{self, Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
@@ -63,10 +62,7 @@ fn find_mistakes(context: &Context<'_>, file: &ServerProperties) -> Vec<Mistake>
         return settings.find_mistakes(release);
     }
 
-    let features = context.cluster_features();
-    let registered = file.node_id().and_then(|id| {
-        features.brokers.get(&id).or(features.controllers.get(&id))?.inferred_release()
-    });
+    let registered = file.node_id().and_then(|id| context.node(id).release.known());
     let mut oldest =
         oldest_release(context.image()).max(registered.unwrap_or(OLDEST_CHECKED_RELEASE));
     if !file.has_roles() && file.get("zookeeper.connect").is_some() {
@@ -169,10 +165,7 @@ impl From<Mistake> for Misconfiguration {
 /// The node's id, unless a voter and a broker in ZooKeeper mode share it: no change of roles
 /// repairs that.
 fn node_id_unless_zk_broker(context: &Context<'_>, file: &ServerProperties) -> Option<i32> {
-    let is_migrating = |id: &i32| {
-        context.image().cluster().brokers().get(id).is_some_and(|b| is_zk_broker(context, b))
-    };
-    file.node_id().filter(|id| !is_migrating(id))
+    file.node_id().filter(|id| !context.node(*id).is_zk_broker)
 }
 
 // Kafka: MetaPropertiesEnsemble.verify.

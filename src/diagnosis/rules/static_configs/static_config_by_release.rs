@@ -25,7 +25,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .filter(|(_, all)| all.values().all(|one| one.len() == 1))
     {
         // A key that only some releases know is no difference.
-        let groups = releases.iter().map(|(level, groups)| (*level, &groups[0]));
+        let groups = releases.iter().map(|(release, groups)| (release.max_level, &groups[0]));
         let known: Vec<_> =
             groups.filter(|(_, group)| group.value != ConfigValue::Unknown).collect();
         let Some((_, newest)) = known.last() else { continue };

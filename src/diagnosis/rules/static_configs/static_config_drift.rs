@@ -23,9 +23,8 @@ pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Ch
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
 });
 
-/// For each release, by its highest metadata.version: its brokers grouped by value, the largest
-/// group first.
-type ValuesByRelease = BTreeMap<i16, Vec<BrokersWithValue>>;
+/// For each release, its brokers grouped by value, the largest group first.
+type ValuesByRelease = BTreeMap<levels::NodeRelease, Vec<BrokersWithValue>>;
 
 /// The reported keys whose static values are in force and differ between brokers. Leaves out keys
 /// that are per node by nature, and those of client config push, which have their own rules.
@@ -64,7 +63,7 @@ fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Values
     let mut releases = ValuesByRelease::new();
     for BrokersWithValue { value, brokers } in &comparison.static_groups {
         for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {
-            let groups = releases.entry(context.brokers.max_metadata_version(broker)).or_default();
+            let groups = releases.entry(context.node(broker).release).or_default();
             match groups.last_mut().filter(|group| group.value == *value) {
                 Some(group) => group.brokers.push(broker),
                 None => {

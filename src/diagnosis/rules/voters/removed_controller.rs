@@ -16,10 +16,9 @@ pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Che
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some((node, _)) = context.node_and_directory_id else { return };
-    let image = context.image();
-    let quorum = image.quorum();
+    let quorum = context.image().quorum();
     // A node that is also a broker stays in use without a vote.
-    if quorum.voter_ids().contains(&node) || image.cluster().brokers().contains_key(&node.0) {
+    if quorum.voter_ids().contains(&node) || context.node(node.0).is_broker {
         return;
     }
     let is_dynamic = quorum.voters().is_some();

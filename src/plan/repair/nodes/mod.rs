@@ -11,7 +11,7 @@ pub(super) use layout::{check_machines, choose_metadata_disks, find_preparations
 
 use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal};
 use crate::base::ids::NodeId;
-use crate::evidence::log_dirs::is_or_was_controller;
+use crate::evidence::NodeProfile;
 use crate::history::shutdown::has_broker_files;
 use crate::image::Image;
 use itertools::Itertools as _;
@@ -64,10 +64,9 @@ impl Members {
             || former.brokers.contains(&id)
             || disks.of_node(id).iter().any(|disk| has_broker_files(&disk.node.log));
         let mut is_controller = former.voters.contains(&id) || former.controllers.contains(&id);
-        if let Some(roles) = disks.server_properties(id).and_then(|file| file.get("process.roles"))
-        {
-            is_broker = roles.contains("broker");
-            is_controller = roles.contains("controller");
+        if let Some(file) = disks.server_properties(id).filter(|file| file.has_roles()) {
+            is_broker = file.is_broker();
+            is_controller = file.is_controller();
         }
 
         if !is_broker && (has_partitions || !is_controller) {
@@ -123,7 +122,9 @@ impl FormerMembers {
         }
         if let Some(image) = copies.source_image() {
             former.controllers.extend(disks.node_ids());
-            former.controllers.retain(|&id| is_or_was_controller(image, NodeId(id)));
+            former
+                .controllers
+                .retain(|&id| NodeProfile::from_metadata(image, NodeId(id)).is_controller);
         }
         for file in disks.node_ids().into_iter().filter_map(|id| disks.server_properties(id)) {
             former.voters.extend(file.static_voters().into_iter().flatten());

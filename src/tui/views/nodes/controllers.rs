@@ -4,7 +4,7 @@
 use crate::base::text::Thousands;
 use crate::model::nodes::{ControllerLifecycle, ControllerState};
 use crate::render::subject::Subject;
-use crate::render::time_axis::short_event_time;
+use crate::render::time_axis::{short_event_time, short_time};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -38,18 +38,23 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
             ControllerState::Decommissioned => Status::Decommissioned,
             ControllerState::Unregistered => Status::Inactive,
         };
-        let mut since = lifecycle
-            .state_since
-            .map_or("-".to_owned(), |since| short_event_time(since, ctx.time_with_obvious_date()));
-        if is_overview_panel {
-            since = since.replace("before", "<");
-        }
+        let today = ctx.time_with_obvious_date();
+        let since = match lifecycle.state_since {
+            // The panel has no room for the word "before".
+            Some(it)
+                if is_overview_panel && !it.is_exact && it.after.is_none() && it.time.0 >= 0 =>
+            {
+                format!("< {}", short_time(it.time, today))
+            }
+            Some(since) => short_event_time(since, today),
+            None => "-".to_owned(),
+        };
         let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
         if is_overview_panel {
             cells.extend(describe_lag(lifecycle.id, ctx));
         } else {
             cells.extend([
-                lifecycle.inferred_release().map_or("-".to_owned(), |release| release.to_string()),
+                lifecycle.describe_release().unwrap_or_else(|| "-".to_owned()),
                 lifecycle.describe_blocked_upgrades().unwrap_or_default(),
             ]);
         }
