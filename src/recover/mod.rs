@@ -109,8 +109,6 @@ pub fn recover(
     let mut repair = choose_repair(&evidence.clusters, &backups.clusters, options)?;
     let (plan, messages) = write_plan(&mut repair, options)?;
     let remaining_problems = proof::prove(&plan, &mut repair)?;
-    let clusters = evidence.clusters.iter().chain(&backups.clusters);
-    quorum::note_returning_voters(clusters, options, &mut repair);
     quorum::note_outdated_bootstrap_servers(&mut repair);
 
     let repaired_cluster = RepairedCluster {

@@ -116,7 +116,10 @@ fn check_nodes_start(cluster: &Cluster, diagnosis: &Diagnosis) -> Result<(), Ref
         let node = cluster.node_name(index);
         let mut refusal = refuse(format!("on {node}, {}", obstacle.defect.summary));
         if obstacle.condition == StartCondition::Configuration {
-            refusal.hint = "correct its server.properties, and create the plan again".to_owned();
+            refusal.hint = "correct its server.properties, and create the plan again. If you know \
+                that Kafka accepts the file, make a copy that avoids this error, and pass it to \
+                `recover` and `apply` with --server-properties"
+                .to_owned();
         }
         return Err(refusal);
     }

@@ -1,10 +1,7 @@
-//! Checks the voters of a repaired dynamic quorum against the newer copies of the metadata, and
-//! against the addresses at which the other nodes look for them.
+//! Checks the voters of a repaired dynamic quorum against the addresses at which the other nodes
+//! look for them.
 
-use super::{NoteCode, RecoverOptions};
-use crate::base::ids::NodeId;
-use crate::evidence::{Cluster, Node};
-use crate::image::Image;
+use super::NoteCode;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::plan::repair::Repair;
 use std::collections::BTreeSet;
@@ -16,45 +13,6 @@ type Address = (String, u16);
 
 fn address(host: &str, port: u16) -> Address {
     (host.trim_matches(['[', ']']).to_lowercase(), port)
-}
-
-/// Announces the voters that `--source` brings back, although the newest copy does not have them.
-pub(super) fn note_returning_voters<'a>(
-    clusters: impl Iterator<Item = &'a Cluster>,
-    options: &RecoverOptions,
-    repair: &mut Repair<'_>,
-) {
-    let Some(source) = repair.source_image else { return };
-    if options.source_copy.is_none() {
-        return;
-    }
-
-    let nodes = clusters.flat_map(|cluster| &cluster.nodes);
-    let related = nodes.filter(|node| shares_topic(node, source));
-    let Some(newest) = related.max_by_key(|node| node.log_end()) else { return };
-    let newest_voters = newest.state().image().quorum().voter_ids();
-    if newest_voters.is_empty() {
-        return;
-    }
-
-    // A voter that the source lacks has been announced already.
-    let source_voters = source.quorum().voter_ids();
-    for &id in repair.members.voter_endpoints.keys() {
-        if source_voters.contains(&NodeId(id)) && !newest_voters.contains(&NodeId(id)) {
-            let detail = format!(
-                "a voter in the --source copy, but not in the newer {}; to keep it out, omit its \
-                 directory and add --lost-node {id}",
-                newest.path().display()
-            );
-            repair.notes.add(NoteCode::NewVoter, format!("controller:{id}"), detail);
-        }
-    }
-}
-
-/// A log that was begun after formatting has none of the cluster's topics.
-fn shares_topic(node: &Node, source: &Image) -> bool {
-    let topics = node.state().image().topics();
-    source.topics().iter().any(|topic| topics.by_id(topic.id()).is_some())
 }
 
 /// Announces each `server.properties` that has only the addresses of former voters. Any other name

@@ -78,6 +78,22 @@ fn configuration_that_kafka_refuses_fails_the_proof() {
 }
 
 #[test]
+fn given_configuration_takes_the_place_of_one_that_fails_the_proof() {
+    use crate::cli::{arg, kraftlens};
+
+    let drill = Drill::new("controllers-lost");
+    let temp = tempfile::tempdir().unwrap();
+    let copy = temp.path().join("copy.properties");
+    fs::copy(drill.path("broker-4/server.properties"), &copy).unwrap();
+    drill.edit("broker-4/server.properties", |text| text + "num.io.threads=0\n");
+
+    let refused = kraftlens(["recover", arg(drill.root())]);
+    assert!(refused.status == 2 && refused.err.contains("--server-properties"), "{}", refused.err);
+    let planned = kraftlens(["recover", arg(drill.root()), "--server-properties", arg(&copy)]);
+    assert!(planned.status < 2, "{}", planned.err);
+}
+
+#[test]
 fn plan_that_fixes_nothing_says_so() {
     let drill = Drill::healthy();
     for node in subdirs(drill.root()) {

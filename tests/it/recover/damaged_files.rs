@@ -281,3 +281,17 @@ fn replicas_whose_epochs_cannot_be_compared_are_named() {
     drill.remove(list);
     assert_eq!(subjects(&drill.recover(&with_release("4.4")), NoteCode::SameMessages), [""; 0]);
 }
+
+#[test]
+fn epoch_list_that_its_batches_contradict_is_no_sign_of_lost_metadata() {
+    let drill = Drill::healthy();
+    let list = "broker-4/data/orders-1/leader-epoch-checkpoint";
+    let original = fs::read_to_string(drill.path(list)).unwrap();
+    drill.edit(list, |_| "0\n1\n99 0\n".into());
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::LaterChanges), [""; 0]);
+
+    // A leader lists its epoch before it has written anything.
+    let entries: Vec<&str> = original.lines().skip(2).chain(["99 100"]).collect();
+    drill.edit(list, |_| format!("0\n{}\n{}\n", entries.len(), entries.join("\n")));
+    assert_eq!(subjects(&drill.recover(&none()), NoteCode::LaterChanges), ["cluster"]);
+}

@@ -120,22 +120,16 @@ fn broker_that_has_lost_its_metadata_is_not_taken_for_the_whole_cluster() {
 }
 
 #[test]
-fn voter_that_an_older_source_brings_back_is_announced_first() {
+fn older_source_does_not_bring_a_removed_voter_back() {
     let drill = Drill::healthy();
-    let mut options = RecoverOptions { source_copy: Some(drill.path("controller-2")), ..none() };
+    let options = RecoverOptions { source_copy: Some(drill.path("controller-2")), ..none() };
     drill.append("broker", &[controller(8, 0, false)]);
-    assert_eq!(subjects(&drill.recover(&options), NoteCode::NewVoter), [""; 0]);
+    assert_eq!(drill.recover(&options).repaired_cluster.voters, [1, 2, 3]);
 
     drill.append("broker", &[voters(&[(2, 2, "b"), (3, 3, "c")])]);
     let recovery = drill.recover(&options);
-    assert_eq!(recovery.notes[0].code, NoteCode::NewVoter);
-    assert_eq!(subjects(&recovery, NoteCode::NewVoter), ["controller:1"]);
-
-    // The note's advice keeps it out.
-    drill.remove("controller-1");
-    options.lost_nodes.push(1);
-    let recovery = drill.recover(&options);
     assert_eq!(recovery.repaired_cluster.voters, [2, 3]);
+    assert_eq!(subjects(&recovery, NoteCode::Observer), ["controller:1"]);
     assert_eq!(subjects(&recovery, NoteCode::NewVoter), [""; 0]);
 }
 

@@ -91,7 +91,7 @@ impl Members {
 fn find_quorum_image<'a>(disks: &Disks<'a>, copies: &MetadataCopies<'a>) -> Option<&'a Image> {
     let has_config = disks.all.iter().any(|disk| disk.node.config.is_some());
     if has_config || copies.source().is_some() {
-        return copies.source_image();
+        return copies.image_with_current_voters();
     }
 
     let nodes = disks.all.iter().map(|disk| disk.node);

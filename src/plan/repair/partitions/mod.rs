@@ -82,7 +82,9 @@ impl PartitionPlanner<'_, '_> {
             let assessment = inventory.assess(name, *id, self.number);
             // After an election that the metadata lacks, its ISR proves nothing.
             let logged = Some(self.old.leader_epoch);
-            if assessment.copies().all(|copy| copy.highest_epoch() <= logged) {
+            let epochs =
+                assessment.copies().map(|copy| copy.dir.proven_leader_epoch().max(copy.last_epoch));
+            if epochs.flatten().max() <= logged {
                 return assessment;
             }
         }

@@ -94,6 +94,26 @@ impl<'a> MetadataCopies<'a> {
         self.source().map(MetadataCopy::image)
     }
 
+    /// `--source` chooses the topics, configs and ACLs to keep. It does not undo a later change of
+    /// the voters, since a controller that was removed may be about to be retired.
+    pub(super) fn image_with_current_voters(&self) -> Option<&'a Image> {
+        let source = self.source()?;
+        if !self.has_explicit_source {
+            return Some(source.image());
+        }
+
+        let mut newest = source;
+        for other in &self.branch_tips[1..] {
+            if other.complete_until > newest.complete_until
+                && !other.image().quorum().voter_ids().is_empty()
+                && other.shares_history(source)
+            {
+                newest = other;
+            }
+        }
+        Some(newest.image())
+    }
+
     /// The states of the source, and of the other branch tips that know a topic on the disks.
     pub(super) fn images_matching_disks(&self) -> impl Iterator<Item = &'a Image> {
         let others = self.branch_tips.iter().skip(1).filter(|copy| copy.known_disk_topic_count > 0);

@@ -51,7 +51,7 @@ impl TopicPlanner<'_, '_> {
         candidate.dirs.iter().any(|found| {
             let number = found.dir.partition;
             let logged = self.copies.leader_epoch(topic, number);
-            if logged.is_none() || found.dir.leader_epoch > logged {
+            if logged.is_none() || found.dir.proven_leader_epoch() > logged {
                 return logged.is_none() || !inventory.is_misplaced(found.dir);
             }
             if found.dir.loaded_summary().is_none_or(|summary| summary.last_epoch <= logged) {
