@@ -131,7 +131,7 @@ pub fn diagnose(
     let mut of_cluster = node_files::check_interrupted_applies(cluster);
     of_cluster.extend(cross_node::check_quorum(&election));
     of_cluster.extend(all_disks::check_disks(cluster, &outcome));
-    of_cluster.extend(replicas::describe_incomplete_replicas(&outcome));
+    of_cluster.extend(replicas::describe_incomplete_replicas(cluster, &outcome));
     let mut of_nodes =
         check_nodes(&election, &outcome, &audit, replayed.as_ref(), too_new.as_ref(), options);
     let situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));

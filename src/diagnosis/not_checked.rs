@@ -213,7 +213,7 @@ fn describe_choice_of_copies(cluster: &Cluster) -> Option<String> {
             && (has_rival || cluster.superseded_copy_count > 0)
     };
     let mut guessed = cluster.one_copy_per_node();
-    guessed.retain(|&index| is_guess(index));
+    guessed.retain(|&index| is_guess(index) || cluster.is_taken_for_restored(index));
 
     if !guessed.is_empty() {
         let paths = join_and(guessed.iter().map(|&index| cluster.nodes[index].path().display()));
@@ -230,15 +230,12 @@ fn describe_choice_of_copies(cluster: &Cluster) -> Option<String> {
 
 /// Only the directories that Kafka would use are searched for the messages that a replica lacks.
 fn describe_unsearched_copies(cluster: &Cluster, outcome: &Outcome) -> Option<String> {
-    let current = cluster.one_copy_per_node();
-    let lacks_messages = outcome.incomplete_replicas().any(|(_, replica)| !replica.is_harmless());
     let mut paths = Vec::new();
-    for (index, node) in cluster.nodes.iter().enumerate() {
+    for node in &cluster.nodes {
         paths.extend(node.unconfigured_dirs.iter().map(|dir| dir.display()));
-        if lacks_messages && !current.contains(&index) {
-            let disks = node.log_dirs.iter().filter(|disk| !disk.partitions.is_empty());
-            paths.extend(disks.map(|disk| disk.path.display()));
-        }
+    }
+    if outcome.incomplete_replicas().any(|(_, replica)| !replica.is_harmless()) {
+        paths.extend(cluster.unused_data_disks().iter().map(|disk| disk.path.display()));
     }
     if paths.is_empty() {
         return None;

@@ -8,8 +8,8 @@ use crate::base::ids::NodeId;
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{AffectedObject, AffectedObjects, Code, Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Thousands, counted, join_with_noun, tree_path};
-use crate::evidence::Assumption;
+use crate::base::text::{Thousands, counted, join_and, join_with_noun, tree_path};
+use crate::evidence::{Assumption, Cluster};
 use crate::predict::{IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, ReplicaRecovery};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
@@ -18,7 +18,7 @@ use std::collections::BTreeMap;
 /// The outcome has all of them.
 const MAX_LISTED_PARTITIONS: usize = 20;
 
-pub(super) fn describe_incomplete_replicas(outcome: &Outcome) -> Vec<Cause> {
+pub(super) fn describe_incomplete_replicas(cluster: &Cluster, outcome: &Outcome) -> Vec<Cause> {
     let mut groups: BTreeMap<(ReplicaFault, Harm), Vec<Entry<'_>>> = BTreeMap::new();
     for (partition, replica) in outcome.incomplete_replicas() {
         let entries = groups.entry((replica.fault, Harm::new(replica))).or_default();
@@ -31,7 +31,7 @@ pub(super) fn describe_incomplete_replicas(outcome: &Outcome) -> Vec<Cause> {
     let mut causes: BTreeMap<ReplicaFault, Cause> = BTreeMap::new();
     for ((fault, harm), mut entries) in groups {
         sort_by_key(&mut entries, |entry| Reverse(entry.lost_count()));
-        let cause = Group { fault, harm, entries }.to_cause();
+        let cause = Group { cluster, fault, harm, entries }.to_cause();
         if let Some(worse) = causes.get_mut(&fault) {
             worse.nodes =
                 worse.nodes.iter().chain(&cause.nodes).copied().sorted().dedup().collect();
@@ -104,6 +104,7 @@ impl Entry<'_> {
 
 /// The partitions with the same fault and the same harm, the largest loss first.
 struct Group<'a> {
+    cluster: &'a Cluster,
     fault: ReplicaFault,
     harm: Harm,
     entries: Vec<Entry<'a>>,
@@ -126,6 +127,7 @@ impl Group<'_> {
             .severity(severity)
             .kafka_behavior(behavior);
         problem.fixes = self.fixes();
+        problem.labeled_facts.extend(self.describe_last_copies());
         let listed = self.entries.iter().take(MAX_LISTED_PARTITIONS);
         problem.affected = Some(AffectedObjects {
             count: self.entries.len() as u64,
@@ -242,15 +244,24 @@ impl Group<'_> {
         let without_end =
             name_partitions(self.entries.iter().filter(|entry| !entry.partition.is_end_known));
         let messages = counted(Thousands(gone), "message is", "messages are");
+        let has_unsearched_copies = self.cluster.has_unsearched_copies();
+        let searched = if has_unsearched_copies {
+            "the log directories that Kafka would use"
+        } else {
+            "all of these log directories"
+        };
         if self.fault == ReplicaFault::ShortLog && sentences.is_empty() {
             sentences.push("No other replica has them".to_owned());
         } else if gone > 0 && without_end.is_none() {
-            sentences.push(format!("{messages} missing from all of these log directories"));
+            sentences.push(format!("{messages} missing from {searched}"));
         } else if gone > 0 {
-            sentences
-                .push(format!("At least {messages} missing from all of these log directories"));
+            sentences.push(format!("At least {messages} missing from {searched}"));
         } else if sentences.is_empty() {
             sentences.push("No complete replica is left".to_owned());
+        }
+        if has_unsearched_copies && (gone > 0 || without_end.is_some()) {
+            sentences
+                .push("The other copies that you passed were not searched for messages".to_owned());
         }
 
         let mut losing = self.entries.iter().filter(|entry| entry.lost_count() > 0);
@@ -269,6 +280,21 @@ impl Group<'_> {
             ));
         }
         sentences.iter().map(|sentence| format!("{sentence}.")).collect()
+    }
+
+    /// Says why a broker whose own replicas are fine must stay down, as a labeled fact.
+    fn describe_last_copies(&self) -> Option<(String, String)> {
+        let endangered = self.entries.iter().filter(|entry| !entry.endangered().is_empty());
+        let copies: Vec<_> = endangered.flat_map(|entry| &entry.partition.last_copies).collect();
+        if copies.is_empty() {
+            return None;
+        }
+        let text = format!(
+            "Some of these messages are only in {}. Kafka deletes *-delete directories shortly \
+             after startup.",
+            join_and(copies.iter().map(|(_, path)| path.display()))
+        );
+        Some(("last copy".to_owned(), text))
     }
 
     fn describe_holders(&self) -> String {

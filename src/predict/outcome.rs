@@ -173,10 +173,14 @@ impl Outcome {
     pub(crate) fn brokers_that_erase_messages(&self) -> BTreeSet<NodeIndex> {
         let mut nodes = BTreeSet::new();
         for (_, replica) in self.incomplete_replicas() {
-            if replica.makes_start_unsafe() && !self.context.running_nodes.contains(&replica.node) {
+            if replica.makes_start_unsafe() {
                 nodes.insert(replica.node);
             }
         }
+        for partition in &self.partitions {
+            nodes.extend(partition.last_copies.iter().map(|(node, _)| *node));
+        }
+        nodes.retain(|node| !self.context.running_nodes.contains(node));
         nodes
     }
 

@@ -6,9 +6,9 @@ pub(crate) fn to_sentence(text: &str) -> String {
     capitalize(text) + end
 }
 
-/// Capitalizes the first word, unless it looks like a name (contains `-`, `.` or `+`).
+/// Capitalizes the first word, unless it looks like a name (contains `-`, `.`, `+` or `/`).
 pub(crate) fn capitalize(text: &str) -> String {
-    let is_name = text.split(' ').next().is_some_and(|word| word.contains(['-', '.', '+']));
+    let is_name = text.split(' ').next().is_some_and(|word| word.contains(['-', '.', '+', '/']));
     let mut rest = text.chars();
     match rest.next() {
         Some(first) if !is_name => first.to_uppercase().chain(rest).collect(),

@@ -407,6 +407,9 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
                 .node_indexes()
                 .filter(|node| is_holder(node) && cluster.agrees_with_best(*node)),
         );
+    }
+    // A holder may be the backup of a voter.
+    if !holders.iter().any(|&node| voters.contains(&cluster.nodes[node])) {
         vote = singular_or_plural(&holders, " (not a voter)", " (not voters)");
     }
     let last = startups[source].recovered_log_end.1.plus(-1);

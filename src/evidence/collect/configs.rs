@@ -122,6 +122,9 @@ impl Collector<'_> {
         let is_in_place = node.is_in_place();
         let is_named = self.is_named_by_config(&first);
 
+        // A copy of only the metadata log leaves out meta.properties, and the other disks too.
+        let is_partial_copy = node.meta_properties().is_none() && !node.is_blank();
+
         for named in config.metadata_and_log_dirs() {
             if is_masked_or_from_provider(named.to_str()) {
                 continue;
@@ -135,9 +138,7 @@ impl Collector<'_> {
             let is_unformatted = storage.is_missing(&path.join("meta.properties"))
                 && storage.is_missing(&path.join(METADATA_DIR));
 
-            if self.is_blank_disk(&path)
-                || (is_its_place && is_unformatted && node.meta_properties().is_some())
-            {
+            if self.is_blank_disk(&path) || (is_its_place && is_unformatted && !is_partial_copy) {
                 self.add_unformatted_disk(node, &redact_nonexistent_suffix(&storage, &path));
             }
         }

@@ -1,6 +1,7 @@
 //! Which copy of each node a start would run on. The order of their names decides nothing.
 
 use crate::base::ids::{NodeId, Offset};
+use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, LogEnd, Node, NodeIndex};
 use std::cmp::{Ordering, Reverse};
 use std::collections::BTreeMap;
@@ -52,6 +53,21 @@ impl Cluster {
             by_id.remove(&None);
         }
         by_id.into_values().collect()
+    }
+
+    /// The log directories with partitions in the copies that a start would not run.
+    pub(crate) fn unused_data_disks(&self) -> Vec<&LogDir> {
+        let current = self.one_copy_per_node();
+        let unused = self.node_indexes().filter(|index| !current.contains(index));
+        let disks = unused.flat_map(|index| &self.nodes[index].log_dirs);
+        disks.filter(|disk| !disk.partitions.is_empty()).collect()
+    }
+
+    /// Whether copies were given that may have messages, and that no assessment has searched.
+    pub(crate) fn has_unsearched_copies(&self) -> bool {
+        self.superseded_copy_count > 0
+            || self.nodes.iter().any(|node| !node.unconfigured_dirs.is_empty())
+            || !self.unused_data_disks().is_empty()
     }
 
     /// Of two copies of a node, the greater is the one to judge. Until both have been judged, the

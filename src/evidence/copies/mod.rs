@@ -7,6 +7,7 @@ mod current_copy;
 pub(super) mod node_names;
 pub(super) mod placement;
 pub(super) mod profile;
+pub(super) mod restored_copy;
 
 use super::log_dirs::LogDir;
 use super::node::{Node, NodeIndex, normalize_cluster_id};
@@ -42,7 +43,8 @@ pub struct Cluster {
     pub best_node_index: NodeIndex,
     /// Bundles of nodes that have registered again since. They do not show what a start would do.
     pub outdated_bundles: Vec<NodeIndex>,
-    /// Copies whose node's `server.properties` names another one, or may name an empty one.
+    /// Copies whose node's `server.properties` names another one, or may name an empty or restored
+    /// one.
     pub(crate) unused_copies: Vec<NodeIndex>,
     /// The copies to judge, of nodes that have several with an equal claim.
     pub(crate) preferred_copies: Vec<NodeIndex>,

@@ -1,6 +1,6 @@
 //! What the nodes of a cluster are called in messages.
 
-use crate::base::text::{join_all, join_all_with_noun, join_and, join_with_noun};
+use crate::base::text::{capitalize, join_all, join_all_with_noun, join_and, join_with_noun};
 use crate::evidence::{Cluster, NodeIndex};
 use std::path::Path;
 
@@ -8,6 +8,12 @@ impl Cluster {
     /// A node's path, without the directories that all nodes have in common.
     pub(crate) fn path_label(&self, node: NodeIndex) -> String {
         strip_common_prefix(self.nodes[node].path(), self.nodes.iter().map(|node| node.path()))
+    }
+
+    /// A label for a sentence, in which a bare `data` would pass for a word.
+    fn label_in_sentence(&self, node: NodeIndex) -> String {
+        let label = self.path_label(node);
+        if capitalize(&label) == label { label } else { label + "/" }
     }
 
     /// `node 1`, or the label if the id is unknown or several copies have it.
@@ -30,7 +36,7 @@ impl Cluster {
         match self.sorted_unique_ids(nodes) {
             Some(ids) => join_all_with_noun("node", &ids),
             None if self.nodes.len() == 1 => "this node".to_owned(),
-            None => join_all(nodes.iter().map(|&node| self.path_label(node))),
+            None => join_all(nodes.iter().map(|&node| self.label_in_sentence(node))),
         }
     }
 
@@ -50,7 +56,7 @@ impl Cluster {
         match self.sorted_unique_ids(nodes) {
             Some(ids) => join_with_noun(noun, &ids),
             None if self.nodes.len() == 1 => "this node".to_owned(),
-            None => join_and(nodes.iter().map(|&node| self.path_label(node))),
+            None => join_and(nodes.iter().map(|&node| self.label_in_sentence(node))),
         }
     }
 }

@@ -1,6 +1,7 @@
-//! Which copies of a node its `server.properties` rules out, whatever their age.
+//! Which copies of a node its `server.properties` or their places rule out, whatever their age.
 
-use crate::evidence::{Node, NodeIndex};
+use super::restored_copy::{DatedCopy, find_restored_copies};
+use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
@@ -62,7 +63,7 @@ impl<'a> Placement<'a> {
     fn rules_out(&self, other: &Self) -> bool {
         let applies = self.path_match == PathMatch::Absolute
             || self.node.path().parent() == other.node.path().parent()
-            || self.configured == other.configured;
+            || self.configured.first() == other.configured.first();
         applies
             && self.path_match > other.path_match
             && self.configured.iter().all(|dir| PathMatch::new(dir, &other.place) < self.path_match)
@@ -75,12 +76,43 @@ impl<'a> Placement<'a> {
             && other.node.has_records()
             && self.path_match >= other.path_match.max(PathMatch::Name)
     }
+
+    /// Whether this copy seems to have been restored in the place of the other, which is newer.
+    fn is_restored_over(&self, other: &Self, restored: &[&DatedCopy]) -> bool {
+        restored.iter().any(|copy| copy.place == self.place)
+            && self.node.last_record_time() < other.node.last_record_time()
+    }
+}
+
+impl Cluster {
+    /// Whether a copy is judged in the place of a newer one that no `server.properties` rules out.
+    pub(crate) fn is_taken_for_restored(&self, index: NodeIndex) -> bool {
+        let node = &self.nodes[index];
+        self.unused_copies.iter().any(|&unused| {
+            let other = &self.nodes[unused];
+            other.id() == node.id()
+                && node.has_records()
+                && other.last_record_time() > node.last_record_time()
+                && !Placement::new(index, node).rules_out(&Placement::new(unused, other))
+        })
+    }
+}
+
+fn dated_copy(node: &Node) -> Option<DatedCopy> {
+    Some(DatedCopy {
+        node_id: node.id()?.0,
+        place: node.log.storage().canonical(node.path()),
+        last_record: node.last_record_time()?,
+    })
 }
 
 /// The copies in whose place another copy of the same node is judged, sorted.
 pub(super) fn find_unused_copies(nodes: &[Arc<Node>]) -> Vec<NodeIndex> {
     let mut indexes: Vec<NodeIndex> = (0..nodes.len()).collect();
     indexes.retain(|&index| nodes[index].id().is_some() && !nodes[index].log_dirs.is_empty());
+
+    let dated: Vec<_> = indexes.iter().filter_map(|&index| dated_copy(&nodes[index])).collect();
+    let restored = find_restored_copies(&dated);
 
     // A bundle shows the directories at its own time only.
     let groups =
@@ -92,7 +124,10 @@ pub(super) fn find_unused_copies(nodes: &[Arc<Node>]) -> Vec<NodeIndex> {
             copies.iter().partition(|copy| copies.iter().any(|other| other.rules_out(copy)));
         unused.extend(ruled_out.iter().map(|copy| copy.index));
         for copy in &possible {
-            if possible.iter().any(|other| other.may_have_replaced(copy)) {
+            let is_replaced = possible.iter().any(|other| {
+                other.may_have_replaced(copy) || other.is_restored_over(copy, &restored)
+            });
+            if is_replaced {
                 unused.push(copy.index);
             }
         }

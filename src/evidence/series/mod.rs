@@ -21,6 +21,7 @@ pub(crate) use period::{BUNDLE_PERIODS, CopyPeriod};
 pub(crate) use receipt::{CopyReceipt, Receipt};
 
 use super::copies::placement::PathMatch;
+use super::copies::restored_copy::{DatedCopy, find_restored_copies};
 use super::{Cluster, Evidence, collect};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Timestamp};
@@ -101,6 +102,16 @@ impl LogCopy {
             let last = Timestamp(self.period.end().time_ms);
             cluster.superseded_nodes.entry(id).or_insert_with(|| (last, self.path.clone()));
         }
+    }
+
+    /// The canonical path of the directory that it is in.
+    fn place(&self) -> Option<PathBuf> {
+        Some(Storage::Disk.canonical(self.path.parent()?))
+    }
+
+    fn to_dated(&self) -> Option<DatedCopy> {
+        let last_record = self.period.end().time();
+        Some(DatedCopy { node_id: self.period.node_id?, place: self.place()?, last_record })
     }
 
     fn has_offsets(&self) -> bool {
@@ -206,13 +217,9 @@ impl Catalog {
     ) -> Evidence {
         let mut selection = PathSelection::default();
         for series in &self.series {
-            for copy in &series.copies {
-                if series.is_backup(copy, configs) {
-                    selection.above_superseded.extend(copy.path.ancestors());
-                } else {
-                    selection.above_current.extend(copy.path.ancestors());
-                }
-            }
+            let (backups, current) = series.split_backups(configs);
+            selection.above_superseded.extend(backups.iter().flat_map(|it| it.path.ancestors()));
+            selection.above_current.extend(current.iter().flat_map(|it| it.path.ancestors()));
         }
         for path in &self.paths {
             selection.add(path, options);
@@ -228,9 +235,10 @@ impl Catalog {
         for cluster in &mut evidence.clusters {
             let path = cluster.best_node().log.path();
             if let Some(series) = self.series.iter().find(|series| series.contains(path)) {
-                let superseded =
-                    series.copies.iter().filter(|copy| series.is_backup(copy, configs));
-                superseded.for_each(|copy| copy.count_as_superseded(cluster));
+                let (backups, _) = series.split_backups(configs);
+                for copy in backups {
+                    copy.count_as_superseded(cluster);
+                }
             }
         }
         evidence
@@ -468,16 +476,22 @@ impl Series {
         oldest.is_some_and(|oldest| oldest.period.ends_long_after(&copy.period))
     }
 
-    /// A superseded copy is still the one that Kafka uses if `log.dirs` names it, as after a
-    /// restore. `configs` are the files that were given.
-    fn is_backup(&self, copy: &LogCopy, configs: &[ServerProperties]) -> bool {
-        self.is_superseded(copy) && !self.is_configured(copy, configs)
+    /// The backups, and the copies that Kafka may use. After a restore, that is a superseded one:
+    /// `log.dirs` names it, or it lies among the other nodes. `configs` are the files that were
+    /// given.
+    fn split_backups(&self, configs: &[ServerProperties]) -> (Vec<&LogCopy>, Vec<&LogCopy>) {
+        let dated: Vec<_> = self.copies.iter().filter_map(LogCopy::to_dated).collect();
+        let restored = find_restored_copies(&dated);
+        self.copies.iter().partition(|copy| {
+            self.is_superseded(copy)
+                && !self.is_configured(copy, configs)
+                && restored.iter().all(|it| Some(&it.place) != copy.place().as_ref())
+        })
     }
 
     /// Whether a `server.properties` names a copy rather than a newer one. No archive is opened.
     fn is_configured(&self, copy: &LogCopy, configs: &[ServerProperties]) -> bool {
-        let place = |copy: &LogCopy| Some(Storage::Disk.canonical(copy.path.parent()?));
-        let Some(dir) = place(copy) else { return false };
+        let Some(dir) = copy.place() else { return false };
         let Some(home) = dir.parent() else { return false };
         let found = ServerProperties::USUAL_PATHS
             .map(|name| ServerProperties::read_from_disk(&home.join(name)).ok());
@@ -489,7 +503,7 @@ impl Series {
 
         let own = PathMatch::new(configured, &dir);
         let twins = self.copies.iter().filter(|it| it.period.node_id == copy.period.node_id);
-        let mut newer = twins.filter(|it| !self.is_superseded(it)).filter_map(place);
+        let mut newer = twins.filter(|it| !self.is_superseded(it)).filter_map(LogCopy::place);
         own == PathMatch::Absolute
             || newer.any(|other| {
                 PathMatch::new(configured, &other) < own

@@ -13,7 +13,9 @@ use crate::base::ids::Uuid;
 use crate::base::offset_set::OffsetSet;
 use crate::base::sort::sort_by;
 use crate::evidence::inventory::Inventory;
-use crate::evidence::log_dirs::{DamageKind, METADATA_TOPIC, SegmentDamage, TopicIdFile};
+use crate::evidence::log_dirs::{
+    DamageKind, DirSuffix, METADATA_TOPIC, SegmentDamage, TopicIdFile,
+};
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
 use crate::evidence::{Assumed, Cluster, NodeIndex};
 use crate::image::{Partition, State, Topic};
@@ -50,6 +52,10 @@ pub struct PartitionOutcome {
     /// The brokers whose replica has every committed message that exists, each with its directory.
     #[serde(skip)]
     pub complete_replicas: Vec<(i32, PathBuf)>,
+    /// The `-delete` directories with endangered messages that no other directory has, each with
+    /// its node.
+    #[serde(skip)]
+    pub last_copies: Vec<(NodeIndex, PathBuf)>,
 }
 
 impl PartitionOutcome {
@@ -184,10 +190,27 @@ impl<'a> PartitionStart<'a> {
             gone: if may_be_elsewhere { OffsetSet::default() } else { self.assessment.gone() },
             at_risk: endangered.cloned().collect(),
             is_end_known: self.assessment.is_end_known,
+            last_copies: self.find_last_copies(&replicas),
             replicas,
             complete_replicas: complete,
             possible_leaders: self.possible_leaders,
         })
+    }
+
+    // Kafka: LogManager.loadLog schedules a -delete directory for deletion, whatever it holds.
+    fn find_last_copies(&self, replicas: &[IncompleteReplica]) -> Vec<(NodeIndex, PathBuf)> {
+        let (mut deleted, kept): (Vec<_>, Vec<_>) =
+            self.assessment.copies().partition(|copy| copy.dir.suffix == Some(DirSuffix::Delete));
+
+        let harmful = replicas.iter().filter(|replica| replica.makes_start_unsafe());
+        let mut only_in_deleted: OffsetSet =
+            harmful.flat_map(|replica| replica.endangers.ranges()).cloned().collect();
+        for copy in kept {
+            only_in_deleted = only_in_deleted.without(&copy.holds);
+        }
+
+        deleted.retain(|copy| !copy.holds.intersection(&only_in_deleted).is_empty());
+        deleted.iter().map(|copy| (copy.node, copy.path())).collect()
     }
 
     /// Where a replica without a directory would be on its broker's first disk.

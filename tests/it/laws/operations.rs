@@ -262,6 +262,122 @@ fn backup_of_whole_nodes_does_not_hide_reformatted_voters() {
     assert!(answer.has_error() && answer.has_step("edit"));
 }
 
+/// Kafka's path is the same on every machine, so only the other nodes show which copy is in use.
+#[test]
+fn older_copy_among_current_nodes_is_judged_but_an_older_backup_is_not() {
+    let controllers = ["controller-1", "controller-2", "controller-3"];
+    for (backup, is_restored) in [("backup/NODE", true), ("NODE.bak", true), ("backup/NODE", false)]
+    {
+        let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
+        Cluster::saved("dynamic", "older-backup").write(&site.root.join("../older"));
+        for node in controllers {
+            let backup = backup.replace("NODE", node);
+            copy_dir(&site.root.join(node), &site.root.join(&backup));
+            let older = site.root.join(if is_restored { node } else { &backup });
+            fs::remove_dir_all(&older).unwrap();
+            fs::rename(site.root.join("../older").join(node), older).unwrap();
+            for dir in [node, &backup] {
+                let file = site.root.join(dir).join("server.properties");
+                let config = fs::read_to_string(&file).unwrap();
+                fs::write(file, config + "log.dirs=/var/lib/kafka/data\n").unwrap();
+            }
+        }
+        // The same backup also has a broker that nobody has touched since.
+        copy_dir(&site.root.join("broker-4"), &site.root.join(backup.replace("NODE", "broker-4")));
+
+        let answer = site.audit().unwrap();
+        assert_eq!(codes(&answer).contains(&"records-at-risk"), is_restored, "{backup}");
+        assert_eq!(codes(&answer).is_empty(), !is_restored, "{backup}");
+        assert!(is_not_checked(&answer, "./controller-1/data"), "{backup}");
+    }
+}
+
+/// The broker got its second disk after that backup, so the two files differ in `log.dirs`.
+#[test]
+fn restored_config_counts_although_it_has_fewer_disks() {
+    for (older, is_restored) in [("broker-6", true), ("broker-7", false)] {
+        let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
+        let backup = site.root.join("../backup");
+        Cluster::saved("dynamic", "newer-backup").write(&backup);
+        if is_restored {
+            fs::rename(site.root.join("broker-6"), site.root.join("broker-7")).unwrap();
+        }
+        fs::rename(backup.join("broker-6"), site.root.join(older)).unwrap();
+        assert_eq!(site.audit().unwrap().has_error(), is_restored);
+    }
+}
+
+fn stopped_nodes(answer: &Answer) -> Vec<i64> {
+    let nodes: Vec<&Value> = answer.list("/nodes").collect();
+    let first = &answer.list("/plan/steps").next().unwrap()["action"];
+    assert_eq!(first["kind"], "stop");
+    let indexes = items(&first["nodes"]).iter().map(|index| index.as_u64().unwrap() as usize);
+    indexes.map(|index| nodes[index]["nodeId"].as_i64().unwrap()).collect()
+}
+
+/// clicks-0 was moved from broker 4 to broker 6. Broker 4 has yet to delete offsets 0-29.
+#[test]
+fn broker_that_would_delete_the_last_copy_stays_down() {
+    for (is_first_batch, expected) in [(true, &[4, 6][..]), (false, &[6][..])] {
+        let mut disaster = Disaster::undamaged("dynamic", "stopped");
+        let dir = disaster.damaged.node_mut("broker-6").dir_mut("clicks-0").unwrap();
+        let segment = dir.get_mut("00000000000000000000.log").unwrap();
+        let byte = if is_first_batch { 100 } else { segment.len() - 1 };
+        segment[byte] ^= 0xff;
+
+        let temp = tempfile::tempdir().unwrap();
+        let answer = Site::deep(temp.path().join("cluster"), &disaster.damaged).audit().unwrap();
+        assert_eq!(stopped_nodes(&answer), expected);
+    }
+}
+
+#[test]
+fn broker_without_any_disk_has_lost_its_replicas() {
+    let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
+    for disk in ["data", "data2"] {
+        fs::remove_dir_all(site.root.join("broker-6").join(disk)).unwrap();
+        let answer = site.audit().unwrap();
+        assert_eq!(stopped_nodes(&answer), [4, 6]);
+        assert!(answer.announced("/start/loss", "clicks-0").contains(&99));
+    }
+
+    // Where the configured paths are on another machine, the disks were only left out.
+    let file = site.root.join("broker-6/server.properties");
+    let config = fs::read_to_string(&file).unwrap();
+    fs::write(file, config + "log.dirs=/mnt/a/data,/mnt/b/data\n").unwrap();
+    assert_eq!(codes(&site.audit().unwrap()), [""; 0]);
+}
+
+#[test]
+fn loss_is_not_claimed_for_a_copy_that_was_not_searched() {
+    let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
+    copy_dir(&site.root.join("broker-6"), &site.root.join("../broker-6.bak"));
+    for broker in 4..=6 {
+        let segment = format!("broker-{broker}/data/orders-0/00000000000000000000.log");
+        fs::remove_file(site.root.join(segment)).unwrap();
+    }
+
+    let claims_all = |paths: &[&str]| {
+        let answer = site.check("audit", paths).unwrap();
+        assert_eq!(answer.gone("orders-0"), (0..74).collect());
+        answer.list("/problems").any(|cause| cause.to_string().contains("all of these"))
+    };
+    assert!(claims_all(&["."]));
+    assert!(!claims_all(&[".", "../broker-6.bak"]));
+}
+
+#[test]
+fn name_of_a_directory_is_not_capitalized() {
+    let (_temp, site) = site(&Disaster::undamaged("static-combined", "stopped"));
+    copy_dir(&site.root.join("node-1/data"), &site.root.join("node-1/data.bak"));
+    swap_in(&site, "static-combined", "formatted", "node-1/data");
+    let headline = |path| site.check("info", &[path]).unwrap().headline().to_owned();
+    assert!(headline("node-1").starts_with("data/ "), "{}", headline("node-1"));
+
+    fs::remove_dir_all(site.root.join("node-1/data.bak")).unwrap();
+    assert!(headline(".").starts_with(char::is_uppercase));
+}
+
 /// Only broker 6 has clicks-0.
 #[test]
 fn configured_directory_is_judged_even_if_it_is_empty_or_older() {

@@ -295,6 +295,59 @@ fn a_series_is_no_quorum_but_three_nodes_are() {
     assert!(event(&ask(&nights.dir, "history"), "acl-added", "User:visitor-1").is_some());
 }
 
+/// The copies that `audit` has read, and takes for ones that Kafka would not use.
+fn unused_copies(cluster: &Value) -> Vec<&str> {
+    let assumed = items(&cluster["start"]["assumptions"]).iter();
+    let unused = assumed.filter(|it| it["assumption"] == "unused-copy");
+    unused.map(|it| it["path"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn superseded_copy_is_checked_if_log_dirs_names_it() {
+    let days: Vec<_> = nights::days(4).take(3).collect();
+    for (newer, log_dirs, is_configured) in [
+        ("new/data", "ROOT/old/data", true),
+        ("new/data", "old/data", true),
+        ("old/data.bak", "/var/lib/kafka/data", true),
+        ("new/data", "ROOT/new/data", false),
+        ("new/data", "/var/lib/kafka/data", false),
+    ] {
+        let temp = tempfile::tempdir().unwrap();
+        let root = temp.path();
+        write_log_dir(&root.join("old/data"), 3001, &days[..1]);
+        write_log_dir(&root.join(newer), 3001, &days);
+        let config = format!("node.id=3001\nlog.dirs={}\n", log_dirs.replace("ROOT", arg(root)));
+        for home in subdirs(root) {
+            fs::write(home.join("server.properties"), &config).unwrap();
+        }
+
+        let cluster = &ask(root, "audit")["clusters"][0];
+        assert_eq!(cluster["supersededCopies"] == 1, !is_configured, "{log_dirs}");
+        assert_eq!(unused_copies(cluster) == [format!("PATH/{newer}")], is_configured);
+    }
+}
+
+#[test]
+fn superseded_copy_is_checked_if_it_lies_among_current_nodes() {
+    let days: Vec<_> = nights::days(4).take(3).collect();
+    for (older, newer, neighbor, is_restored) in [
+        ("node-1", "backup/node-1", "node-2", true),
+        ("backup/node-1", "node-1", "node-2", false),
+        ("monday/node-1", "friday/node-1", "friday/node-2", false),
+        ("node-1-monday", "node-1-friday", "node-2-friday", false),
+    ] {
+        let temp = tempfile::tempdir().unwrap();
+        let root = temp.path();
+        write_log_dir(&root.join(older), 3001, &days[..1]);
+        write_log_dir(&root.join(newer), 3001, &days);
+        write_log_dir(&root.join(neighbor), 3002, &days);
+
+        let cluster = &ask(root, "audit")["clusters"][0];
+        assert_eq!(cluster["supersededCopies"] == 1, !is_restored, "{older}");
+        assert_eq!(unused_copies(cluster) == [format!("PATH/{newer}")], is_restored);
+    }
+}
+
 #[test]
 fn another_cluster_and_a_fork_are_named_and_not_merged() {
     let nights = Nights::new(6, 4);
