@@ -29,6 +29,8 @@ pub struct Problem {
     pub explanation: Option<String>,
     /// The code of the problem in `caused_by`, if that is one. Not every problem has a location.
     pub(crate) cause_code: Option<Code>,
+    /// The key in server.properties that it is about, if it lists no affected objects.
+    pub(crate) setting: Option<String>,
 }
 
 impl Problem {
@@ -54,12 +56,18 @@ impl Problem {
             standalone_summary: None,
             explanation: None,
             cause_code: None,
+            setting: None,
         }
     }
 
     /// Overrides the code's default severity.
     pub(crate) fn severity(self, severity: Severity) -> Self {
         Self { defect: self.defect.severity(severity), ..self }
+    }
+
+    /// Sets the key in server.properties that it is about.
+    pub(crate) fn about_setting(self, key: &str) -> Self {
+        Self { setting: Some(key.to_owned()), ..self }
     }
 
     /// Sets what Kafka does.

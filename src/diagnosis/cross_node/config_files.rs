@@ -87,7 +87,7 @@ fn check_distinct_ids(files: &[ServerProperties]) -> Option<Problem> {
     let summary = format!("node.id is {id} in {paths}");
     let fix = Fix::new("give each node its own node.id, and check one cluster at a time");
     let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
-    Some(problem.severity(Severity::Warning).fix(fix))
+    Some(problem.about_setting("node.id").severity(Severity::Warning).fix(fix))
 }
 
 /// Only the IDs are compared, because a host may have several names. A warning, since a dynamic
@@ -111,7 +111,7 @@ fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
     let summary = format!("{STATIC_VOTERS_KEY} has the IDs {lists}");
     let fix = Fix::new("list the same voters on every node, and check one cluster at a time");
     let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
-    Some(problem.severity(Severity::Warning).fix(fix))
+    Some(problem.about_setting(STATIC_VOTERS_KEY).severity(Severity::Warning).fix(fix))
 }
 
 fn find_not_checked(files: &[ServerProperties]) -> Vec<String> {

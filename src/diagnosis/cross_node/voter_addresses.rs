@@ -84,7 +84,7 @@ pub(in crate::diagnosis) fn check_ports(
     };
     let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
     let fix = Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
-    Some(problem.severity(severity).kafka_behavior(kafka).fix(fix))
+    Some(problem.about_setting(key).severity(severity).kafka_behavior(kafka).fix(fix))
 }
 
 /// Where the controllers listen: by their own files, or else by their registrations. Those may be

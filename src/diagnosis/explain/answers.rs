@@ -88,7 +88,7 @@ impl<'a> LogWitness<'a> {
             if let Some(mistake) = found {
                 let location = Location::file(&*file.path);
                 let problem = Problem::new(Code::SERVER_PROPERTIES, location, mistake.fault);
-                return Some(problem.fix(Fix::new(mistake.fix)));
+                return Some(problem.about_setting(&mistake.key).fix(Fix::new(mistake.fix)));
             }
         }
         None

@@ -153,7 +153,7 @@ fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &S
         if problem.affected.is_some() {
             return find_named_setting(problem, message, subjects).is_none();
         }
-        let key = problem.summary.split(' ').next().unwrap_or_default();
+        let Some(key) = &problem.setting else { return true };
         return !is_about_setting(message, subjects, key);
     }
 
@@ -171,12 +171,8 @@ fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &S
     if affected.count > affected.first_objects.len() as u64 {
         return false;
     }
-    let mut text = problem.summary.clone();
-    for object in &affected.first_objects {
-        text.push_str(&object.name);
-        text.push_str(&object.description);
-    }
-    !text.contains(setting)
+    // The path of a config ends with its key.
+    !affected.first_objects.iter().any(|object| object.tree_path.ends_with(setting))
 }
 
 /// The first of a problem's mistakes that is about a setting of the message.
