@@ -23,7 +23,7 @@ fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
     let summary = "there are no .log files here, either for the metadata or for any topic";
     let mut problem = Problem::without_location(Code::NoSegments, summary.to_owned());
     if let NoSegments::OnOnlyNode(id) = no_segments {
-        let mut start = format!("no messages are left to recover. Start node {id}");
+        let mut start = format!("no messages are left to recover. In that case, start node {id}");
         if !cluster.best_node().has_records() {
             start += ", which creates an empty cluster";
         }

@@ -218,7 +218,7 @@ fn describe_choice_of_copies(cluster: &Cluster) -> Option<String> {
     if !guessed.is_empty() {
         let paths = join_and(guessed.iter().map(|&index| cluster.nodes[index].path().display()));
         Some(format!(
-            "whether Kafka uses {paths} or another copy (to be sure, pass only the directories in \
+            "whether Kafka uses {paths} or another copy (to confirm, pass only the directories in \
              log.dirs)"
         ))
     } else if cluster.is_series() {

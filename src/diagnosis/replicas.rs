@@ -393,7 +393,7 @@ impl Group<'_> {
         let are_all_lost = self.replicas().all(|replica| replica.recovery == ReplicaRecovery::Lost);
         if self.harm == Harm::Loss && are_all_lost && self.fault != ReplicaFault::NoDisk {
             let brokers = self.replicas().map(|replica| NodeId(replica.broker)).unique();
-            let accept = Fix::new("accept the loss. Running Kafka on these replicas loses no more");
+            let accept = Fix::new("accept the loss. Using these replicas causes no further loss");
             fixes.push(accept.when("if there is no other copy").with_nodes_to_start(brokers));
         }
         fixes

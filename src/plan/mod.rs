@@ -352,7 +352,7 @@ impl Assessment {
             let mut others: Vec<i32> = brokers.filter(|it| !it.fenced).map(|it| it.id).collect();
             others.retain(|id| self.cluster.nodes.iter().all(|it| it.id() != Some(NodeId(*id))));
             if !others.is_empty() {
-                text += &format!(", and also {}", join_with_noun("broker", &others));
+                text += &format!(", along with {}", join_with_noun("broker", &others));
             }
         }
         to_sentence(&text)

@@ -235,7 +235,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Char('d')],
             C::Details,
             "details",
-            "its details; lines with › can be opened",
+            "details; lines with › can be opened",
         ),
         bind(Selection, &[K::Char('H')], C::History, "history", "its history, newest first"),
         bind(
@@ -322,7 +322,7 @@ pub(crate) const BINDINGS: &[Binding] = {
             &[K::Char('D')],
             C::Diff,
             "what changed",
-            "changes since the mark, or those of this event",
+            "what changed since the mark, or in this event",
         ),
         bind(Time, &[K::Char('m')], C::ToggleMark, "mark", "mark this moment, to compare with D"),
         bind(

@@ -74,8 +74,8 @@ impl Code {
                 "The process or machine stopped during a write, or the files were copied from a \
                  running node.",
                 "Kafka truncates the partial batch on startup.",
-                "No action is needed if this is the end of the newest segment: the node had not \
-                 finished writing the batch.",
+                "No action is needed if this is the end of the newest segment. If this is a \
+                 snapshot or an older segment, look for an intact copy.",
             ),
             Self::ZeroTail => help(
                 "The file system had allocated the space, but a crash or power failure came \
@@ -664,15 +664,15 @@ impl Code {
                  disk damage: a file was edited, or it is from a different history.",
                 "Kafka never compares these files, and would not notice.",
                 "Keep all the files, and find out which one was changed, for example with the \
-                 checksums in an earlier receipt. Questions that depend on the difference exit \
-                 with status 2.",
+                 checksums in an earlier receipt. Commands whose answer depends on the difference \
+                 exit with status 2.",
             ),
             Self::LogReset => help(
                 "Between two copies, the cluster was restored from a backup, formatted again or \
                  repaired. The changes in the older copies did happen, and `kraftlens history` \
                  shows them.",
                 "Kafka knows only the current log. Changes after the restored state were undone, \
-                 including revoked ACLs and credentials.",
+                 so revoked ACLs and credentials may be valid again.",
                 "Use `kraftlens diff` to see what was undone, and keep the older copies. If the \
                  reset was intended, accept it with `kraftlens verify --write-baseline`.",
             ),

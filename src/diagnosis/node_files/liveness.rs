@@ -167,7 +167,7 @@ fn check_cut_off_nodes(cluster: &Cluster) -> Option<Cause> {
     );
     let problem = Problem::new(Code::OldLastRecord, Location::file(first.path()), summary)
         .kafka_behavior("Either the quorum has no leader, or that leader cannot be reached.")
-        .fix(Fix::new("check that a majority of the voters is running and can be reached"))
+        .fix(Fix::new("check that a majority of the voters are running and reachable"))
         .fix(
             Fix::new("compare this machine's clock with the leader's")
                 .when("if the quorum is healthy"),

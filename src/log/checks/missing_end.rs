@@ -84,7 +84,9 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         }
         _ if !lacks_segments => return None,
         (.., Some(file)) if is_log_missing => (file, missing),
-        (.., Some(file)) => (file, format!("{missing} (it may have continued past offset {end})")),
+        (.., Some(file)) => {
+            (file, format!("{missing} (the log may have continued past offset {end})"))
+        }
         _ if log.snapshot().is_none() && !is_log_dir => {
             (dir, "the metadata directory is empty".to_owned())
         }

@@ -75,7 +75,7 @@ impl fmt::Display for Reset {
             ResetKind::RolledBack => {
                 write!(f, "was rolled back to offset {}", self.first_offset.plus(-1))?;
             }
-            ResetKind::StartedOver => f.write_str("started over from an empty log")?,
+            ResetKind::StartedOver => f.write_str("started over from scratch")?,
             ResetKind::Replaced => f.write_str("was rolled back or started over")?,
             ResetKind::Repaired => f.write_str("was replaced by a recovery plan")?,
         }

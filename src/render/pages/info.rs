@@ -463,7 +463,7 @@ fn describe_voters(image: &Image, audited: &Image) -> String {
     let brokers = audited.cluster().brokers();
     let up = voters.iter().filter(|id| brokers.get(&id.0).is_none_or(|broker| !broker.fenced));
     if voters.len() > 1 && up.count() == voters.len() / 2 + 1 {
-        text += "; losing one more would stop the quorum";
+        text += "; losing any running voter would stop the quorum";
     }
     text
 }

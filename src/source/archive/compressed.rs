@@ -27,7 +27,7 @@ impl Compression {
     }
 
     fn describe_error(self, error: io::Error) -> io::Error {
-        let name = if self == Self::Gzip { "gzip" } else { "zstd stream" };
+        let name = if self == Self::Gzip { "gzip stream" } else { "zstd stream" };
         let message = match error.kind() {
             io::ErrorKind::UnexpectedEof => format!("the {name} is truncated"),
             io::ErrorKind::TimedOut => return error,

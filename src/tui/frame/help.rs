@@ -78,7 +78,7 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     let mut commands =
         model.browser.as_ref().map(|browser| browser.available_commands()).unwrap_or_default();
     commands.extend(GLOBAL_COMMANDS);
-    add("1 to 8", "the tabs; again: the next list of a tab", theme::ACCENT);
+    add("1 to 8", "open a tab; again for its next list", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
     for binding in commands.into_iter().unique().filter_map(non_typing_binding) {
         add(&names(binding.keys), binding.help, theme::ACCENT);

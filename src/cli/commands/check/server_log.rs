@@ -48,7 +48,7 @@ impl ServerLogAnswer {
                 "The cause of the error in the server log is unknown: not every possible cause \
                  was checked."
             }
-            _ => "The server log was not checked: kraftlens does not know its message.",
+            _ => "The server log was not checked: kraftlens does not recognize its messages.",
         };
         let has_open_failure = match log.failures.first() {
             Some(failure) => failure.timing != Timing::BeforeSuccessfulStart,

@@ -19,7 +19,7 @@ const AFTER_DAMAGED_WARNING: &str = "\
 # WARNING: the files of the second state are damaged. The cluster may still have what this script
 # creates, and newer values than those it restores. `kraftlens verify` shows what is lost.";
 
-const SCRIPT_PREAMBLE: &str = r#"# Read it first. It needs the tools of Kafka 4.4 on the PATH, and
+const SCRIPT_PREAMBLE: &str = r#"# Review this first. It needs the Kafka 4.4 tools on the PATH, and
 #   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]
 set -u
 set -- --bootstrap-server "${BOOTSTRAP:?host:port of a broker}" \
@@ -35,7 +35,7 @@ fi"#;
 const TEMP_FILE_SETUP: &str = "file=$(mktemp)\ntrap 'rm \"$file\"' EXIT";
 
 const DESTROY_FUNCTION: &str = concat!(
-    "# Without DELETE=yes commands that delete something or change retention are only printed.",
+    "# Without DELETE=yes, commands that delete something or change retention are only printed.",
     r#"
 destroy() {
   if [ "${DELETE:-}" = yes ]; then

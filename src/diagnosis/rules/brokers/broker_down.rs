@@ -312,7 +312,7 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
         format!("When that has finished, stop and unregister {names}")
     } else {
         format!(
-            "Even then, keep {} running as long as the quorum includes {}",
+            "Afterwards, keep {} running for as long as the quorum includes {}",
             join_with_noun("controller", &combined),
             if combined.len() == 1 { "it" } else { "them" }
         )
