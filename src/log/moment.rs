@@ -62,6 +62,7 @@ impl Moment {
         segments: &[ScannedFile],
     ) -> Result<Offset, String> {
         let last = self.last_offset_in(ScannedFile::applicable_headers(segments).rev());
+        let first_batch = ScannedFile::applicable_headers(segments).next();
         let first =
             segments.iter().find_map(|file| file.entries.first()).map(|entry| entry.base_offset);
         let (earliest, is_available) = match snapshot {
@@ -71,12 +72,24 @@ impl Moment {
             ),
             None => (first, last.is_some() && last >= first),
         };
-        match earliest {
-            _ if is_available => Ok(last.or(earliest).unwrap_or(Offset(-1))),
-            Some(offset) => Err(format!(
-                "{self} is not available: the earliest available state is at offset {offset}"
-            )),
-            None => Err(format!("{self} is not available: no state is available")),
+        if is_available {
+            return Ok(last.or(earliest).unwrap_or(Offset(-1)));
         }
+
+        let Some(offset) = earliest else {
+            return Err(format!("{self} is not available: no state is available"));
+        };
+        let mut message =
+            format!("{self} is not available: the earliest available state is at offset {offset}");
+        let earliest_time = match snapshot {
+            Some(file) => file.last_contained_time,
+            None => first_batch.map(|header| header.max_timestamp),
+        };
+        if let Self::Time(_) = self
+            && let Some(time) = earliest_time
+        {
+            message += &format!(", {}", Self::Time(time));
+        }
+        Err(message)
     }
 }

@@ -87,6 +87,11 @@ const CAUSAL_LINKS: &[CausalLink] = {
             &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
             always,
         ),
+        // A snapshot that ends inside a batch is one fault, and the missing footer is what matters.
+        (&[NoFooter], &[TruncatedBatch], |cause, symptom| {
+            cause.problem.location.file == symptom.problem.location.file
+                && covers_symptom_nodes(cause, symptom)
+        }),
         (&[NoSegments], &[MissingReplica], always),
         (&[NoSegments], &[MissingLogEnd], |cause, symptom| {
             !is_error(symptom) || cause.leaves_nothing_to_protect()

@@ -195,6 +195,20 @@ fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     }
 }
 
+/// A partial batch is harmless at the end of the newest segment, but not in a snapshot.
+#[test]
+fn truncated_snapshot_is_one_problem() {
+    let dir = tempfile::tempdir().unwrap();
+    let intact = std::fs::read(project().join("sample-snapshots/after.checkpoint")).unwrap();
+    let truncated = dir.path().join("truncated.checkpoint");
+    std::fs::write(&truncated, &intact[..9000]).unwrap();
+
+    let cluster = only_cluster(&["audit", arg(&truncated)]);
+    assert_eq!(codes(&cluster), ["no-footer"]);
+    let symptoms = items(&cluster["problems"][0]["symptoms"]);
+    assert!(symptoms.iter().any(|symptom| symptom["code"] == "cut-batch"), "{cluster}");
+}
+
 /// An unknown broker may have registered before the start of the log, so it is not an error.
 #[test]
 fn problem_that_may_predate_log_is_info() {
