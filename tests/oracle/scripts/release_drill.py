@@ -230,7 +230,7 @@ def produce(client, label):
             unsent.discard((topic, number, value))
         return not unsent
 
-    kafka.wait_until(has_sent_all, PATIENCE)
+    kafka.wait_until(has_sent_all, PATIENCE, interval=1)
     return acknowledged
 
 
