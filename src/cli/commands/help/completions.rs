@@ -56,7 +56,12 @@ _kraftlens() {
   compadd -Q -S '' -- ${(M)found:#*/}
   compadd -Q -- ${found:#*/}
 }
-compdef _kraftlens kraftlens
+# Loaded from $fpath, this file runs in place of the first completion.
+if [[ $funcstack[1] == _kraftlens ]]; then
+  _kraftlens "$@"
+else
+  compdef _kraftlens kraftlens
+fi
 "#
             }
             Self::Fish => {
