@@ -223,6 +223,21 @@ fn reverse_order_needs_time_to_agree() {
 }
 
 #[test]
+fn damaged_state_is_not_taken_for_the_older_one() {
+    let copy = tempfile::tempdir().unwrap();
+    let segment = copy.path().join("00000000000000000000.log");
+    let intact = "sample-snapshots/transactions/00000000000000000000.log";
+    let mut bytes = std::fs::read(intact).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 1;
+    std::fs::write(&segment, bytes).unwrap();
+
+    let ran = kraftlens(["diff", intact, crate::cli::arg(&segment)]);
+    assert_eq!(ran.status, 2, "{}", ran.err);
+    assert!(!(ran.out + &ran.err).contains("Swap"));
+}
+
+#[test]
 fn fail_on_sets_minimum_risk() {
     // Brokers were fenced, which is medium, and an ACL was removed, which is low.
     for (only, statuses) in [

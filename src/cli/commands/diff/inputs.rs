@@ -223,6 +223,11 @@ impl<'a> DiffInputs<'a> {
     }
 
     pub(super) fn is_reversed(&self) -> bool {
+        // Damage ends a state early, however new its files are.
+        if self.after.is_damaged() {
+            return false;
+        }
+
         let [from, to] = [&self.before, &self.after].map(|input| input.state.image().provenance());
         // A renamed snapshot has no offset, and after a recovery a later state can have a lower
         // one.
