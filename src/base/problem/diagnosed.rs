@@ -192,6 +192,9 @@ pub struct Fix {
     /// Whether it stops all controllers at once.
     #[serde(skip)]
     pub needs_outage: bool,
+    /// Whether it only applies while the quorum has no leader.
+    #[serde(skip)]
+    pub is_for_lost_quorum: bool,
     /// Whether it says to run `recover`. A plan replaces it with the actual command.
     #[serde(skip)]
     pub runs_recover: bool,
@@ -240,6 +243,7 @@ impl Fix {
             command: None,
             nodes_to_start: Vec::new(),
             needs_outage: false,
+            is_for_lost_quorum: false,
             runs_recover: false,
             node_to_format: None,
             note: None,
@@ -250,6 +254,11 @@ impl Fix {
     /// Sets the condition.
     pub(crate) fn when(self, when: impl Into<Option<&'static str>>) -> Self {
         Self { when: when.into(), ..self }
+    }
+
+    /// Limits it to a quorum without a leader, in whose election a starting node takes part.
+    pub(crate) fn when_no_leader(self) -> Self {
+        Self { when: Some("if there is no leader yet"), is_for_lost_quorum: true, ..self }
     }
 
     /// Sets the command.
@@ -271,8 +280,6 @@ impl Fix {
 
     /// The rest of the quorum works: what this node lacks can be copied from it.
     pub const WHEN_QUORUM_HAS_LEADER: &'static str = "if the other voters have a leader";
-    /// A node that starts now takes part in the election.
-    pub const WHEN_NO_LEADER: &'static str = "if there is no leader yet";
 }
 
 /// The objects that a problem affects. All are counted, but only the first few are listed.

@@ -188,7 +188,7 @@ pub(crate) fn preflight(
             continue;
         }
         // What would mend it also prevents it, unless that is for when the quorum is down.
-        let fixes = problem.fixes.into_iter().filter(|fix| fix.when != Some(Fix::WHEN_NO_LEADER));
+        let fixes = problem.fixes.into_iter().filter(|fix| !fix.is_for_lost_quorum);
         preflight.steps.extend(fixes);
     }
     if !preflight.retirements.iter().any(Retirement::is_impossible) {

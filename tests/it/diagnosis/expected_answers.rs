@@ -487,7 +487,7 @@ fn relies_on_others(answer: &Assessment) -> bool {
     answer.plan.steps.iter().any(|step| match &step.action {
         Action::AuditWithVoters { .. } => true,
         Action::Fix { fix, .. } => {
-            matches!(fix.when, Some(Fix::WHEN_QUORUM_HAS_LEADER | Fix::WHEN_NO_LEADER))
+            fix.is_for_lost_quorum || fix.when == Some(Fix::WHEN_QUORUM_HAS_LEADER)
         }
         _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
     })

@@ -195,5 +195,5 @@ fn report_shared_voter_address(
              leader"
         ));
     }
-    violations.add_fix_when(Fix::WHEN_NO_LEADER, forward);
+    violations.add_fix(Fix::new(forward).when_no_leader());
 }

@@ -59,10 +59,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_summary_if_one(format!(
             "node {node} cannot vote because its directory.id does not match the voter set"
         ));
-        violations.add_fix_when(
-            Fix::WHEN_NO_LEADER,
-            "run `kraftlens audit` on all voters together, and follow its steps",
-        );
+        let audit = Fix::new("run `kraftlens audit` on all voters together, and follow its steps");
+        violations.add_fix(audit.when_no_leader());
         let remove = context.admin_command(AdminCommand::RemoveController {
             id: node,
             directory_id: voter.directory_id,
