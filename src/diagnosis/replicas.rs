@@ -137,6 +137,7 @@ impl Group<'_> {
 
         let nodes = self.replicas().map(|replica| replica.node).sorted().dedup();
         let mut cause = Cause::new(problem, Scope::Node, nodes);
+        cause.replica_fault = Some(self.fault);
         cause.summary_names_nodes = true;
         cause.may_be_due_to_copying = self.replicas().all(|replica| replica.may_be_earlier_copy);
         if self.harm == Harm::Loss {
@@ -181,6 +182,12 @@ impl Group<'_> {
             ReplicaFault::Corrupt => format!("{brokers} {has} a damaged segment in {partitions}"),
             ReplicaFault::WrongEpoch => {
                 format!("{brokers} {has} a batch with a damaged leader epoch in {partitions}")
+            }
+            ReplicaFault::WrongEpochList => {
+                format!(
+                    "{brokers} {has} a leader-epoch-checkpoint that contradicts the log of \
+                     {partitions}"
+                )
             }
             ReplicaFault::WrongLogStart => {
                 format!("{brokers} {has} a log start offset beyond the end of {partitions}")
@@ -232,6 +239,11 @@ impl Group<'_> {
         } else if self.fault == ReplicaFault::WrongEpoch {
             sentences
                 .push("Followers could stop at this batch, and writes could then fail".to_owned());
+        } else if self.fault == ReplicaFault::WrongEpochList {
+            sentences.push(
+                "Followers could truncate their logs repeatedly, and writes could then fail"
+                    .to_owned(),
+            );
         } else if self.replicas().any(|replica| replica.blocks_consumers) {
             sentences.push(
                 "Consumers would stop at the invalid bytes and miss all new messages".to_owned(),
@@ -332,6 +344,9 @@ impl Group<'_> {
             ReplicaFault::WrongEpoch => {
                 "Kafka does not replicate a batch whose epoch is higher than the leader's."
             }
+            ReplicaFault::WrongEpochList => {
+                "Kafka uses this file to find the offset at which two replicas diverge."
+            }
             ReplicaFault::WrongLogStart => {
                 "On startup, Kafka would delete all segments of such a replica."
             }
@@ -381,7 +396,7 @@ impl Group<'_> {
             Harm::PossibleLoss(Assumption::MayBeCompacted) => {
                 Fix::new("run this again with --server-properties")
             }
-            Harm::PossibleLoss(Assumption::OnlyEpochDamaged) => {
+            Harm::PossibleLoss(_) if self.fault == ReplicaFault::WrongEpoch => {
                 Fix::new("replace these replicas while the broker is stopped")
                     .when("if another broker has an intact replica")
             }
@@ -415,6 +430,10 @@ impl Group<'_> {
                 "move the .index and .timeindex files of these replicas elsewhere. Kafka will \
                  rebuild them",
             ),
+            ReplicaFault::WrongEpochList => Fix::new(
+                "move the leader-epoch-checkpoint of these replicas elsewhere while the broker is \
+                 stopped",
+            ),
             ReplicaFault::Diverged => Fix::new("back up these replicas before starting the broker"),
             _ => Fix::new("restore these replicas while the broker is stopped")
                 .when("if a backup or another broker has the messages"),
@@ -441,9 +460,10 @@ fn code_of(fault: ReplicaFault) -> Code {
         }
         ReplicaFault::NoTopicId => Code::NoTopicId,
         ReplicaFault::MissingSegments => Code::MissingSegments,
-        ReplicaFault::Corrupt | ReplicaFault::WrongEpoch | ReplicaFault::WrongLogStart => {
-            Code::CorruptReplica
-        }
+        ReplicaFault::Corrupt
+        | ReplicaFault::WrongEpoch
+        | ReplicaFault::WrongEpochList
+        | ReplicaFault::WrongLogStart => Code::CorruptReplica,
         ReplicaFault::StaleTimeIndex => Code::StaleTimeIndex,
         ReplicaFault::Diverged => Code::DivergedReplica,
     }

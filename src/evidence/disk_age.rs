@@ -240,6 +240,6 @@ pub(super) fn has_partition_newer_than(disk: &LogDir, image: &Image) -> bool {
     disk.partitions.iter().filter(|dir| dir.suffix.is_none()).any(|dir| {
         let Some(id) = dir.valid_topic_id() else { return false };
         let known = image.topics().by_id(id).and_then(|topic| topic.partition(dir.partition));
-        known.is_none_or(|partition| dir.leader_epoch > Some(partition.leader_epoch()))
+        known.is_none_or(|partition| dir.proven_leader_epoch() > Some(partition.leader_epoch()))
     })
 }

@@ -91,7 +91,7 @@ fn find_unknown_number(dir: &PartitionDir, image: &Image) -> Option<UnknownNumbe
     let partition = image.topics().by_id(dir.valid_topic_id()?)?.partition(dir.partition)?;
 
     let current = partition.leader_epoch();
-    if let Some(found) = dir.leader_epoch
+    if let Some(found) = dir.proven_leader_epoch()
         && found > current
     {
         return Some(UnknownNumber::LeaderEpoch { found, current });

@@ -262,7 +262,7 @@ codes! {
     /// A replica that is missing segments before the end of its log, which neither retention nor
     /// compaction explains.
     MissingSegments = "missing-segments", Warning;
-    /// A replica with invalid bytes in place of committed messages.
+    /// A replica with invalid bytes in place of committed messages, or with a wrong checkpoint.
     CorruptReplica = "corrupt-replica", Warning;
     /// Log directories without any segments, either for the metadata or for topics.
     NoSegments = "no-segments", Error;

@@ -553,7 +553,8 @@ impl Code {
                  largest topics. Do not delete anything in __cluster_metadata-0.",
             ),
             Self::CorruptReplica => help(
-                "A segment or the replica's log start offset was damaged on disk.",
+                "A segment, its leader-epoch-checkpoint or the replica's log start offset was \
+                 damaged on disk.",
                 "After an unclean shutdown, the broker truncates the log at that batch. \
                  Otherwise, consumers fail when they reach it.",
                 "Back up the directory, then restore the segment from a backup or from another \

@@ -7,6 +7,7 @@ use crate::diagnosis::{Impact, describe_consequences};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::history::Contradiction;
 use crate::log::{FileKind, file_name};
+use crate::predict::ReplicaFault;
 use serde::Serialize;
 
 /// What a problem is about. Commands select by it.
@@ -54,6 +55,9 @@ pub struct Cause {
     /// If it reports files that contradict each other, what was found.
     #[serde(skip)]
     pub(crate) contradiction: Option<Box<Contradiction>>,
+    /// If it reports incomplete replicas, what happened to them.
+    #[serde(skip)]
+    pub(crate) replica_fault: Option<ReplicaFault>,
 }
 
 impl Cause {
@@ -73,6 +77,7 @@ impl Cause {
             may_be_due_to_copying: false,
             message_loss: Vec::new(),
             contradiction: None,
+            replica_fault: None,
         }
     }
 

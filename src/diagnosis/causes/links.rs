@@ -4,6 +4,7 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
 use crate::diagnosis::causes::cause::{Cause, Scope};
+use crate::predict::ReplicaFault;
 
 /// Causes, their symptoms, and when one follows from the other. An empty list stands for any code.
 type CausalLink = (&'static [Code], &'static [Code], fn(&Cause, &Cause) -> bool);
@@ -87,6 +88,10 @@ const CAUSAL_LINKS: &[CausalLink] = {
             &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
             always,
         ),
+        // A leader on old metadata removes all later epochs from its leader-epoch-checkpoint.
+        (&[MetadataBehindData], &[CorruptReplica], |_, symptom| {
+            symptom.replica_fault == Some(ReplicaFault::WrongEpochList)
+        }),
         // A snapshot that ends inside a batch is one fault, and the missing footer is what matters.
         (&[NoFooter], &[TruncatedBatch], |cause, symptom| {
             cause.problem.location.file == symptom.problem.location.file

@@ -124,18 +124,19 @@ impl PartitionDir {
             .is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
     }
 
-    /// The newest leader epoch that its `leader-epoch-checkpoint` proves. A list that lacks the
-    /// epoch of the last batch is wrong, and proves no more than that batch.
+    /// The newest leader epoch that its `leader-epoch-checkpoint` proves. A list that contradicts
+    /// the last batch proves no more than that batch.
     pub(crate) fn proven_leader_epoch(&self) -> Option<Epoch> {
-        let Some(log) = self.loaded_summary() else { return self.leader_epoch };
-        let Some(last) = log.last_epoch.filter(|last| last.0 >= 0) else {
-            return self.leader_epoch;
-        };
-        if log.epochs.iter().any(|(epoch, _)| *epoch == last) {
-            self.leader_epoch
-        } else {
-            self.leader_epoch.min(Some(last))
+        match self.denied_last_epoch() {
+            Some(last) => self.leader_epoch.min(Some(last)),
+            None => self.leader_epoch,
         }
+    }
+
+    /// The epoch of its last batch, if its `leader-epoch-checkpoint` contradicts that.
+    pub(crate) fn denied_last_epoch(&self) -> Option<Epoch> {
+        let log = self.loaded_summary()?;
+        log.last_epoch.filter(|last| log.epoch_list_denies(*last))
     }
 
     /// Its summary, if its segments were read with the directory.

@@ -3,7 +3,7 @@
 //! batches.
 
 use super::segment_scan::{DamageKind, EpochRange, Segment, SegmentDamage, SegmentScan};
-use super::wrong_epochs::{WrongEpoch, find_wrong_epochs};
+use super::wrong_epochs::{WrongEpoch, find_wrong_epochs, listed_epoch};
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::sort::sort_by;
@@ -166,6 +166,17 @@ impl PartitionSummary {
         let listed = self.epochs.first().map(|(_, start)| *start);
         let start = listed.or(self.former_start)?;
         (start < self.start_offset).then_some(start..self.start_offset)
+    }
+
+    /// Whether `leader-epoch-checkpoint` has another epoch than this for the last message.
+    // Kafka: LeaderEpochFileCache.truncateFromStartAsyncFlush. Once DeleteRecords has removed all
+    // messages, the list begins at the end of the log, and says nothing of the batches on disk.
+    pub(crate) fn epoch_list_denies(&self, epoch: Epoch) -> bool {
+        let last = self.end_offset.plus(-1);
+        if epoch.0 < 0 || !self.has_all_offsets_in(&(last..self.end_offset)) {
+            return false;
+        }
+        listed_epoch(&self.epochs, last).is_some_and(|listed| listed != epoch)
     }
 
     /// The gaps that a log cleaner which got up to `compacted_below` does not explain, newest

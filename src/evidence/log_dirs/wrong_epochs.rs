@@ -57,7 +57,7 @@ pub(super) fn find_wrong_epochs(runs: &[EpochRun], list: &[(Epoch, Offset)]) -> 
     wrong
 }
 
-fn listed_epoch(list: &[(Epoch, Offset)], offset: Offset) -> Option<Epoch> {
+pub(super) fn listed_epoch(list: &[(Epoch, Offset)], offset: Offset) -> Option<Epoch> {
     let count = list.partition_point(|(_, start)| *start <= offset);
     list[..count].last().map(|(epoch, _)| *epoch)
 }

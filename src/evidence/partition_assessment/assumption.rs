@@ -57,8 +57,8 @@ pub enum Assumption {
     LeftOutOfCopy,
     /// A `server.properties` that is not here may have the topic compacted.
     MayBeCompacted,
-    /// A batch with a wrong leader epoch, which no follower has to fetch, may have the right
-    /// messages.
+    /// A batch and `leader-epoch-checkpoint` disagree about an epoch, which no follower depends on.
+    /// The messages may still be the right ones.
     OnlyEpochDamaged,
     /// No replica here has the oldest messages. Retention cannot have removed them, and the file
     /// that would show a DeleteRecords request is missing.
@@ -132,7 +132,7 @@ impl Assumption {
             Self::OthersMayRun => "another in-sync replica is running",
             Self::CopiedWhileRunning => "the files were copied while Kafka was running",
             Self::LeftOutOfCopy => "the partitions were left out of the copy",
-            Self::OnlyEpochDamaged => "only the leader epoch of a batch is damaged",
+            Self::OnlyEpochDamaged => "only a leader epoch is damaged",
             Self::RecordsDeleted => "DeleteRecords removed the oldest messages",
         }
     }

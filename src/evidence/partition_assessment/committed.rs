@@ -91,7 +91,8 @@ pub(super) fn is_end_in_malformed_checkpoint(replicas: &[Replica<'_>]) -> bool {
 // (KIP-101).
 pub(super) fn mark_diverged(replicas: &mut [Replica<'_>]) {
     let in_sync = replicas.iter().filter(|replica| replica.is_in_sync);
-    let lists = in_sync.filter_map(|replica| Some(&replica.copy.as_ref()?.summary.epochs));
+    let copies = in_sync.filter_map(|replica| replica.copy.as_ref());
+    let lists = copies.filter(|copy| !copy.is_last_epoch_denied()).map(|copy| &copy.summary.epochs);
     let Some(current_epochs) = lists.max_by_key(|epochs| epochs.last()) else { return };
 
     for replica in replicas.iter_mut().filter(|replica| !replica.is_in_sync) {

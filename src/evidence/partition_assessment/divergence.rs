@@ -22,13 +22,18 @@ impl ReplicaCopy<'_> {
         self.summary.epochs.iter().map(|(epoch, _)| *epoch).max().max(self.last_epoch)
     }
 
-    /// The epoch of its last batch, if its list of epochs denies that. A leader on older metadata
-    /// cuts that list.
+    /// The epoch of its last batch, if its list of epochs lacks or denies that. A leader on older
+    /// metadata cuts that list.
     pub(crate) fn unlisted_last_epoch(&self) -> Option<Epoch> {
         let last = self.last_epoch.filter(|last| last.0 >= 0)?;
         let is_listed =
             self.summary.epochs.iter().any(|(epoch, start)| *epoch == last && *start < self.end);
-        if is_listed { None } else { Some(last) }
+        if is_listed && !self.is_last_epoch_denied() { None } else { Some(last) }
+    }
+
+    /// Whether its list of epochs gives its last batch to another leader.
+    pub(crate) fn is_last_epoch_denied(&self) -> bool {
+        self.last_epoch.is_some_and(|last| self.summary.epoch_list_denies(last))
     }
 
     /// Whether the files show which leader wrote each of its messages.
@@ -111,6 +116,10 @@ impl ReplicaCopy<'_> {
     }
 
     fn end_of_epoch(&self, epoch: Epoch) -> Offset {
+        // A list that is wrong about the last batch cannot say where its epoch ends.
+        if self.unlisted_last_epoch() == Some(epoch) {
+            return self.end;
+        }
         // Without the list, an earlier epoch is only proven as far as its batches were read.
         if Some(epoch) != self.last_epoch
             && let Some(range) = self.summary.batch_epochs.iter().find(|range| range.epoch == epoch)

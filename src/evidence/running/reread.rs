@@ -88,6 +88,7 @@ fn is_consistent(dir: &PartitionDir) -> bool {
     });
     matches!(dir.topic_id, TopicIdFile::Valid(_))
         && !dir.has_malformed_epochs
+        && dir.denied_last_epoch().is_none()
         && has_only_open_end
         && summary.former_end.is_none()
         && summary.lost_prefix().is_none()

@@ -139,6 +139,7 @@ impl Planner<'_> {
         if !cause.needs_action()
             || self.gets_new_identity(cause)
             || self.gets_its_messages(cause)
+            || self.gets_its_replicas_replaced(cause)
             || self.gets_its_files_mended(cause)
         {
             return Vec::new();
@@ -204,6 +205,17 @@ impl Planner<'_> {
             affected.first_objects.iter().any(|partition| partition.name == loss.partition)
         });
         cause.lost_messages > Some(0) && !still_loses
+    }
+
+    /// Whether a cause is about replicas, and the steps copy a good one over each of them.
+    fn gets_its_replicas_replaced(&self, cause: &Cause) -> bool {
+        let Some(fault) = cause.replica_fault else { return false };
+        let all = self.diagnosis.outcome.incomplete_replicas().map(|(_, replica)| replica);
+        all.filter(|replica| replica.fault == fault).all(|replica| {
+            self.planned_edits().any(|(_, edit)| {
+                matches!(edit, FileEdit::CopyLog { to, .. } if replica.path.as_ref() == Some(to))
+            })
+        })
     }
 
     fn is_covered_by_steps(&self, cause: &Cause) -> bool {

@@ -66,6 +66,8 @@ pub enum ReplicaFault {
     Corrupt,
     /// A batch has another leader epoch than the list of its log has for it.
     WrongEpoch,
+    /// Its `leader-epoch-checkpoint` has another epoch than its last batch.
+    WrongEpochList,
     /// A time index is wrong, so that retention deletes messages too early.
     StaleTimeIndex,
     /// It has committed messages that a later leader has replaced.
@@ -147,7 +149,9 @@ impl PartitionStart<'_> {
             endangers = endangers.union(&self.existing.at_or_above(offset));
         }
 
-        let blocks_readers = blocked_from.is_some() || fault == ReplicaFault::WrongEpoch;
+        let has_wrong_epochs =
+            matches!(fault, ReplicaFault::WrongEpoch | ReplicaFault::WrongEpochList);
+        let blocks_readers = blocked_from.is_some() || has_wrong_epochs;
         let recovery = if !endangers.is_empty() || blocks_readers {
             ReplicaRecovery::AtRisk
         } else if can_lead || !never_fetched.is_empty() {
@@ -252,6 +256,9 @@ impl PartitionStart<'_> {
         if self.blocks_follower(copy) {
             return Some(ReplicaFault::WrongEpoch);
         }
+        if keeps_wrong_epoch_list(copy) {
+            return Some(ReplicaFault::WrongEpochList);
+        }
         if self.assessment.is_end_known || !copy.has_damaged_end() {
             return copy.wrong_epochs().next().map(|_| ReplicaFault::WrongEpoch);
         }
@@ -271,6 +278,13 @@ impl PartitionStart<'_> {
             end <= Some(wrong.offset)
         });
         must_be_fetched && self.possible_leaders.contains(&leader.broker)
+    }
+
+    // Checked with Kafka 4.4.0: if the list of a leader denies its last batch, the followers
+    // truncate their logs over and over, and writes time out. A follower with such a list can stay
+    // out of sync, and an only replica works.
+    fn can_have_followers(&self, broker: i32) -> bool {
+        self.assessment.replicas.len() > 1 && self.possible_leaders.contains(&broker)
     }
 
     fn is_on_no_disk(&self, offsets: &OffsetSet) -> bool {
@@ -351,6 +365,9 @@ impl PartitionStart<'_> {
             (ReplicaFault::WrongEpoch, Some(copy)) if !self.blocks_follower(copy) => {
                 Some(Assumption::OnlyEpochDamaged)
             }
+            (ReplicaFault::WrongEpochList, _) if !self.can_have_followers(broker.id) => {
+                Some(Assumption::OnlyEpochDamaged)
+            }
             // The start of this log moves, and its checkpoint may have been copied last.
             (ReplicaFault::WrongLogStart, Some(copy))
                 if broker.run_state == RunState::KilledOrCopied && copy.start > Offset(0) =>
@@ -362,6 +379,7 @@ impl PartitionStart<'_> {
                 ReplicaFault::MissingSegments
                 | ReplicaFault::Corrupt
                 | ReplicaFault::WrongEpoch
+                | ReplicaFault::WrongEpochList
                 | ReplicaFault::StaleTimeIndex
                 | ReplicaFault::WrongLogStart
                 | ReplicaFault::Misplaced
@@ -422,6 +440,13 @@ fn explain_absence(broker: &BrokerInventory<'_>, replica: &Replica<'_>) -> Repli
     } else {
         ReplicaFault::NoDirectory
     }
+}
+
+/// Whether `leader-epoch-checkpoint` contradicts the last batch, even after a start.
+// Kafka: after a crash, LogSegment.recover adds the epochs that are higher than all in the list.
+fn keeps_wrong_epoch_list(copy: &ReplicaCopy<'_>) -> bool {
+    let is_added = !copy.disk.has_clean_shutdown_file && copy.dir.leader_epoch < copy.last_epoch;
+    copy.is_last_epoch_denied() && !is_added
 }
 
 /// The part of `lacks` that a directory does not get back as a follower.

@@ -20,12 +20,12 @@ use kraftlens::internal::log::ReadDepth;
 use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::internal::predict::{
-    ConditionStatus, PartitionOutcome, ReplicaFault, StartCondition,
+    ConditionStatus, IncompleteReplica, PartitionOutcome, ReplicaFault, StartCondition,
 };
 use kraftlens::internal::record::RecordBuilder;
 use kraftlens::internal::record::record;
 use kraftlens::internal::source::Volume;
-use kraftlens::{LogOptions, Offset};
+use kraftlens::{Code, LogOptions, Offset, Uuid};
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
@@ -470,6 +470,85 @@ fn index_shows_a_lost_first_segment_without_the_list_of_epochs() {
     fs::remove_file(&segment).unwrap();
     fs::remove_file(dir.join("leader-epoch-checkpoint")).unwrap();
     assert_eq!(only_partition(&assess_path(drill.root())).at_risk, offsets(0..10));
+}
+
+/// Audits the healthy drill with another `leader-epoch-checkpoint` in one directory.
+fn assess_with_epoch_list(dir: &str, entries: &[&str], is_clean: bool) -> Assessment {
+    let drill = Drill::healthy();
+    let list = format!("{dir}/leader-epoch-checkpoint");
+    drill.edit(&list, |_| format!("0\n{}\n{}\n", entries.len(), entries.join("\n")));
+    if is_clean {
+        fs::write(drill.path(dir).with_file_name(".kafka_cleanshutdown"), "").unwrap();
+    }
+    assess_path(drill.root())
+}
+
+fn replicas_with_wrong_epoch_list(answer: &Assessment) -> Vec<&IncompleteReplica> {
+    let replicas = answer.diagnosis.outcome.incomplete_replicas().map(|(_, replica)| replica);
+    replicas.filter(|replica| replica.fault == ReplicaFault::WrongEpochList).collect()
+}
+
+#[test]
+fn epoch_list_that_contradicts_its_log_is_a_fault_of_the_replica() {
+    for entries in [&["99 0"][..], &["0 0"], &["0 0", "1 20", "2 40", "99 50"]] {
+        let answer = assess_with_epoch_list("broker-4/data/orders-1", entries, true);
+        let [replica] = replicas_with_wrong_epoch_list(&answer)[..] else {
+            panic!("{}", describe(&answer))
+        };
+        assert!(replica.broker == 4 && replica.makes_start_unsafe(), "{replica:?}");
+        assert!(answer.diagnosis.outcome.data_ahead.is_empty());
+
+        // The replica is replaced, so the advice to edit it no longer applies.
+        assert!(matches!(edits(&answer)[0], (4, FileEdit::CopyLog { .. })));
+        let mut actions = answer.plan.steps.iter().map(|step| &step.action);
+        let has_advice = actions.any(|action| match action {
+            Action::Fix { cause_index, .. } => {
+                answer.diagnosis.causes[*cause_index].problem.code == Code::CorruptReplica
+            }
+            _ => false,
+        });
+        assert!(!has_advice, "{}", describe(&answer));
+    }
+}
+
+#[test]
+fn wrong_epoch_list_of_the_leader_makes_no_follower_diverge() {
+    let drill = Drill::healthy();
+    let topic = fs::read_to_string(drill.path("broker-4/data/orders-1/partition.metadata"));
+    let topic: Uuid = topic.unwrap().split_whitespace().last().unwrap().parse().unwrap();
+    let shrink = record("PartitionChangeRecord", 0).set("TopicId", topic).set("PartitionId", 1);
+    drill.append("", &[shrink.set("Leader", 4).set("Isr", vec![4])]);
+    drill.edit("broker-4/data/orders-1/leader-epoch-checkpoint", |_| "0\n1\n99 0\n".into());
+
+    let answer = assess_path(drill.root());
+    let replicas = &only_partition(&answer).replicas;
+    let faults: Vec<_> = replicas.iter().map(|replica| (replica.broker, replica.fault)).collect();
+    assert_eq!(faults, [(4, ReplicaFault::WrongEpochList)]);
+}
+
+#[test]
+fn crash_recovery_completes_an_epoch_list_but_removes_nothing_from_it() {
+    for (entries, wrong_count) in [(["0 0"], 0), (["99 0"], 1)] {
+        let answer = assess_with_epoch_list("broker-4/data/orders-1", &entries, false);
+        let wrong = replicas_with_wrong_epoch_list(&answer);
+        assert_eq!(wrong.len(), wrong_count, "{}", describe(&answer));
+    }
+}
+
+/// DeleteRecords up to the end of the log leaves such a list, if the leader has changed since the
+/// last message.
+#[test]
+fn epoch_list_that_begins_at_the_end_of_the_log_still_shows_old_metadata() {
+    let answer = assess_with_epoch_list("broker-4/data/orders-1", &["99 70"], true);
+    assert!(replicas_with_wrong_epoch_list(&answer).is_empty(), "{}", describe(&answer));
+    assert_eq!(answer.diagnosis.outcome.data_ahead.len(), 1);
+}
+
+#[test]
+fn wrong_epoch_list_of_an_only_replica_is_a_warning() {
+    let answer = assess_with_epoch_list("broker-6/data/clicks-0", &["99 0"], false);
+    assert_eq!(find(&answer, "corrupt-replica").unwrap().severity, Severity::Warning);
+    assert_eq!(answer.plan.safety, Safety::Safe);
 }
 
 #[test]

@@ -283,12 +283,14 @@ fn replicas_whose_epochs_cannot_be_compared_are_named() {
 }
 
 #[test]
-fn epoch_list_that_its_batches_contradict_is_no_sign_of_lost_metadata() {
+fn epoch_list_that_its_batches_contradict_is_no_sign_of_a_loss() {
     let drill = Drill::healthy();
     let list = "broker-4/data/orders-1/leader-epoch-checkpoint";
     let original = fs::read_to_string(drill.path(list)).unwrap();
     drill.edit(list, |_| "0\n1\n99 0\n".into());
-    assert_eq!(subjects(&drill.recover(&none()), NoteCode::LaterChanges), [""; 0]);
+    let recovery = drill.recover(&none());
+    assert_eq!(subjects(&recovery, NoteCode::LaterChanges), [""; 0]);
+    assert_eq!(subjects(&recovery, NoteCode::DivergedMessages), [""; 0]);
 
     // A leader lists its epoch before it has written anything.
     let entries: Vec<&str> = original.lines().skip(2).chain(["99 100"]).collect();
