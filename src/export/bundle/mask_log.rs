@@ -26,8 +26,9 @@ const UNPARSABLE_BYTE: u8 = 0xff;
 /// offset delta, both timestamps, and the record count. The CRC is not among them, since it would
 /// confirm a guessed password.
 const KEPT_HEADER_FIELDS: [Range<usize>; 8] =
-    [0..8, 8..12, 12..16, 21..23, 23..27, 27..35, 35..43, 57..61];
+    [0..8, 8..12, 12..16, ATTRIBUTES, 23..27, 27..35, 35..43, 57..61];
 const MAGIC_POSITION: usize = 16;
+const ATTRIBUTES: Range<usize> = 21..23;
 
 /// The only record in the last batch of a snapshot: a SnapshotFooterRecord of version 0.
 const FOOTER_RECORD: [u8; 14] = [0x1a, 0, 0, 0, 8, 0, 0, 0, 4, 6, 0, 0, 0, 0];
@@ -132,6 +133,8 @@ fn blank_batch(
         && entry.end_position().0 == file.size
         && batch.len() == HEADER_SIZE + FOOTER_RECORD.len()
     {
+        // Without the control flag, the record is no footer.
+        out[ATTRIBUTES].copy_from_slice(&batch[ATTRIBUTES]);
         out[HEADER_SIZE..].copy_from_slice(&FOOTER_RECORD);
     }
 
@@ -172,7 +175,7 @@ fn mask_batch<'a>(
     const CODEC_BITS: i16 = 7;
     let size = (out.len() - LOG_OVERHEAD) as u32;
     out[8..LOG_OVERHEAD].copy_from_slice(&size.to_be_bytes());
-    out[21..23]
+    out[ATTRIBUTES]
         .copy_from_slice(&(header.attributes & !CODEC_BITS | MASKED_SECRETS_FLAG).to_be_bytes());
     update_crc(&mut out);
     Cow::Owned(out)

@@ -272,8 +272,9 @@ fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
     const FOOTER_BATCH_BYTES: usize = 75;
     const MAGIC: usize = 16;
     const CRC: usize = 17;
+    const ATTRIBUTES: usize = 21;
 
-    for field in [MAGIC, CRC] {
+    for field in [MAGIC, CRC, ATTRIBUTES] {
         let temp = tempfile::tempdir().unwrap();
         let node = temp.path().join("node");
         copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
