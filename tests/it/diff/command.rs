@@ -228,8 +228,9 @@ fn damaged_state_is_not_taken_for_the_older_one() {
     let segment = copy.path().join("00000000000000000000.log");
     let intact = "sample-snapshots/transactions/00000000000000000000.log";
     let mut bytes = std::fs::read(intact).unwrap();
-    let middle = bytes.len() / 2;
-    bytes[middle] ^= 1;
+    // Damage here leaves a state with a lower offset and an earlier time.
+    let position = bytes.len() * 8 / 10;
+    bytes[position] ^= 1;
     std::fs::write(&segment, bytes).unwrap();
 
     let ran = kraftlens(["diff", intact, crate::cli::arg(&segment)]);
