@@ -65,7 +65,7 @@ codes! {
     ConnectionsRefused = "connections-refused" High, "the limit of 0 lets no client connect";
     DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";
     AclOpenedWidely = "acl-opened-widely" High,
-        "everyone gained access, or somebody did to the cluster or to all resources of a type";
+        "access was granted to all users, on the cluster, or on all resources of a type";
     AuthorizationChanged = "authorization-changed" High,
         "the authorizer, the super users or the default access changed";
     ScramWeakened = "scram-weakened" High,
@@ -95,7 +95,7 @@ codes! {
         "new topics have fewer replicas";
     AclWidened = "acl-opened" Medium, "new access was granted";
     AclClosedWidely = "acl-closed-widely" Medium,
-        "everyone lost access, or somebody did to the cluster or to all resources of a type";
+        "access was revoked from all users, on the cluster, or on all resources of a type";
     SecretChanged = "secret-changed" Medium, "a password or key was set, changed or removed";
     SecurityConfigChanged = "security-config-changed" Medium,
         "a security setting of clients or brokers changed";

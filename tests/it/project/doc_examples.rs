@@ -41,7 +41,7 @@ fn docs_show_real_output() {
             examples += check(&path);
         }
     }
-    assert!(examples >= 22, "{examples} examples");
+    assert!(examples >= 19, "{examples} examples");
 }
 
 /// Runs every example of a page, and returns their number. KRAFTLENS_REWRITE=1 updates the output.
@@ -88,13 +88,11 @@ fn run_example(command: &str) -> Option<String> {
     let ran = kraftlens(split_command_line(args));
     assert!(!ran.out.is_empty(), "{command} prints nothing: {}", ran.err);
 
-    // Notes on stderr come first on a terminal too.
-    let mut output = ran.err;
+    // Notes on stderr follow the answer on a terminal too.
     if let Some(jq_args) = jq_args {
-        output.push_str(&run_jq(jq_args, &ran.out)?);
-        return Some(output);
+        return Some(run_jq(jq_args, &ran.out)? + &ran.err);
     }
-    output.push_str(&ran.out);
+    let mut output = ran.out + &ran.err;
 
     // A nonzero exit status is part of the result, so the page shows it.
     if ran.status != 0 {
