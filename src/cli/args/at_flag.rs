@@ -58,7 +58,7 @@ pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
 /// The part of a history to show.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub(crate) struct FromToArgs {
-    /// Start here; also last-healthy, or yesterday and -2h before the log ends
+    /// Start offset or time, or last-healthy. Relative times (-2h) count from the last record
     #[arg(
         long,
         value_name = "OFFSET|TIME",

@@ -95,7 +95,7 @@ pub(crate) struct GlobalArgs {
     #[arg(long, global = true, value_name = "ZONE", allow_hyphen_values = true)]
     pub(crate) time_zone: Option<TimeZone>,
 
-    /// When to use colors; auto: on a terminal, unless NO_COLOR is set
+    /// When to use colors. By default, a terminal gets them unless NO_COLOR is set
     #[arg(long, global = true, value_name = "WHEN", default_value = "auto")]
     pub(crate) color: ColorWhen,
 

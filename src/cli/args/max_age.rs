@@ -5,7 +5,7 @@ use clap::Args;
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct MaxAgeArg {
-    /// Report an error if a node's last record is older, such as 30s or 26h
+    /// Report an error if a node's last record is older than this, such as 30s or 26h
     #[arg(long, value_name = "DURATION", value_parser = parse_max_age)]
     max_age: Option<i64>,
 }

@@ -27,10 +27,11 @@ use std::path::PathBuf;
 
 /// Check whether an upgrade or a decommissioning would work
 ///
-/// Predicts Kafka's answer. Every registered broker and controller counts, running or not. If
-/// patched Kafka, which ignores decommissioned controllers, would answer differently, both answers
-/// are shown. Static configs are checked against the target release. If `audit PATH` finds an
-/// error, a warning comes before the answer; if it forbids a start, the answer is no.
+/// Predicts whether Kafka would accept the request, and lists the nodes that block it. Every
+/// registered broker and controller counts, even if it is not running. If patched Kafka, which
+/// ignores decommissioned controllers, would answer differently, both answers are shown.
+///
+/// Exits with 1 if the answer is no, or if the cluster is unsafe to start.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -56,7 +57,7 @@ pub(crate) struct PreflightArgs {
     #[arg(long, value_name = "ID")]
     unregister: Vec<i32>,
 
-    /// Ask for a downgrade
+    /// Check a downgrade
     #[arg(long, requires = "targets")]
     downgrade: bool,
 

@@ -26,13 +26,12 @@ use std::path::PathBuf;
 /// Show which brokers can be shut down, and the impact
 ///
 /// A PART is a node ID, broker:ID, controller:ID, rack:NAME, directory:ID, or the path of a log
-/// directory, with a / in it. If several nodes have that path in log.dirs, write ID:PATH. The
-/// metadata has racks only for brokers, so list a rack's controllers too.
+/// directory (ID:PATH if several nodes use that path). The metadata has racks only for brokers, so
+/// list a rack's controllers too.
 ///
-/// If the cluster was shut down, its state before the shutdown is used. Exits with 1 if partitions
-/// would lose records or their last leader, too few replicas would be in sync, or the quorum would
-/// lose its majority. If `audit PATH` finds an error, a warning comes before the answer. Without an
-/// active controller or a complete state, it exits with 2.
+/// Exits with 1 if partitions would go offline, fall under min ISR or lose messages, or if the
+/// quorum would lose its majority. If the cluster was shut down, its state before the shutdown is
+/// used.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -44,7 +43,7 @@ pub(crate) struct WhatifArgs {
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
-    /// What is shut down or lost [default: each broker and each rack in turn]
+    /// The parts to shut down [default: each broker and each rack in turn]
     #[arg(value_name = "PART,...", value_parser = parse_components)]
     parts: Option<Components>,
 

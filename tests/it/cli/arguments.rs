@@ -139,3 +139,14 @@ fn printed_time_can_be_pasted() {
     let brokers = |time| output(&["list", "sample-snapshots/demo", "brokers", "--at", time]);
     assert_eq!(brokers("2026-12-07 12:46:00 UTC"), brokers("2026-12-07T12:46:00Z"));
 }
+
+#[test]
+fn manual_has_the_usage_line_as_its_synopsis() {
+    let temp = tempfile::tempdir().unwrap();
+    output(&["pages", arg(temp.path())]);
+
+    let page = std::fs::read_to_string(temp.path().join("kraftlens-apply.1")).unwrap();
+    let synopsis = page.lines().skip_while(|line| *line != ".SH SYNOPSIS").nth(1).unwrap();
+    assert!(synopsis.contains("kraftlens apply"), "{synopsis}");
+    assert!(synopsis.contains("node <ID>"), "{synopsis}");
+}

@@ -30,10 +30,11 @@ use std::sync::Arc;
 
 /// Show who can do what, which ACL grants it, and since when
 ///
-/// Decides as Kafka's StandardAuthorizer does, and says which of its settings had to be assumed.
-/// With --from or --to, lists everyone who had access at any time in that period.
+/// Evaluates the ACLs as Kafka's StandardAuthorizer does. With --from or --to, lists everyone who
+/// had access at any time in that period.
 ///
-/// With --operation, exits with 0 if it is allowed, 1 if it is not, and 2 if that is not certain.
+/// With --operation, exits with 0 if the operation is allowed, 1 if it is denied, and 2 if
+/// kraftlens cannot tell.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("at", |arg| arg.conflicts_with_all(["from", "to"])),
@@ -51,7 +52,7 @@ pub(crate) struct AccessArgs {
     /// Only this principal, such as User:alice
     principal: Option<String>,
 
-    /// Only this: topic:NAME, 'group:PREFIX*', transactional-id:NAME, cluster, ...
+    /// Only this resource: topic:NAME, 'group:PREFIX*', transactional-id:NAME, cluster, ...
     resource: Option<String>,
 
     /// Only this operation: read, write, describe, alter-configs, ...

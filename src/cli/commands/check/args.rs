@@ -62,18 +62,16 @@ pub(super) enum CheckFormat {
 
 /// Summarize the cluster's health, and what to do about it
 ///
-/// Prints the state of the cluster, the cause of any trouble and the fix, in at most 15 lines. Give
-/// the directories of all nodes if you can. -v adds their files, the quorum and counts of objects
-/// and records.
+/// Prints the state of the cluster, the cause of any trouble, and the fix. Pass the directories of
+/// all nodes if you can.
 ///
-/// The exit status is 0 whenever there is an answer. For monitoring, use --fail-on or
-/// `kraftlens audit`.
+/// Exits with 0 even if there are problems. For monitoring, use --fail-on or `kraftlens audit`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens info /var/lib/kafka
   kraftlens info node1/ node2/ node3.tar.gz
-  tar c -C /var/lib/kafka meta.properties __cluster_metadata-0 | kraftlens info -")]
+  tar c meta.properties __cluster_metadata-0 | kraftlens info -")]
 pub(crate) struct InfoArgs {
     #[command(flatten)]
     pub(super) check_args: CheckArgs,
@@ -98,13 +96,11 @@ impl InfoArgs {
 
 /// Check whether a node would start, and which copy to keep
 ///
-/// Reads every byte of the metadata, and compares the partition directories with it: who owns them,
-/// which replicas are missing or stray, and what Kafka will do at startup. For a broker, pass all
-/// its log directories. This is the part of `audit` that is about files.
+/// Reads all of the metadata, compares it with the partition directories, and predicts what Kafka
+/// would do on startup. For a broker, pass all of its log directories.
 ///
-/// With several nodes or backups, it also says whether their logs agree, and which one to keep.
-/// Include all voters, because the files do not record what was committed. Exits with 1 if copies
-/// diverge or cannot safely be started; a copy that only lags is fine.
+/// Given several nodes or backups, it also checks whether their logs agree, and says which copy to
+/// keep. Include all voters if you can. Exits with 1 if the copies diverge or are unsafe to start.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -136,11 +132,10 @@ pub(super) struct BaselineArgs {
 
 /// Show what is wrong, why, and how to fix it
 ///
-/// If the cluster was shut down, its state before the shutdown is checked. -v adds the evidence for
-/// each problem, and info-level notes. `kraftlens explain CODE` describes a problem in detail.
+/// Lists the problems, with root causes first. If the cluster was shut down, its state before the
+/// shutdown is checked. For details about a problem, add -v or run `kraftlens explain CODE`.
 ///
-/// If every PATH is a server.properties, the files are checked as Kafka would check them on
-/// startup, and against each other. --release defaults to the newest release.
+/// You can also pass only server.properties files, to check them as Kafka would on startup.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

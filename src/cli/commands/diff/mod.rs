@@ -31,31 +31,20 @@ use std::sync::atomic::Ordering;
 /// Show what changed between two states
 ///
 /// Compares two PATHs, the older first, or one PATH at two points in time. Exits with 0 if nothing
-/// selected differs (and prints nothing in a script), 1 if something does, and 2 if it cannot be
-/// sure: an input is damaged, the log does not cover --from or --to, or --only names something that
-/// neither state has.
+/// differs, 1 if something does, and 2 if kraftlens cannot tell, for example because an input is
+/// damaged.
 ///
-/// `settings` is what an administrator sets: topics, partitions and replicas, configs, quotas,
-/// ACLs, SCRAM users and feature levels. It does not change when brokers restart or leaders move,
-/// but brokers create the topics `__*`.
+/// `--only settings` selects what an administrator sets: topics, replica assignments, configs,
+/// quotas, ACLs, SCRAM users and feature levels.
 #[derive(Debug, Args)]
-#[command(mut_arg("ignore", |arg| arg.help("Exclude what --only would select, or a risk code")))]
+#[command(mut_arg("ignore", |arg| arg.help("Exclude these; takes risk codes, and the values of --only")))]
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
-  kraftlens diff A B -o commands > back.sh               # from B back to A
-
-  # Drift on a live node, against a baseline without secrets.
-  kraftlens bundle /var/lib/kafka --out base.tgz
-  kraftlens diff base.tgz /var/lib/kafka --only settings --ignore 'topic:__*'
-  # A gate in CI: show all changes, fail on risky ones.
+  kraftlens diff /var/lib/kafka --from yesterday --only settings
   kraftlens diff before after --only settings --fail-on high
-  # Production against its standby.
   kraftlens diff prod standby --by-name --only topics,acls --ignore 'topic:__*'
-  # The state as text without secrets, and snapshots as text in git.
-  kraftlens tree /var/lib/kafka settings -o lines > cluster.txt
-  git config diff.kraft.textconv 'kraftlens tree -o lines --only settings'
-  echo '*.checkpoint diff=kraft' >> .gitattributes")]
+  kraftlens diff before after -o commands > revert.sh")]
 pub(crate) struct DiffArgs {
     /// One or two directories, files or archives
     #[arg(required = true, num_args = 1..=2, value_name = "PATH")]
@@ -85,7 +74,7 @@ pub(crate) struct DiffArgs {
     #[arg(long)]
     exact: bool,
 
-    /// Two clusters: ignore IDs, addresses and placement
+    /// Compare two clusters, ignoring IDs, addresses and replica placement
     #[arg(long, conflicts_with = "exact")]
     by_name: bool,
 

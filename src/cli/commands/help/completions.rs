@@ -9,7 +9,7 @@ use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::diagnosis::rule_runner::all_codes;
 use crate::query::tree::Tree;
-use clap::{Args, ValueEnum};
+use clap::{Args, Command, ValueEnum};
 use rustyline::completion::Pair;
 use std::path::{Path, PathBuf};
 
@@ -142,6 +142,18 @@ pub(crate) fn write_man_pages_and_completions(args: &ManPagesArgs) -> CommandRes
     ] {
         std::fs::write(args.directory.join(name), shell.script())?;
     }
-    clap_mangen::generate_to(crate::cli::command(), &args.directory)?;
+    clap_mangen::generate_to(command_for_manual(), &args.directory)?;
     Ok(Outcome::default())
+}
+
+/// The program, with the usage line of `--help` as the synopsis of each command.
+///
+/// clap_mangen's own synopsis lists every option without its value.
+fn command_for_manual() -> Command {
+    let mut program = crate::cli::command().disable_help_subcommand(true);
+    program.build();
+    program.mut_subcommands(|mut command| {
+        let usage = command.render_usage().to_string();
+        command.override_usage(usage.trim_start_matches("Usage: ").to_owned())
+    })
 }

@@ -19,13 +19,12 @@ use std::path::Path;
 
 /// Explain a problem code or a Kafka error message
 ///
-/// `audit` and `verify` print a code next to each problem. Without an argument, all codes are
-/// listed.
+/// Given a code from `audit` or `verify`, describes that problem. Without an argument, lists all
+/// codes.
 ///
-/// Given an error from Kafka or its tools, or a server log, it finds the first failure and its
-/// innermost cause, and lists what that can mean. The prefixes of Docker, Kubernetes and journald
-/// can stay. The status is 2 if the failure is not known. `kraftlens audit --server-log` looks for
-/// the cause in the files.
+/// Given a Kafka error message or a server log, explains the failure and lists its possible causes.
+/// Exits with 2 if it does not recognize the error. To look for the cause in the files, run
+/// `kraftlens audit PATH --server-log FILE`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -177,6 +177,17 @@ mod tests {
         assert_eq!(visible, grouped);
     }
 
+    /// clap wraps longer lines, and a wrapped example cannot be pasted.
+    #[test]
+    fn examples_fit_on_one_line() {
+        for command in crate::cli::command().get_subcommands() {
+            let text = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+            for example in text.lines().filter(|line| line.starts_with("  ")) {
+                assert!(example.chars().count() <= 80, "{example}");
+            }
+        }
+    }
+
     #[test]
     fn help_fits_a_screen_and_its_examples_run() {
         let mut examples = 0;

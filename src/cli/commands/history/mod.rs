@@ -27,9 +27,9 @@ use std::sync::Arc;
 
 /// Show what happened to the cluster, or to one object
 ///
-/// Without OBJECT, prints one line per event, with its effects and how long they lasted: elections,
-/// brokers going down and up, controllers, topics, configs and ACLs. With OBJECT, prints every
-/// change to it. Kafka does not record who requested a change.
+/// Lists events such as elections, restarts and config changes, with their effects and how long
+/// they lasted. With OBJECT, lists every change to that object. Kafka does not record who requested
+/// a change.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -50,7 +50,7 @@ pub(crate) struct HistoryArgs {
     #[command(flatten)]
     selection: SelectionArgs,
 
-    /// List who led, and when brokers were down or partitions offline
+    /// List the quorum leaders, and the periods in which brokers were down or partitions offline
     #[arg(long, conflicts_with = "follow")]
     intervals: bool,
 

@@ -23,8 +23,8 @@ use std::path::PathBuf;
 
 /// Show how fast the log grows, and why
 ///
-/// Also shows periods without an active controller, elections, snapshots, and nodes that keep
-/// re-registering. JSON lines and CSV have a row for each period and record type.
+/// Also shows elections, snapshots, periods without an active controller, and nodes that keep
+/// registering again.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

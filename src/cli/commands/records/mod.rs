@@ -25,9 +25,9 @@ use std::sync::Arc;
 
 /// Print the records of the log, one by one
 ///
-/// For a directory, prints all segments, preceded by the snapshot if the log depends on it. Damaged
-/// records are marked: ? not applied, + applied because of --include-damaged, - truncated by Kafka at its
-/// next start.
+/// Prints all segments of a directory, preceded by the snapshot if the log depends on it. A damaged
+/// record is marked with ? if it is not applied, + if --include-damaged applies it, and - if Kafka
+/// would truncate it on startup.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:

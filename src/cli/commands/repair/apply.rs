@@ -14,10 +14,11 @@ use std::path::{Path, PathBuf};
 
 /// Run a recovery plan on one stopped node
 ///
-/// This is the only command that changes Kafka's files. It refuses if Kafka is running, or if the
-/// directories have changed since the plan was made. It deletes nothing: old files move to a
-/// directory inside the log directory. After an interruption, run it again. Start no node before
-/// the plan is applied on all of them. For an empty disk, give the node's --server-properties.
+/// This is the only command that changes Kafka's files. It deletes nothing, and keeps the old files
+/// inside the log directory. If it is interrupted, run it again. An empty log directory needs the
+/// node's --server-properties.
+///
+/// Do not start any node until you have applied the plan on all of them.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -36,11 +37,11 @@ pub(crate) struct ApplyArgs {
     #[arg(long, value_name = "ID")]
     node: i32,
 
-    /// PLAN.messages, if there is one and it is not beside PLAN
+    /// The path of PLAN.messages, if it is not next to PLAN
     #[arg(long, value_name = "FILE")]
     messages: Option<PathBuf>,
 
-    /// Put the old files back; only while no node has started
+    /// Put the old files back. Do not use this after any node has started
     #[arg(long)]
     undo: bool,
 

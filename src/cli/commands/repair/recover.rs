@@ -23,16 +23,16 @@ use std::path::{Path, PathBuf};
 
 /// Plan how to bring a dead cluster back, with its data
 ///
-/// Stop all nodes first. The plan fits the best copy of the metadata to the partitions on the
-/// disks, and says what is lost or guessed. Nothing changes until `kraftlens apply`. Exits with 1
-/// if anything may be lost.
+/// Stop all nodes first. The plan rebuilds the metadata to match the partition directories, and
+/// lists what is lost or guessed. Nothing changes until you run `kraftlens apply`. Exits with 1 if
+/// anything may be lost.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens recover bundles/ --out repair.plan
   kraftlens recover /mnt/node-* --lost-node 3 --undelete orders")]
 pub(crate) struct RecoverArgs {
-    /// The log directories or exact bundles of all nodes
+    /// The log directories or unmasked bundles of all nodes
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
@@ -60,7 +60,7 @@ pub(crate) struct RecoverArgs {
     #[arg(long, value_name = "KEY")]
     drop_config: Vec<String>,
 
-    /// The Kafka release, if no feature level is left
+    /// Kafka release (required if metadata.version is lost)
     #[arg(long, value_name = "VERSION")]
     release: Option<String>,
 

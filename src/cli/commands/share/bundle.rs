@@ -22,14 +22,12 @@ const MAX_SHOWN_WARNINGS: usize = 5;
 
 /// Pack the metadata of one or more nodes into a small file
 ///
-/// The bundle is a tar.gz with the metadata, the identity and offset files, server.properties, and
-/// a summary of each partition directory. It contains no topic messages. Every command reads
-/// it, and `verify` checks it against its manifest. The nodes may be running, and their volumes may
-/// be read-only.
+/// A bundle is a tar.gz with the metadata, server.properties, and a summary of each partition
+/// directory. It contains no messages. The nodes may be running, and every command can read the
+/// bundle in place of their directories.
 ///
-/// Secrets and damaged bytes are masked, but the names of topics, users and hosts stay. With
-/// --reveal the metadata is copied exactly. Only that is a backup, and only that can be the source
-/// for a repair.
+/// Secrets are masked, but the names of topics, users and hosts are not. Add --reveal if you need
+/// the bundle as a backup or for a recovery.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -39,7 +37,7 @@ Examples:
   kraftlens bundle /var/lib/kafka --reveal --out backup.tar.gz
   ssh node1 sudo kraftlens bundle /var/lib/kafka --out - > node1.tar.gz")]
 pub(crate) struct BundleArgs {
-    /// The log directories of one node or several, or a directory above them
+    /// The log directories of one or more nodes, or a directory that contains them
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
 

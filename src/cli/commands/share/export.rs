@@ -30,10 +30,8 @@ use std::path::{Path, PathBuf};
 
 /// Write tables of one or many clusters, for DuckDB, Spark or Trino
 ///
-/// Writes a table for each kind in `kraftlens list`, and the tables events, intervals and clusters,
-/// each as DIR/TABLE/cluster_id=ID/log_offset=N/data.parquet. Many clusters and days can share one
-/// directory, also at the same time. The file in clusters appears last, and marks the export as
-/// complete. docs/fleet.md has queries.
+/// Writes a table for each kind in `kraftlens list`, and the tables events, intervals and clusters.
+/// Many clusters and days can share one directory. See docs/fleet.md for example queries.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

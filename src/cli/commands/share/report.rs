@@ -19,12 +19,10 @@ use std::path::{Path, PathBuf};
 
 /// Write one HTML page for a colleague, a vendor or an auditor
 ///
-/// The page has the verdict and the plan, a timeline with the length of each outage, the nodes,
-/// differing configs, every change of access, what could not be known, and the inputs. It loads no
-/// other file. Secrets are masked unless you add --reveal; SECURITY.md says which
-/// values count as secrets.
+/// The page has the verdict, the steps to take, a timeline, the nodes, and every change of access.
+/// Secrets are masked unless you add --reveal.
 ///
-/// --from and --to limit the timeline and the changes. The verdict is always about the end of the
+/// --from and --to limit the timeline and the changes. The verdict always describes the end of the
 /// log.
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -43,8 +41,8 @@ pub(crate) struct ReportArgs {
     #[command(flatten)]
     bounds: FromToArgs,
 
-    /// Add the SHA-256 of each input. Beside a masked bundle, it lets a reader guess a weak
-    /// password
+    /// Add the SHA-256 of each input. Do not share this with a masked bundle: passwords could be
+    /// brute-forced
     #[arg(long)]
     checksums: bool,
 

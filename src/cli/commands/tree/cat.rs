@@ -26,10 +26,10 @@ const MAX_COMPLETE_PAGES: usize = 5;
 
 /// Show the details of a topic, broker, user or other object
 ///
-/// A topic or broker that was deleted is shown as it last was. JSON has the fields of what exists.
+/// A deleted topic or broker is shown in its last state. JSON omits deleted objects.
 ///
-/// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. A name in double
-/// quotes is literal, with the escapes \" \\ and \n.
+/// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. To take a name
+/// literally, put it in double quotes.
 #[derive(Debug, Args)]
 #[command(mut_arg("nodes", |arg| {
     arg.required(true).help("An object (topic:orders) or a path (/image/features/*)")

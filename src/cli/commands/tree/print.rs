@@ -20,13 +20,10 @@ use std::ops::Range;
 
 /// Print entries of the tree with everything below them
 ///
-/// /image is the tree of kafka-metadata-shell. Beside it are /quorum, /static-configs, /files,
-/// /problems and others: / shows all. Formats: `kafka` is what Kafka's shell prints; `kafka-jsonl`
-/// is for comparing with a running Kafka.
+/// /image is the tree of kafka-metadata-shell, and `-o kafka` prints it as Kafka does. Start at /
+/// to include /quorum, /static-configs and /problems.
 ///
-/// `-o lines` prints the state for git: sorted, one fact per line, with secrets masked and without
-/// volatile fields. It takes --only and --ignore as `diff` does. If the input is damaged, it prints
-/// nothing and exits with 2.
+/// `-o lines` prints one fact per line in a stable order, which is suitable for git.
 #[derive(Debug, Args)]
 #[command(mut_arg("nodes", |arg| arg.help("Path or object to start at [default: /image]")))]
 #[command(after_help = "\
