@@ -1,42 +1,21 @@
 //! Writes the members of a bundle, and its manifest after them.
 
+use super::gzip::GzipWriter;
 use crate::base::ids::Timestamp;
 use crate::base::text::Rfc3339;
 use crate::evidence::{Manifest, sha256_hex};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_START_MARKER};
 use crate::source::{BUNDLE_COMMENT, FilePermissions};
-use flate2::write::GzEncoder;
-use flate2::{Compression, GzBuilder};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use tar::{EntryType, Header};
 
 /// A tar.gz with one top directory. Names are relative to that.
 pub(super) struct ArchiveWriter<'a> {
-    tar: tar::Builder<GzEncoder<DetachableWriter<'a>>>,
+    tar: tar::Builder<GzipWriter<&'a mut dyn Write>>,
     top_dir: PathBuf,
     time: Timestamp,
     pub(super) manifest: Manifest,
-}
-
-/// The tar and gzip writers finish their output when they are dropped. After an error that would
-/// make a stream look complete, so the output is detached first.
-struct DetachableWriter<'a>(Option<&'a mut dyn Write>);
-
-impl Write for DetachableWriter<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.as_mut().map_or(Ok(bytes.len()), |out| out.write(bytes))
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.0.as_mut().map_or(Ok(()), |out| out.flush())
-    }
-}
-
-impl Drop for ArchiveWriter<'_> {
-    fn drop(&mut self) {
-        self.tar.get_mut().get_mut().0 = None;
-    }
 }
 
 impl<'a> ArchiveWriter<'a> {
@@ -45,7 +24,7 @@ impl<'a> ArchiveWriter<'a> {
         top_dir: &str,
         time: Timestamp,
         masked: bool,
-    ) -> Self {
+    ) -> io::Result<Self> {
         let manifest = Manifest {
             version: Manifest::VERSION,
             kraftlens_version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -53,10 +32,8 @@ impl<'a> ArchiveWriter<'a> {
             masked,
             ..Manifest::default()
         };
-        let gzip = GzBuilder::new()
-            .comment(BUNDLE_COMMENT)
-            .write(DetachableWriter(Some(out)), Compression::fast());
-        Self { tar: tar::Builder::new(gzip), top_dir: top_dir.into(), time, manifest }
+        let gzip = GzipWriter::new(out, BUNDLE_COMMENT)?;
+        Ok(Self { tar: tar::Builder::new(gzip), top_dir: top_dir.into(), time, manifest })
     }
 
     /// Adds the top directory. Unpacked secrets are safe in it, whatever the modes of their files.
@@ -132,7 +109,6 @@ impl<'a> ArchiveWriter<'a> {
         let manifest = serde_json::to_vec_pretty(&self.manifest)?;
         self.add_file(Path::new(BUNDLE_MANIFEST), None, &manifest)?;
         self.tar.finish()?;
-        self.tar.get_mut().try_finish()?;
-        self.tar.get_mut().get_mut().flush()
+        self.tar.get_mut().finish()
     }
 }

@@ -6,6 +6,7 @@
 
 mod archive;
 mod contents;
+mod gzip;
 mod mask_log;
 mod mask_side_files;
 
@@ -101,7 +102,7 @@ pub fn write_bundle(
         .into());
     }
     let mut archive =
-        ArchiveWriter::new(out, &options.top_dir_name, options.created_at, !options.reveal);
+        ArchiveWriter::new(out, &options.top_dir_name, options.created_at, !options.reveal)?;
     archive.add_top_dir()?;
     let mut packer = Packer {
         archive,

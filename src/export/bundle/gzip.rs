@@ -1,0 +1,147 @@
+//! A gzip writer that compresses on all cores.
+//!
+//! Like pigz, it deflates chunks separately and joins them into a single gzip member (RFC 1952),
+//! which any reader accepts. The output does not depend on the number of cores.
+
+use flate2::{Compress, Compression, Crc, FlushCompress};
+use rayon::prelude::*;
+use std::io::{self, Write};
+
+/// Large enough that it costs little to start each chunk without a dictionary.
+const CHUNK_BYTES: usize = 512 * 1024;
+/// How many chunks are compressed at once. This bounds the memory.
+const CHUNKS_PER_ROUND: usize = 16;
+const ROUND_BYTES: usize = CHUNK_BYTES * CHUNKS_PER_ROUND;
+
+/// Level 1 of zlib-rs uses only the fixed Huffman codes, which makes a bundle much larger.
+const LEVEL: Compression = Compression::new(2);
+
+/// The magic number, deflate, "has a comment", no time, no extra flags, and an unknown system.
+const HEADER: [u8; 10] = [0x1f, 0x8b, 0x08, 0x10, 0, 0, 0, 0, 0, 0xff];
+/// An empty deflate block that is marked as the last one.
+const LAST_BLOCK: [u8; 2] = [0x03, 0x00];
+
+/// Only [`Self::finish`] completes the stream, so one that was abandoned never looks complete.
+pub(super) struct GzipWriter<W> {
+    out: W,
+    /// Input that is not compressed yet, up to [`ROUND_BYTES`].
+    pending: Vec<u8>,
+    /// The checksum and length of all input that has been compressed.
+    crc: Crc,
+}
+
+impl<W: Write> GzipWriter<W> {
+    /// Writes the header. `comment` must not contain a zero byte.
+    pub(super) fn new(mut out: W, comment: &[u8]) -> io::Result<Self> {
+        out.write_all(&HEADER)?;
+        out.write_all(comment)?;
+        out.write_all(&[0])?;
+        Ok(Self { out, pending: Vec::new(), crc: Crc::new() })
+    }
+
+    /// Writes the remaining input and the trailer.
+    pub(super) fn finish(&mut self) -> io::Result<()> {
+        self.compress_pending()?;
+        self.out.write_all(&LAST_BLOCK)?;
+        self.out.write_all(&self.crc.sum().to_le_bytes())?;
+        self.out.write_all(&self.crc.amount().to_le_bytes())?;
+        self.out.flush()
+    }
+
+    fn compress_pending(&mut self) -> io::Result<()> {
+        let chunks: io::Result<Vec<_>> =
+            self.pending.par_chunks(CHUNK_BYTES).map(deflate).collect();
+        self.crc.update(&self.pending);
+        self.pending.clear();
+
+        for chunk in chunks? {
+            self.out.write_all(&chunk)?;
+        }
+        Ok(())
+    }
+}
+
+impl<W: Write> Write for GzipWriter<W> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.pending.len() == ROUND_BYTES {
+            self.compress_pending()?;
+        }
+
+        let length = bytes.len().min(ROUND_BYTES - self.pending.len());
+        self.pending.extend_from_slice(&bytes[..length]);
+        Ok(length)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.compress_pending()?;
+        self.out.flush()
+    }
+}
+
+/// Deflate blocks that end at a byte boundary, so that those of the next chunk can follow.
+fn deflate(chunk: &[u8]) -> io::Result<Vec<u8>> {
+    // Input that does not compress grows by an eighth at most.
+    let mut blocks = Vec::with_capacity(chunk.len() + chunk.len() / 8 + 64);
+    let mut compressor = Compress::new(LEVEL, false);
+    compressor.compress_vec(chunk, &mut blocks, FlushCompress::Sync)?;
+
+    if blocks.len() == blocks.capacity() {
+        return Err(io::Error::other("the compressor needs more space than its format allows"));
+    }
+    Ok(blocks)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use flate2::read::GzDecoder;
+    use std::io::Read as _;
+
+    /// Bytes that do not compress, from the multiplier of Knuth's MMIX.
+    fn noise(length: usize) -> Vec<u8> {
+        let mut state = 1_u64;
+        let mut bytes = Vec::with_capacity(length + 8);
+        while bytes.len() < length {
+            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
+            bytes.extend_from_slice(&state.to_be_bytes());
+        }
+        bytes.truncate(length);
+        bytes
+    }
+
+    #[test]
+    fn a_reader_of_one_member_gets_all_input() {
+        let inputs = [
+            Vec::new(),
+            noise(1),
+            noise(CHUNK_BYTES),
+            noise(CHUNK_BYTES + 1),
+            vec![7; ROUND_BYTES],
+            [vec![7; ROUND_BYTES], noise(100)].concat(),
+        ];
+        for input in inputs {
+            let mut packed = Vec::new();
+            let mut writer = GzipWriter::new(&mut packed, b"a comment").unwrap();
+            writer.write_all(&input).unwrap();
+            writer.finish().unwrap();
+
+            let mut reader = GzDecoder::new(packed.as_slice());
+            let mut unpacked = Vec::new();
+            reader.read_to_end(&mut unpacked).unwrap();
+            assert!(unpacked == input, "{} bytes", input.len());
+            assert_eq!(reader.header().unwrap().comment(), Some(&b"a comment"[..]));
+        }
+    }
+
+    #[test]
+    fn an_abandoned_stream_is_truncated() {
+        let mut packed = Vec::new();
+        let mut writer = GzipWriter::new(&mut packed, b"").unwrap();
+        writer.write_all(b"some input").unwrap();
+        writer.flush().unwrap();
+        drop(writer);
+
+        let error = GzDecoder::new(packed.as_slice()).read_to_end(&mut Vec::new()).unwrap_err();
+        assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof);
+    }
+}
