@@ -1,5 +1,5 @@
 # A tag like v0.1.0 becomes a draft release with archives, Debian packages, container images and checksums.
-# The image for amd64 and arm64 is also pushed to the registry of the repository that runs this.
+# The image is also pushed to the registry of the repository that runs this.
 name: release
 on:
   push:
@@ -29,8 +29,9 @@ jobs:
 
   build:
     needs: version
-    # A failure on macOS does not hold back the release for Linux.
-    continue-on-error: ${{ endsWith(matrix.target, 'darwin') }}
+    # Only x86-64 Linux can hold back a release. Another platform that fails is left out of it.
+    continue-on-error: ${{ matrix.target != 'x86_64-unknown-linux-musl' }}
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
@@ -56,6 +57,7 @@ jobs:
             --label "org.opencontainers.image.revision=$GITHUB_SHA" "$files"
           chmod -R go= sample-snapshots/demo
           docker run --rm --user "$(id -u)" -v "$PWD/sample-snapshots/demo:/data:ro" kraftlens info /data
+          docker run --rm kraftlens info /usr/share/kraftlens/sample-snapshots/demo
           docker save kraftlens | gzip -n >"$files.image.tar.gz"
           cd target/artifacts
           sha256sum "${files##*/}.image.tar.gz" >"${files##*/}.image.tar.gz.sha256"
@@ -84,15 +86,19 @@ jobs:
           # A registry takes only lowercase names.
           image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          for cpu in x86_64 aarch64; do
-            docker load --input kraftlens-*-"$cpu"-unknown-linux-musl.image.tar.gz
+          images=()
+          for file in kraftlens-*-unknown-linux-musl.image.tar.gz; do
+            cpu=${file%-unknown-linux-musl.image.tar.gz}
+            cpu=${cpu##*-}
+            docker load --input "$file"
             docker tag kraftlens "$image-$cpu"
             docker push "$image-$cpu"
+            images+=("$image-$cpu")
           done
-          docker buildx imagetools create --tag "$image" "$image-x86_64" "$image-aarch64"
+          docker buildx imagetools create --tag "$image" "${images[@]}"
           docker run --rm --pull always "$image" --version
           echo "IMAGE=$image" >>"$GITHUB_ENV"
       - name: Draft the release
         run: |
           gh release create "$GITHUB_REF_NAME" --repo "$GITHUB_REPOSITORY" --draft --verify-tag \
-            --notes "The container image for amd64 and arm64 is \`$IMAGE\`." kraftlens*
+            --notes "The container image is \`$IMAGE\`." kraftlens*
