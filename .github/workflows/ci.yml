@@ -20,27 +20,31 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [lint, test, builds, sweeps, exhaustive, kafka, counts]
+        # The last two share their optimized build.
+        stages: [lint, test, builds, exhaustive kafka]
     steps:
       - uses: actions/checkout@v4
       # The instruction counts and clippy's lints hold for this compiler.
       - run: rustup default "$(cat .ci/toolchain)"
       - uses: Swatinem/rust-cache@v2
         with:
-          key: ${{ matrix.stage }}
-      - if: matrix.stage == 'counts'
-        run: sudo apt-get update && sudo apt-get install --yes valgrind
-      - if: matrix.stage == 'lint'
+          key: ${{ matrix.stages }}
+      - if: matrix.stages == 'lint'
         uses: taiki-e/install-action@v2
         with:
           tool: cargo-deny@0.19.0
-      - run: .ci/run "${{ matrix.stage }}"
+      - run: .ci/run ${{ matrix.stages }}
+      # The counts vary with the processor, so they do not hold back a release.
+      - if: contains(matrix.stages, 'exhaustive') && github.ref_type != 'tag'
+        run: |
+          sudo apt-get update && sudo apt-get install --yes valgrind
+          .ci/run counts
 
   macos:
-    if: github.event_name != 'schedule'
+    # A release does not wait for it.
+    if: github.event_name != 'schedule' && github.ref_type != 'tag'
     runs-on: macos-15
     timeout-minutes: 60
-    # A failure here does not hold back the release for Linux.
     continue-on-error: true
     steps:
       - uses: actions/checkout@v4

@@ -1,7 +1,7 @@
 //! Every single-bit flip and every truncation of small real files: nothing panics or hangs, and
 //! every flip that a CRC covers is reported at its batch. Also runs the hostile files, and a
-//! million random keys in the browser. Takes some minutes in a release build, so it is separate
-//! from the other tests: `cargo test --release --features exhaustive --test exhaustive`.
+//! million random keys in the browser. Takes some minutes in an optimized build, so it is separate
+//! from the other tests: `.ci/run exhaustive`.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
 

@@ -1,4 +1,7 @@
 //! The integration tests, built as one binary. Every module in this directory must be listed here.
+//!
+//! They have two tiers. `cargo test` ignores the tests that are marked as slow, and runs a sample
+//! of each sweep. With the feature `exhaustive`, which is meant for an optimized build, all run.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
 
@@ -15,9 +18,6 @@ mod evidence;
 #[cfg(feature = "cli")]
 mod export;
 mod history;
-#[cfg(all(feature = "cli", not(feature = "exhaustive")))]
-#[path = "../support/hostile/mod.rs"]
-mod hostile;
 mod image;
 #[cfg(feature = "cli")]
 mod laws;

@@ -1,6 +1,5 @@
 //! Compares kraftlens with real Apache Kafka. Needs Java and Maven, so it is separate from the
-//! other tests: `cargo test --release --features oracle --test oracle -- --test-threads 2`. Without
-//! them the tests fail instead of being skipped.
+//! other tests: `.ci/run kafka`. Without them the tests fail instead of being skipped.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
 

@@ -1,28 +1,12 @@
-//! A test that sweeps many cases runs a fixed sample of them, unless `KRAFTLENS_MANY_CASES` is set.
-//! `.ci/run` runs both. What a test asserts about its own coverage is required of the full run.
+//! A test that sweeps many cases runs a fixed sample of them in `cargo test`, and all of them in
+//! the second tier, which has the feature `exhaustive`. What a test asserts about its own coverage
+//! is required of the full run.
 
 #![allow(dead_code, reason = "each test binary uses only a part")]
 
-use std::io::Write as _;
-
-/// Whether all cases are run. Call it on the test's own thread, which has the test's name.
+/// Whether all cases are run.
 pub(crate) fn is_full() -> bool {
-    record_test_name();
-    std::env::var_os("KRAFTLENS_MANY_CASES").is_some()
-}
-
-/// Appends the test's name to the file `KRAFTLENS_SWEEP_LIST`. That is how `.ci/run` learns which
-/// tests to run again in full.
-fn record_test_name() {
-    let Some(path) = std::env::var_os("KRAFTLENS_SWEEP_LIST") else { return };
-
-    let thread = std::thread::current();
-    let name = thread.name().filter(|name| name.contains("::"));
-    let name = name.expect("a sweep chooses its cases on the test's own thread");
-
-    let file = std::fs::OpenOptions::new().create(true).append(true).open(path);
-    let mut file = file.expect("the list of sweeps can be opened");
-    file.write_all(format!("{name}\n").as_bytes()).expect("the list of sweeps can be written");
+    cfg!(feature = "exhaustive")
 }
 
 /// Chooses a number of cases, a range of seeds or a minimum of coverage.

@@ -3,7 +3,6 @@
 use super::remedy::{Remedy, RemedyAction, find_remedy};
 use crate::predict::upgrade::tests::*;
 use crate::predict::upgrade::*;
-use crate::sweep;
 use std::sync::Arc;
 
 fn remedy_for(
@@ -164,13 +163,23 @@ impl Random {
     }
 }
 
-/// The request passes with all actions, and fails if any one is omitted.
 #[test]
 fn remedy_is_sufficient_and_minimal() {
+    check_random_remedies(200, 0);
+}
+
+#[test]
+#[ignore = "slow"]
+fn remedy_is_sufficient_and_minimal_in_many_clusters() {
+    check_random_remedies(4000, 200);
+}
+
+/// The request passes with all actions, and fails if any one is omitted. More than `min_stuck`
+/// requests must have no remedy.
+fn check_random_remedies(rounds: usize, min_stuck: usize) {
     let mut random = Random(7);
     let mut cured = 0;
     let mut stuck = 0;
-    let rounds = sweep::quick_or_full(200, 4000);
     for round in 0..rounds {
         let cluster = random.cluster();
         let request = random.request();
@@ -203,8 +212,5 @@ fn remedy_is_sufficient_and_minimal() {
             cured += 1;
         }
     }
-    assert!(
-        cured > rounds / 2 && stuck > sweep::quick_or_full(0, 200),
-        "{cured} cured, {stuck} stuck"
-    );
+    assert!(cured > rounds / 2 && stuck > min_stuck, "{cured} cured, {stuck} stuck");
 }

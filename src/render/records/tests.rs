@@ -70,8 +70,22 @@ fn leaves(tree: &Tree<'_>, directory: &Node, all: &mut Vec<(Id, String, String)>
 
 #[test]
 fn leaf_paths_select_their_objects() {
+    assert!(!check_leaf_paths(sweep::sample(20, directories())).is_empty());
+}
+
+#[test]
+#[ignore = "slow"]
+fn leaf_paths_of_every_kind_select_their_objects() {
+    let kinds = check_leaf_paths(directories());
+
+    let all: HashSet<Kind> = Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();
+    assert_eq!(all.difference(&kinds).collect::<Vec<_>>(), [&Kind::Provenance]);
+}
+
+/// Checks every leaf in these directories, and returns the kinds of objects that it met.
+fn check_leaf_paths(directories: impl IntoIterator<Item = PathBuf>) -> HashSet<Kind> {
     let mut kinds = HashSet::new();
-    for directory in sweep::one_in(20, directories()) {
+    for directory in directories {
         let Ok(log) = Log::open(&directory, &LogOptions::default()) else {
             continue;
         };
@@ -120,8 +134,5 @@ fn leaf_paths_select_their_objects() {
             assert_eq!(is_found, Some(true), "{directory:?} {path}");
         }
     }
-    let all: HashSet<Kind> = Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs()).collect();
-    if sweep::is_full() {
-        assert_eq!(all.difference(&kinds).collect::<Vec<_>>(), [&Kind::Provenance]);
-    }
+    kinds
 }

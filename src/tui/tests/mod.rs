@@ -24,7 +24,6 @@ use super::theme::Theme;
 use super::{FuzzDriver, frame};
 use crate::image::Progress as _;
 use crate::query::tree::Secrets;
-use crate::sweep;
 use crate::tui::keymap::{HelpGroup, Key};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
@@ -313,13 +312,23 @@ fn state_has_color_and_symbol() {
     }
 }
 
-/// Uses a deterministic generator (the multiplier of Knuth's MMIX).
 #[test]
 fn random_keys_do_not_panic() {
+    press_random_keys(0..1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn more_random_keys_do_not_panic() {
+    press_random_keys(1..4);
+}
+
+/// Uses a deterministic generator (the multiplier of Knuth's MMIX).
+fn press_random_keys(seeds: std::ops::Range<u64>) {
     let runner =
         FuzzDriver::open(&[DYNAMIC, DEMO, STATIC, DECOMMISSIONED, "sample-snapshots/every-record"])
             .unwrap();
-    for mut seed in 0..sweep::quick_or_full(1, 4u64) {
+    for mut seed in seeds {
         let random = std::iter::repeat_with(|| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(12345);
             seed.to_be_bytes()[0]

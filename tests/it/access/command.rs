@@ -111,6 +111,7 @@ fn period_has_everybody_who_had_access() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn demo_rights_have_the_times_of_their_records() {
     let answer = answer(DEMO, "topic:orders --operation read");
     assert_eq!(
@@ -129,6 +130,7 @@ fn demo_rights_have_the_times_of_their_records() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nothing_is_claimed_about_a_gap() {
     let uncovered = "--from 2026-12-01 --to 2026-12-05";
     assert_eq!(status(DEMO, uncovered), 2);
@@ -149,6 +151,7 @@ fn report_has_the_rights_that_ended() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn mistyped_names_are_pointed_out() {
     let notes = |question| answer(DEMO, question)["notes"].to_string();
     assert!(notes("topic:ordres").contains("topic:orders"));
@@ -257,6 +260,7 @@ fn acls_are_listed_by_principal() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn moment_after_the_log_has_no_answer() {
     let question = "User:billing topic:orders --operation read --at";
     assert_eq!(status(DEMO, &format!("{question} 2026-12-07T17:00:00Z")), 0);
@@ -264,6 +268,7 @@ fn moment_after_the_log_has_no_answer() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn filter_on_an_unknown_time_has_a_note() {
     let note_count =
         |filter| kraftlens(["list", DEMO, "acls", "--where", filter]).err.lines().count();

@@ -133,6 +133,7 @@ fn recreated_topic_was_also_removed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn gate_on_masked_secrets_cannot_pass() {
     let log = log_with(&cluster());
     let out = tempfile::tempdir().unwrap();

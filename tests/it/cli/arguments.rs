@@ -12,6 +12,7 @@ fn output(args: &[&str]) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn list_counts_rows_of_each_kind() {
     let document = run_json(&["list", NODE]);
     let counts = document["counts"].as_array().unwrap();

@@ -203,6 +203,7 @@ fn closed_pipe_is_not_an_error() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn verdict_survives_closed_pipe_and_quiet() {
     let dynamic = "sample-snapshots/kafka-4.3.1-dynamic/controller-3001";
     let outage = "tests/cases/brokers/cluster-stopped/one-broker-down";
@@ -381,6 +382,7 @@ fn server_properties_needs_kafka_configs() {
 
 /// The pipe has no writer, so reading it would block forever.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn named_pipe_is_refused() {
     let temp = tempfile::tempdir().unwrap();
     let pipe = temp.path().join("pipe");

@@ -159,6 +159,7 @@ fn appended_records_are_printed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn follow_ends_at_to_offset() {
     let mut node = Writer::new(&[topic("orders", 1), no_op()]);
     let args = ["records", "--format", "csv", "--from", "end", "--to", "3"];
@@ -180,6 +181,7 @@ fn follow_ends_at_to_offset() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn history_follows_and_reports_truncation() {
     let mut node = Writer::new(&[topic("orders", 1), config("orders", "1")]);
     let args = ["history", "config:topic:orders/retention.ms", "--format", "jsonl"];

@@ -172,6 +172,7 @@ fn type_of(value: &Value) -> &'static str {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn histories_fit_their_schema() {
     let schema = Schema::read("history.json");
     let mut events = 0;
@@ -200,6 +201,7 @@ fn histories_fit_their_schema() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn answers_fit_their_schemas() {
     let nodes = Schema::read("nodes.json");
     let audit = Schema::read("audit.json");
@@ -231,6 +233,7 @@ fn answers_fit_their_schemas() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn diagnoses_of_all_cases_fit_their_schema() {
     let schema = Schema::read("audit.json");
     let clusters = ["kafka-3.3.2-static", "kafka-3.9.2-static", "kafka-4.4.0-dynamic"]
@@ -249,6 +252,7 @@ fn diagnoses_of_all_cases_fit_their_schema() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn preflights_fit_their_schema() {
     let schema = Schema::read("preflight.json");
     let mut dirs = sweep::one_in(8, small_trees().into_iter().map(|tree| tree.sample));
@@ -271,6 +275,7 @@ fn preflights_fit_their_schema() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn clusters_without_parts_fit_their_schema() {
     let schema = Schema::read("whatif.json");
     for golden in sweep::one_in(8, small_trees()) {
@@ -291,6 +296,7 @@ fn clusters_without_parts_fit_their_schema() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn tables_fit_their_schema() {
     let schema = Schema::read("tables.json");
     for sample in ["every-record", "static-configs", "kafka-4.4.0-dynamic/controller-3001"] {
@@ -325,6 +331,7 @@ fn tables_fit_their_schema() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lines_of_records_fit_their_schema() {
     let schema = Schema::read("records.json");
     let mut lines = BTreeMap::new();
@@ -362,6 +369,7 @@ fn lines_of_records_fit_their_schema() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn jsonl_lines_equal_json_nodes() {
     let sample = samples().join("static-configs");
     let document = kraftlens(["tree", arg(&sample), "/", "--format", "json"]).out;
@@ -394,6 +402,7 @@ fn schema_violations_are_detected() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn differences_fit_their_schema() {
     let schema = Schema::read("diff.json");
     let sample = |name: &str| samples().join(name);

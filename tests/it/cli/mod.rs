@@ -28,11 +28,9 @@ pub(super) struct RunOutput {
     pub(super) err: String,
 }
 
-/// The program, with an empty environment. `KRAFTLENS_BINARY` names another build of it: the full
-/// sweeps start it thousands of times, so `.ci/run` gives them the optimized one.
+/// The program, with an empty environment.
 pub(super) fn command() -> Command {
-    let other = std::env::var_os("KRAFTLENS_BINARY");
-    let mut command = Command::new(other.unwrap_or(env!("CARGO_BIN_EXE_kraftlens").into()));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kraftlens"));
     command.env_clear().current_dir(project());
     command
 }

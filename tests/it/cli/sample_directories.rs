@@ -17,6 +17,7 @@ fn cluster_dirs() -> Vec<PathBuf> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn info_answers_for_every_directory() {
     let files = walk(&samples());
     let mut dirs: BTreeSet<&Path> =
@@ -42,6 +43,7 @@ fn info_answers_for_every_directory() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn samples_have_the_same_problems_together_as_alone() {
     let alone: Vec<_> =
         cluster_dirs().iter().map(|dir| only_cluster(&["info", arg(dir)])).collect();
@@ -66,6 +68,7 @@ fn only_note(dir: &Path) -> String {
 const SAME_ID: [&str; 3] = ["kafka-3.9.2-static", "kafka-3.3.2-static", "kafka-4.4.0-dynamic"];
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn clusters_with_one_id_are_each_named_once() {
     let note = only_note(&samples());
 
@@ -95,6 +98,7 @@ fn nodes_are_named_if_their_clusters_share_a_directory() {
 
 /// Its nodes wrote the draft records, so they can read them.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn verify_predicts_no_stop_for_the_demo() {
     let ran = kraftlens(["verify", arg(&samples().join("demo"))]);
 

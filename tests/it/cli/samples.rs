@@ -33,6 +33,7 @@ fn command_lines(path: &str) -> Vec<Vec<&str>> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_command_answers_and_changes_nothing() {
     let before = file_states(&samples());
     for sample in sweep::one_in(12, crate::support::small_trees()) {

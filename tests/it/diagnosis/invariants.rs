@@ -359,6 +359,7 @@ fn records_after_damage_prevent_start() {
 
 /// The voters are 3001 and 3002. The log of 3003 ends 46 offsets before that of the broker.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn restored_wiped_and_reformatted_voters_are_not_started() {
     let sample = samples().join("kafka-4.4.0-dynamic");
     let log = |all: &Path, id: i32| all.join(format!("controller-{id}")).join(METADATA);
@@ -581,6 +582,7 @@ fn damaged_voters_are_not_started_as_majority() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn problem_between_copies_can_be_selected() {
     let dir = tempfile::tempdir().unwrap();
     let nodes = dir.path().join("nodes");

@@ -28,6 +28,7 @@ fn codes_also_in_bundle(path: &Path) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn settings_are_refused_exactly_if_kafka_refuses_them() {
     let drill = Drill::new("topic-deleted");
     let table = fs::read_to_string(project().join("tests/drills/settings.tsv")).unwrap();
@@ -44,6 +45,7 @@ fn settings_are_refused_exactly_if_kafka_refuses_them() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn invalid_value_is_not_quoted_and_stays_invalid_in_a_bundle() {
     let drill = Drill::healthy();
     let broker = drill.path("broker-4");
@@ -71,6 +73,7 @@ fn missing_broker_role_is_reported_beside_the_other_nodes() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn cloned_broker_disk_is_reported_beside_its_original() {
     let drill = Drill::healthy();
     let has_error =
@@ -99,6 +102,7 @@ fn typo_in_log_dirs_is_not_checked_and_hides_no_other_setting() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn malformed_leader_epochs_fail_the_log_directory() {
     let drill = Drill::healthy();
     let (broker, file) =
@@ -114,6 +118,7 @@ fn malformed_leader_epochs_fail_the_log_directory() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broken_link_is_an_error_only_in_place_of_a_replica() {
     let drill = Drill::healthy();
     let (broker, replica, moved) =
@@ -236,6 +241,7 @@ fn pack_with_owners(node: &Path, tar_file: &Path, foreign: &str, (gid, mode): (u
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
     let drill = Drill::healthy();
     let broker = drill.path("broker-4");
@@ -277,6 +283,7 @@ fn file_of_root_is_an_error_if_kafka_needs_what_its_mode_denies() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn steps_name_each_node_and_info_leaves_none_out() {
     let drill = Drill::new("topic-deleted");
     fs::write(

@@ -83,6 +83,7 @@ fn most_messages_were_seen_in_a_run_and_the_others_are_listed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_message_is_complete_and_no_other_hides_it() {
     let mut ids = BTreeSet::new();
     let mut hidden = Vec::new();
@@ -127,6 +128,7 @@ const TRANSPORTS: &[fn(&str) -> String] = &[
 ];
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn laws_prefixes_change_nothing() {
     let stride = sweep::quick_or_full(TRANSPORTS.len(), 1);
     for (index, (expected, output)) in recordings().into_iter().enumerate() {

@@ -78,10 +78,7 @@ fn random_history_diffs_match_trees() {
             }
         }
     }
-    assert!(
-        nodes > sweep::quick_or_full(0, 4_000) && same >= sweep::quick_or_full(0, 1),
-        "{nodes} nodes, {same} the same"
-    );
+    assert!(nodes > sweep::quick_or_full(0, 4_000) && same > 0, "{nodes} nodes, {same} the same");
 }
 
 #[test]

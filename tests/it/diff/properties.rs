@@ -41,6 +41,7 @@ fn facts_of(change: &Value) -> Vec<Fact> {
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that
 /// selects.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_and_ignore_partition_changes_and_set_status() {
     type Covers = fn(&Value, &str) -> bool;
     let terms: [(&str, Covers); 9] = [
@@ -138,6 +139,7 @@ fn lines(state: &State, selection: &Selection) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lines_are_equal_exactly_when_diff_finds_no_change() {
     let terms = |text: &str| text.split_whitespace().map(|term| term.parse().unwrap()).collect();
     let selections = [

@@ -549,6 +549,7 @@ fn node_in_two_histories_is_a_clone() {
 
 /// The copies of each case give the same clusters, problems and plans when passed in reverse order.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn answer_is_independent_of_path_order() {
     let mut compared = 0;
     for case in sweep::one_in(10, all_cases()) {

@@ -41,6 +41,7 @@ fn baseline_is_not_written_among_the_inputs() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_input_is_replaced() {
     let drill = Drill::healthy();
     let elsewhere = tempdir().unwrap();
@@ -67,6 +68,7 @@ fn no_input_is_replaced() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn archive_found_in_a_directory_is_not_replaced() {
     let drill = Drill::healthy();
     let bundles = tempdir().unwrap();
@@ -81,6 +83,7 @@ fn archive_found_in_a_directory_is_not_replaced() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn export_follows_no_link_below_its_directory() {
     let drill = Drill::healthy();
     let node = drill.path("broker-4");
@@ -136,6 +139,7 @@ fn interrupt(name: &str, input: &Path, signal: i32) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn signal_leaves_no_hidden_file() {
     let drill = Drill::healthy();
     for name in ["bundle", "export"] {

@@ -43,6 +43,7 @@ fn verdict(page: &str) -> String {
 
 /// This also shows that the same input gives the same bytes.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn demo_report_is_current() {
     let path = project().join("docs/demo-report.html");
     let page = report(&[DEMO]);
@@ -56,6 +57,7 @@ fn demo_report_is_current() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn page_agrees_with_audit_and_history() {
     let page = report(&[DEMO]);
     let history = run_json(&["history", DEMO]);
@@ -81,6 +83,7 @@ fn page_agrees_with_audit_and_history() {
 
 /// The demo has a crash that lasts, a rolling restart that took audit-0 offline, and an election.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn outages_are_grouped_by_incident_and_the_worst_is_first() {
     let outages = section(&report(&[DEMO]), 2);
     let incidents = captures(r#"(?s)<details class="incident(.*?)</summary>"#, &outages);
@@ -92,6 +95,7 @@ fn outages_are_grouped_by_incident_and_the_worst_is_first() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn period_limits_the_history_but_not_the_verdict() {
     let page = report(&[DEMO, "--from", "482227", "--to", "2026-12-07T15:00:00Z"]);
     assert_eq!(access_offsets(&page), [482_227, 482_228, 483_720]);
@@ -114,6 +118,7 @@ fn reversed_period_is_refused() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_a_cluster_without_doubt_is_green() {
     let healthy = samples().join("kafka-4.4.0-dynamic");
     assert_eq!(verdict(&report(&[arg(&healthy)])), "good");
@@ -175,6 +180,7 @@ fn each_side_of_a_split_brain_has_its_changes() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn checksums_are_added_only_on_request() {
     let dir = tempdir().unwrap();
     copy_dir(&samples().join("demo/controller-3001"), dir.path());
@@ -229,6 +235,7 @@ fn hostile_names_stay_text() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn file_is_complete_or_absent_and_replaces_nothing() {
     let dir = tempdir().unwrap();
     let out = dir.path().join("report.html");

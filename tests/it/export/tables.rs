@@ -199,6 +199,7 @@ fn with_java_maps(mut row: Value) -> Value {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn rows_equal_kafka_tree() {
     let goldens: Vec<_> =
         trees().into_iter().filter(|golden| golden.name().starts_with("kafka-")).collect();
@@ -223,6 +224,7 @@ fn rows_equal_kafka_tree() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn parquet_and_jsonl_have_the_rows_of_list() {
     let secrets = write_secret_cluster();
     let hostile = write_hostile_cluster();
@@ -251,6 +253,7 @@ fn parquet_and_jsonl_have_the_rows_of_list() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn events_and_intervals_are_those_of_history() {
     let history = run_json(&["history", arg(&demo())]);
     let parquet = export(&demo(), &[]);
@@ -288,6 +291,7 @@ fn events_and_intervals_are_those_of_history() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn rows_stay_in_order_across_row_groups() {
     let dir = tempdir().unwrap();
     let out = export(&large::write_snapshot(dir.path(), 3, 22_000), &[]);
@@ -309,6 +313,7 @@ fn rows_stay_in_order_across_row_groups() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn clusters_and_moments_share_a_directory() {
     let out = tempdir().unwrap();
     let other = case("brokers/cluster-stopped/one-broker-down");
@@ -331,6 +336,7 @@ fn clusters_and_moments_share_a_directory() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn clusters_table_flags_damaged_and_incomplete_states() {
     let flags = |path: &Path| {
         ["damaged", "incomplete"].map(|name| rows(&export(path, &[]), "clusters")[0][name].clone())
@@ -354,6 +360,7 @@ fn clusters_are_never_mixed_up() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nothing_is_replaced_without_force() {
     let out = export(&demo(), &[]);
     let file = walk(&out.path().join("topics")).remove(0);
@@ -372,6 +379,7 @@ fn nothing_is_replaced_without_force() {
 
 /// A broker does not start with an unknown directory among its partitions.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nothing_is_written_into_a_log_directory() {
     let dir = tempdir().unwrap();
     let node = dir.path().join("node");
@@ -385,6 +393,7 @@ fn nothing_is_written_into_a_log_directory() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn full_disk_or_kill_leaves_no_table() {
     for (format, is_killed) in
         sweep::one_in(2, ["parquet", "csv"].into_iter().cartesian_product([false, true]))
@@ -418,6 +427,7 @@ fn interrupted_replacement_is_not_marked_complete() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_table_has_secrets_without_reveal() {
     let dir = write_secret_cluster();
     let all_text = |options: &[&str]| {
@@ -442,6 +452,7 @@ fn no_table_has_secrets_without_reveal() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn hostile_names_stay_data() {
     let dir = write_hostile_cluster();
     let out = tempdir().unwrap();
@@ -464,6 +475,7 @@ fn hostile_names_stay_data() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn single_thread_pool_does_not_deadlock() {
     let dir = write_hostile_cluster();
     let out = tempdir().unwrap();
@@ -485,6 +497,7 @@ fn far_future_is_a_time_that_engines_can_read() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn masked_settings_still_differ() {
     let drill = crate::recover::Drill::healthy();
     for (last, differs) in [("canary-a", false), ("canary-b", true)] {

@@ -326,6 +326,7 @@ fn selection_keeps_causes_of_selected_objects() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn csv_matches_json_rows() {
     let demo = samples().join("demo/controller-3001");
     for (args, first) in [(&[][..], "time"), (&["--intervals"], "start"), (&["/image"], "time")] {
@@ -404,6 +405,7 @@ fn last_healthy_precedes_final_problems() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn ongoing_intervals_match_final_state() {
     let directory = tempfile::tempdir().unwrap();
     let mut checked = 0;
@@ -461,6 +463,7 @@ pub(crate) fn copy_of_retained_log(keep: impl Fn(&str) -> bool) -> TempDir {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn deleted_files_are_used_where_they_connect() {
     let start_offset = |copy: &TempDir| read(copy.path()).replayed_range.unwrap().0.offset.0;
     let all = copy_of_retained_log(|_| true);

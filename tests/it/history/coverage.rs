@@ -11,6 +11,7 @@ use serde_json::json;
 pub(super) const DEMO: &str = "sample-snapshots/demo/controller-3001";
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_a_period_without_any_record_fails() {
     for (period, gap_count, status) in [
         ("--from 2026-12-01 --to 2026-12-05", 1, 2),
@@ -40,6 +41,7 @@ fn only_a_period_without_any_record_fails() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_format_has_the_gap() {
     assert_eq!(run_json(&["history", DEMO])["gaps"][0]["lastOffset"], json!(482_184));
 

@@ -202,6 +202,7 @@ fn check_surfaces(path: &Path) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nodes_and_counts_are_the_same_on_all_surfaces() {
     let temp = tempfile::tempdir().unwrap();
     let nights = temp.path().join("nights");

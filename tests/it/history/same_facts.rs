@@ -29,6 +29,7 @@ fn changes_by_object() -> BTreeMap<String, Vec<Value>> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_object_of_the_demo_has_one_story() {
     let mut browser = HeadlessApp::open(Path::new(DEMO)).unwrap();
     let story = run_json(&["history", DEMO]);
@@ -155,6 +156,7 @@ fn check_wording(event: &Value, story: &[Value]) {
 
 /// By the end of the log, every record is behind a snapshot.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn later_snapshots_hide_no_time() {
     let changes = changes_by_object();
     for kind in ["acl", "scram", "config", "quota", "broker", "controller", "partition"] {
@@ -177,6 +179,7 @@ fn later_snapshots_hide_no_time() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn an_outage_has_one_cause_and_one_severity() {
     let mut browser = HeadlessApp::open(Path::new(DEMO)).unwrap();
     let story = run_json(&["history", DEMO]);

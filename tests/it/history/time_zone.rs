@@ -11,6 +11,7 @@ fn run_in_zone(zone: &str, args: &[&str]) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn people_read_and_type_their_zone_and_programs_get_utc() {
     // Topic invoices was deleted at 15:36:19 UTC.
     for (zone, day, time) in [

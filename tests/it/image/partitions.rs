@@ -54,6 +54,7 @@ fn check(image: &Image) {
 
 /// The images of one timeline share their cached summaries.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn partition_summaries_match_records_in_random_histories() {
     let dir = tempfile::tempdir().unwrap();
     for seed in 0..27 {

@@ -93,6 +93,7 @@ fn filtered_history_matches_full_history() {
 /// With an observer, partition records are applied one by one, as in `Image::apply`. Bulk replay
 /// must match that.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn bulk_replay_matches_record_by_record_replay() {
     let dump = |state: &State| {
         let image = state.image();

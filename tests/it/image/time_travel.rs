@@ -34,6 +34,7 @@ fn lines(log: Log) -> BTreeSet<String> {
 /// copies have no snapshot and are replayed from 0. Kafka's own trees at 79, 186 and 235 were also
 /// compared by hand.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn state_at_batch_end_matches_truncated_log() {
     let dir = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let segment = "00000000000000000000.log";

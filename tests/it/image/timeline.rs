@@ -38,6 +38,7 @@ fn visit(timeline: &mut Timeline, offset: i64) -> TimelinePoint {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn visits_in_any_order_match_fresh_read() {
     // The first has its log from offset 0 on, the second begins with a snapshot.
     for (sample, first, last) in

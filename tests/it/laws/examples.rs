@@ -62,6 +62,7 @@ fn restore_partitions(disaster: &mut Disaster, node: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn other_replicas_show_a_restored_disk_when_all_metadata_is_as_old() {
     let mut disaster = Disaster::undamaged("static-combined", "stopped");
     for (name, node) in &Cluster::saved(disaster.kind, "newer-backup").nodes {
@@ -85,6 +86,7 @@ fn leader_epochs_show_a_restored_disk_beside_current_metadata() {
 
 /// Node 3 was stopped last, and did not trim the index of its metadata log.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn metadata_disk_shows_an_orderly_stop_without_the_data_disk() {
     for was_started_again in [false, true] {
         let mut disaster = Disaster::undamaged("static-combined", "stopped");
@@ -110,6 +112,7 @@ fn metadata_disk_shows_an_orderly_stop_without_the_data_disk() {
 
 /// Broker 4 still has the directory from before `clicks-0` was moved to broker 6.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn batches_show_a_common_history_without_the_list_of_epochs() {
     let mut disaster = Disaster::undamaged("dynamic", "killed");
     dir(&mut disaster, "broker-6", "clicks-0").remove(EPOCHS);
@@ -165,6 +168,7 @@ fn bytes_after_the_last_message_are_an_error_only_if_kafka_keeps_them() {
 
 /// The cleaners of all three brokers have reached offset 90.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn compaction_does_not_explain_a_backup_that_was_copied_over_a_segment() {
     let mut disaster = Disaster::undamaged("dynamic", "stopped");
     let backup = Cluster::saved(disaster.kind, "older-backup");
@@ -181,6 +185,7 @@ fn compaction_does_not_explain_a_backup_that_was_copied_over_a_segment() {
 
 /// Controller 2 was the leader. Kafka 4.4.0 stops it if all nodes start at once.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn leader_that_has_forgotten_its_election_starts_after_the_others() {
     for (node, was_leader) in [("controller-2", true), ("controller-3", false)] {
         let mut disaster = Disaster::undamaged("dynamic", "killed");
@@ -195,6 +200,7 @@ fn leader_that_has_forgotten_its_election_starts_after_the_others() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn damaged_epoch_of_a_batch_is_an_error_if_a_follower_must_fetch_it() {
     let mut disaster = Disaster::undamaged("dynamic", "stopped");
     let leader = dir(&mut disaster, "broker-5", "orders-1");
@@ -211,6 +217,7 @@ fn damaged_epoch_of_a_batch_is_an_error_if_a_follower_must_fetch_it() {
 
 /// The newest segments begin at offset 667, and controller 2 has a snapshot at 717.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn node_drops_its_log_rather_than_fetch_a_batch_with_a_wrong_magic() {
     for must_fetch_it in [true, false] {
         let mut disaster = Disaster::undamaged("dynamic", "stopped");
@@ -237,6 +244,7 @@ fn losing_the_last_record_of_a_shutdown_forbids_no_start() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn empty_snapshot_is_an_error_only_if_kafka_loads_it() {
     for (name, is_newest) in [("439-0000000004", false), ("586-0000000006", true)] {
         let mut disaster = Disaster::undamaged("dynamic", "killed");
@@ -247,6 +255,7 @@ fn empty_snapshot_is_an_error_only_if_kafka_loads_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn time_index_distinguishes_a_cut_segment_from_a_compacted_one() {
     let mut disaster = Disaster::undamaged("static-combined", "stopped");
     let cut = dir(&mut disaster, "node-3", "customers-0");
@@ -296,6 +305,7 @@ fn set_log_start(disaster: &mut Disaster, offset: i64) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn log_start_beyond_the_end_endangers_its_replica() {
     let mut disaster = Disaster::undamaged("single", "stopped");
     set_log_start(&mut disaster, 101);
@@ -318,6 +328,7 @@ fn log_start_beyond_the_end_hides_no_loss() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn directory_of_another_partition_does_not_outrank_the_replicas() {
     let mut disaster = Disaster::undamaged("static-combined", "stopped");
     let other = dir(&mut disaster, "node-3", "orders-2").clone();
@@ -336,6 +347,7 @@ fn directory_of_another_partition_does_not_outrank_the_replicas() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn audit_warns_of_the_unexpected_epoch_for_which_recover_sets_a_replica_aside() {
     const SEGMENT: &str = "00000000000000000070.log";
     for (source, is_foreign) in [("orders-2", true), ("orders-1", false)] {

@@ -17,6 +17,7 @@ fn audit_directory_and_tar(site: &Site) -> [Answer; 2] {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn segment_behind_a_broken_link_is_missing() {
     for offsets in sweep::one_in(3, [0..70, 70..80, 90..100]) {
         let disaster = Disaster::undamaged("static-combined", "stopped");
@@ -39,6 +40,7 @@ fn segment_behind_a_broken_link_is_missing() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn link_to_a_partition_stops_the_node_only_if_it_is_broken() {
     let disaster = Disaster::undamaged("static-combined", "stopped");
     let temp = tempfile::tempdir().unwrap();

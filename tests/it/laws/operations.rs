@@ -44,6 +44,7 @@ fn paste(site: &Site, command: &str) {
 
 /// Broker 5 is in sync, so a blank disk can erase the other replicas.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn repair_is_offered_with_what_has_to_be_done_first() {
     let mut disaster = Disaster::undamaged("dynamic", "killed");
     disaster.damaged.node_mut("broker-5").disks.remove("data");
@@ -77,6 +78,7 @@ fn metadata_disk_does_not_stand_in_for_a_data_disk_that_was_not_given() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn disk_that_is_in_two_bundles_counts_once_unless_they_differ() {
     let disaster = Disaster::undamaged("dynamic", "stopped");
     let (_temp, site) = site(&disaster);
@@ -100,6 +102,7 @@ fn disk_that_is_in_two_bundles_counts_once_unless_they_differ() {
 
 /// The segment at offset 419 is below the snapshot of controller 3, and the backup ends before it.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn node_drops_its_log_rather_than_fetch_across_a_gap() {
     for must_fetch_it in [true, false] {
         let mut disaster = Disaster::undamaged("dynamic", "stopped");
@@ -147,6 +150,7 @@ fn loss_of_unknown_size_is_named_beside_a_counted_one() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn log_directory_inside_the_configured_one_is_an_error() {
     let (_temp, site) = site(&Disaster::undamaged("static-combined", "stopped"));
     let node = site.root.join("node-1");
@@ -187,6 +191,7 @@ fn no_step_moves_a_foreign_directory_that_has_files() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn cut_identity_keeps_the_directory_id_that_it_still_has() {
     let mut disaster = Disaster::undamaged("dynamic", "stopped");
     let disk = disaster.damaged.node_mut("broker-6").disks.get_mut("data").unwrap();
@@ -216,6 +221,7 @@ fn data_disk_alone_stops_no_node_before_its_other_disks_are_seen() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn log_directory_that_has_lost_its_name_to_an_empty_one_is_an_error() {
     let disaster = Disaster::undamaged("static-combined", "stopped");
     let (_temp, site) = site(&disaster);
@@ -247,6 +253,7 @@ fn is_not_checked(answer: &Answer, path: &str) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn backup_of_whole_nodes_does_not_hide_reformatted_voters() {
     let (_temp, site) = site(&Disaster::undamaged("static-combined", "stopped"));
     Cluster::saved("static-combined", "stopped").write(&site.root.join("backup"));
@@ -264,6 +271,7 @@ fn backup_of_whole_nodes_does_not_hide_reformatted_voters() {
 
 /// Kafka's path is the same on every machine, so only the other nodes show which copy is in use.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn older_copy_among_current_nodes_is_judged_but_an_older_backup_is_not() {
     let controllers = ["controller-1", "controller-2", "controller-3"];
     for (backup, is_restored) in [("backup/NODE", true), ("NODE.bak", true), ("backup/NODE", false)]
@@ -294,6 +302,7 @@ fn older_copy_among_current_nodes_is_judged_but_an_older_backup_is_not() {
 
 /// The broker got its second disk after that backup, so the two files differ in `log.dirs`.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn restored_config_counts_although_it_has_fewer_disks() {
     for (older, is_restored) in [("broker-6", true), ("broker-7", false)] {
         let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
@@ -317,6 +326,7 @@ fn stopped_nodes(answer: &Answer) -> Vec<i64> {
 
 /// clicks-0 was moved from broker 4 to broker 6. Broker 4 has yet to delete offsets 0-29.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_that_would_delete_the_last_copy_stays_down() {
     for (is_first_batch, expected) in [(true, &[4, 6][..]), (false, &[6][..])] {
         let mut disaster = Disaster::undamaged("dynamic", "stopped");
@@ -332,6 +342,7 @@ fn broker_that_would_delete_the_last_copy_stays_down() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_without_any_disk_has_lost_its_replicas() {
     let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
     for disk in ["data", "data2"] {
@@ -349,6 +360,7 @@ fn broker_without_any_disk_has_lost_its_replicas() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn loss_is_not_claimed_for_a_copy_that_was_not_searched() {
     let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
     copy_dir(&site.root.join("broker-6"), &site.root.join("../broker-6.bak"));
@@ -380,6 +392,7 @@ fn name_of_a_directory_is_not_capitalized() {
 
 /// Only broker 6 has clicks-0.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn configured_directory_is_judged_even_if_it_is_empty_or_older() {
     for (moment, dirs, code) in [
         ("formatted", &["broker-6/data"][..], "absent-directory"),
@@ -400,6 +413,7 @@ fn configured_directory_is_judged_even_if_it_is_empty_or_older() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn saved_partition_is_no_log_directory_unless_it_is_configured() {
     for place in ["broker-6", "broker-6/saved"] {
         let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
@@ -417,6 +431,7 @@ fn saved_partition_is_no_log_directory_unless_it_is_configured() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn backup_is_no_disk_of_a_broker_whose_metadata_was_cleared() {
     let (_temp, site) = site(&Disaster::undamaged("dynamic", "stopped"));
     copy_dir(&site.root.join("broker-6"), &site.root.join("broker-6.bak"));
@@ -431,6 +446,7 @@ fn backup_is_no_disk_of_a_broker_whose_metadata_was_cleared() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn config_that_has_lost_the_first_disk_still_counts() {
     let mut disaster = Disaster::undamaged("dynamic", "stopped");
     disaster.damaged.node_mut("broker-5").config += "log.dirs=broker-5/data2
@@ -440,6 +456,7 @@ fn config_that_has_lost_the_first_disk_still_counts() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn pasted_steps_mend_a_cut_identity_and_foreign_directories() {
     let mut disaster = Disaster::undamaged("static-combined", "stopped");
     let disk = disaster.damaged.node_mut("node-3").disks.get_mut("data").unwrap();
@@ -477,6 +494,7 @@ fn empty_volume_alone_is_not_called_safe() {
 
 /// The first timestamp of a batch is at byte 27, and the highest at byte 35.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn audit_and_recover_agree_on_messages_from_long_after_the_metadata() {
     const DAY_MS: i64 = 24 * 60 * 60 * 1000;
     for (days_later, is_suspect) in [(30, true), (0, false)] {

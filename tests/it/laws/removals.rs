@@ -144,6 +144,7 @@ impl Removal<'_> {
 
 /// Either there is a new problem, or every replica still has every acknowledged message.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_removal_is_silent() {
     let mut baselines = Vec::new();
     for (kind, moment) in CLUSTERS {
@@ -179,6 +180,7 @@ fn remove(cluster: &mut Cluster, node: &str, dir: &str, files: &[String]) {
 
 /// With Kafka 4.4.0, a rolling restart on these files lost 70 of 100 messages.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn late_start_is_a_loss_unless_a_checkpoint_has_it() {
     let mut cluster = Cluster::saved("dynamic", "stopped");
     remove(&mut cluster, "broker-4", "orders-1", &segment_files(FIRST_SEGMENT));
@@ -196,6 +198,7 @@ fn late_start_is_a_loss_unless_a_checkpoint_has_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn late_start_is_retention_only_if_the_messages_were_due() {
     for (retention, is_due) in [("log.retention.hours=87600", false), ("log.retention.ms=1", true)]
     {
@@ -211,6 +214,7 @@ fn late_start_is_retention_only_if_the_messages_were_due() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn gap_that_no_cleaner_has_reached_is_a_loss_if_another_replica_has_it() {
     let mut cluster = Cluster::saved("dynamic", "stopped");
     let brokers = cluster.names_with_role("broker");
@@ -231,6 +235,7 @@ fn gap_that_no_cleaner_has_reached_is_a_loss_if_another_replica_has_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn backup_beside_the_data_is_not_judged_in_its_place() {
     for (damaged, has_config) in
         [("data", true), ("backup", true), ("data", false), ("backup", false)]

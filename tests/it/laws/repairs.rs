@@ -18,12 +18,14 @@ fn is_repairable(disaster: &Disaster) -> bool {
 
 /// The repair works: all nodes come up, and what is missing was announced and was on no disk.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn repair_keeps_every_message_that_exists() {
     check_law(25, disasters_where(is_repairable), check_repair);
 }
 
 /// The same where it is hardest: no directory has all that is left of its partition.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn repair_joins_replicas_that_each_lack_other_messages() {
     check_law(15, |seed| Some(Disaster::generate_scattered(seed)).filter(needs_join), check_repair);
 }
@@ -31,6 +33,7 @@ fn repair_joins_replicas_that_each_lack_other_messages() {
 /// No loss is invented. What the plan calls lost is missing afterwards, and a partition that no
 /// fault has struck neither is nor may be short of messages.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn what_the_plan_calls_lost_is_missing() {
     let generate = |seed| match seed % 3 {
         0 => Some(Disaster::generate_scattered(seed)),
@@ -58,6 +61,7 @@ fn what_the_plan_calls_lost_is_missing() {
 
 /// The original keeps its directory id, whether its node id is the lower or the higher one.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn repair_gives_a_cloned_disk_a_new_directory_id() {
     for (clone, id) in [("node-1", "1"), ("node-3", "3")] {
         let mut disaster = Disaster::undamaged("static-combined", "stopped");
@@ -127,6 +131,7 @@ fn served_by_any_leader(
 
 /// `recover` agrees with `audit`, and leaves the undamaged partitions alone.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn recover_agrees_with_audit() {
     let generate = |seed| match seed % 4 {
         3 => Some(Disaster::generate_harmless(seed)),

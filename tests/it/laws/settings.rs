@@ -41,6 +41,7 @@ fn wrong_voter_list_is_found_on_whichever_node_has_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_mistake_is_reported_with_its_setting() {
     let conflict = (Warning, "config-mismatch");
     let doubt = (Warning, "server-properties");
@@ -109,6 +110,7 @@ fn combined_node_that_restarts_counts_once() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn read_only_partition_is_an_error_on_the_node_but_not_in_a_copy() {
     let dir = cluster_with(1, &[]);
     let data = dir.path().join("node-1/data");

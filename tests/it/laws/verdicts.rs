@@ -13,6 +13,7 @@ use std::fs;
 
 /// Sound: if a plain start fails or loses messages, and the files show it, an error says so.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn harm_is_announced() {
     check_law(60, disasters_where(has_files), |disaster, site| {
         let answer = site.audit()?;
@@ -94,6 +95,7 @@ fn harmless_start_is_allowed() {
 /// More evidence never hides a problem: each warning and error that a damaged node has alone is
 /// still reported of it as other nodes are added, or the answer says what disproved it.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn more_nodes_hide_no_problem() {
     let generate = disasters_where(|it| it.kind != "single" && damaged_nodes(it).next().is_some());
     check_law(15, generate, |disaster, site| {
@@ -201,6 +203,7 @@ fn layout_with_more_data_disks_does_not_matter() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn layout_with_many_segments_does_not_matter() {
     check_layout(5, layouts::with_many_segments);
 }
@@ -215,6 +218,7 @@ fn layout_with_a_bundle_per_node_does_not_matter() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn layout_with_a_bundle_per_disk_does_not_matter() {
     // Apart from the other disks, one without its identity belongs to no node.
     let generate = disasters_where(|disaster| {
@@ -265,6 +269,7 @@ fn audit_bundles(site: &Site, paths: &[String]) -> Result<Answer, String> {
 
 /// The first line names the largest loss, with its size and who is hurt.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn first_line_names_the_largest_loss() {
     // With the disks put back, nothing may be lost at all.
     let generate = disasters_where(|disaster| {

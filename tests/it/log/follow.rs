@@ -203,6 +203,7 @@ fn truncated_log_is_reopened() {
 /// The snapshot that `format` wrote is the state until the first leader writes. After that it is
 /// not used.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn new_cluster_is_followed_from_first_record() {
     let sample = samples().join("kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0");
     let bytes = std::fs::read(sample.join(segment_name(Offset(0)))).unwrap();

@@ -25,6 +25,7 @@ fn alarms(assessment: &Assessment) -> Vec<(Code, Severity)> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_fault_raises_one_alarm() {
     use Safety::{DoNotStart, Safe, Unknown};
     use Severity::{Error, Warning};

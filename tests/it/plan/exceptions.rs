@@ -10,6 +10,7 @@ use kraftlens::unstable::plan::Safety;
 use std::fs;
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn histories_with_equal_states_are_no_split_brain() {
     let set = |value| config(2, "orders", "retention.ms", Some(value));
     for (last_value, is_split) in [("9000000000", false), ("8000000000", true)] {

@@ -139,6 +139,7 @@ fn check(scenario: Scenario) -> Result<(), String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_plan_resolves_its_faults_and_loses_only_what_it_announces() {
     let check =
         |scenario: Scenario| Some(format!("{}: {}", scenario.name(), check(scenario).err()?));
@@ -150,6 +151,7 @@ fn every_plan_resolves_its_faults_and_loses_only_what_it_announces() {
 /// With `KRAFTLENS_EXPORT=DIR`, also writes the directories of all scenarios to DIR, to make new
 /// rows for the table.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn plans_match_real_node_outcomes() {
     if let Some(out) = std::env::var_os("KRAFTLENS_EXPORT") {
         for scenario in Scenario::all() {

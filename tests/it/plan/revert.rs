@@ -356,6 +356,7 @@ const HOSTILE: [&str; 14] = [
 ];
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn hostile_names_reach_tools_unchanged() {
     for name in HOSTILE {
         let change = vec![
@@ -484,6 +485,7 @@ fn special_values_are_passed_in_file() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn uneven_and_large_assignments_are_restored() {
     // The tool needs the same replica count for all partitions, so a reassignment adds the
     // remaining replicas.

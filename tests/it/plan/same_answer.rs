@@ -94,6 +94,7 @@ fn differences(input: &Path) -> Vec<&'static str> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_case_gets_one_answer() {
     let mut all: Vec<PathBuf> = all_cases().iter().flat_map(|case| inputs(case)).collect();
     all.extend(inputs(&samples().join("demo")));

@@ -9,6 +9,7 @@ use kraftlens::internal::plan::Action;
 use std::fs;
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_numbered_step_follows_recover_or_accepts_a_loss() {
     // A step, and the commands below it.
     let numbered = regex::Regex::new(r"(?m)^  \d+\. .*(\n {5,}.*)*").unwrap();
@@ -22,6 +23,7 @@ fn no_numbered_step_follows_recover_or_accepts_a_loss() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_blank_disk_gets_a_command_for_its_node_once_the_loss_is_accepted() {
     let drill = Drill::new("several-disks");
     let short = kraftlens(["audit", arg(drill.root())]).out;
@@ -35,6 +37,7 @@ fn each_blank_disk_gets_a_command_for_its_node_once_the_loss_is_accepted() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn fix_that_starts_nodes_names_them_to_the_planner() {
     let imperative = regex::Regex::new(r"(?i)(^|[.,:;] |\b(and|or|then) )start (\w+)").unwrap();
     let mut count = 0;

@@ -132,6 +132,7 @@ fn paste_steps(answer: &Assessment) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn pasted_steps_replace_a_replica_that_could_erase_the_others() {
     let drill = Drill::healthy();
     drill.remove("broker-5/data/orders-1");
@@ -145,6 +146,7 @@ fn pasted_steps_replace_a_replica_that_could_erase_the_others() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn pasted_steps_bring_back_a_majority() {
     let drill = Drill::new("majority-lost-static");
     let answer = assess_path(drill.root());
@@ -185,6 +187,7 @@ fn broker_by_itself_does_not_show_whether_its_start_is_safe() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn running_replica_makes_a_missing_one_harmless() {
     let drill = Drill::healthy();
     drill.remove("broker-5/data/orders-1");
@@ -347,6 +350,7 @@ fn append_records(drill: &Drill, node_ids: &[i32], records: &[(i64, RecordBuilde
 
 /// Each broker with the only replica of a partition of `clicks` stays behind.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn disk_from_last_night_is_outdated_although_its_broker_never_restarted() {
     for (minutes, is_outdated) in [(5, false), (600, true)] {
         let drill = Drill::healthy();
@@ -358,6 +362,7 @@ fn disk_from_last_night_is_outdated_although_its_broker_never_restarted() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_can_lead_until_a_majority_knows_that_it_left_the_isr() {
     for (voters, leaders) in [(&[1][..], &[4, 5, 6][..]), (&[1, 2], &[4, 6])] {
         let drill = Drill::healthy();
@@ -372,6 +377,7 @@ fn broker_can_lead_until_a_majority_knows_that_it_left_the_isr() {
 
 /// Broker 5 is ten messages behind, and `orders` allows unclean elections.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_that_was_merely_down_is_started_last_and_not_repaired() {
     for (isr, is_order_enough) in [(vec![4, 6], true), (vec![4, 5, 6], false)] {
         let drill = Drill::healthy();
@@ -393,6 +399,7 @@ fn broker_that_was_merely_down_is_started_last_and_not_repaired() {
 
 /// The copy that lacks messages is the larger one, and no server.properties tells them apart.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_of_two_equal_copies_is_judged() {
     for lacks_messages in [true, false] {
         let drill = Drill::healthy();
@@ -411,6 +418,7 @@ fn each_of_two_equal_copies_is_judged() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn removed_voter_does_not_start_with_a_vote_for_itself() {
     for (voted_id, comes_up) in [(1, false), (2, true)] {
         let drill = Drill::healthy();
@@ -489,6 +497,7 @@ fn replicas_with_wrong_epoch_list(answer: &Assessment) -> Vec<&IncompleteReplica
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn epoch_list_that_contradicts_its_log_is_a_fault_of_the_replica() {
     for entries in [&["99 0"][..], &["0 0"], &["0 0", "1 20", "2 40", "99 50"]] {
         let answer = assess_with_epoch_list("broker-4/data/orders-1", entries, true);
@@ -552,6 +561,7 @@ fn wrong_epoch_list_of_an_only_replica_is_a_warning() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn blank_time_index_costs_messages_only_if_kafka_trusts_it() {
     let drill = Drill::healthy();
     fs::write(drill.path("broker-4/data/refunds-0/00000000000000000000.timeindex"), [0; 24])
@@ -595,6 +605,7 @@ fn data_disks_in_each_others_machines_stop_both_brokers() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn record_that_only_an_observer_has_is_in_doubt_while_a_voter_is_absent() {
     let drill = Drill::healthy();
     let change = crate::support::builder::config(2, "orders", "retention.ms", Some("-1"));
@@ -641,6 +652,7 @@ fn put_in_place(drill: &Drill, broker: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn files_that_a_broker_lacks_in_its_real_place_were_not_left_out() {
     for keeps_small_files in [true, false] {
         let drill = Drill::healthy();
@@ -662,6 +674,7 @@ fn files_that_a_broker_lacks_in_its_real_place_were_not_left_out() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn disk_in_its_real_place_is_outdated_once_its_session_would_have_expired() {
     let drill = Drill::healthy();
     append_records(&drill, &[1, 2, 3], &[0, 5].map(|minutes| (minutes, record("NoOpRecord", 0))));
@@ -674,6 +687,7 @@ fn disk_in_its_real_place_is_outdated_once_its_session_would_have_expired() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn start_that_failed_after_the_registration_does_not_outdate_a_disk() {
     for has_served in [false, true] {
         let drill = Drill::healthy();

@@ -107,6 +107,7 @@ fn without(drill: &Drill, part: &str) -> Value {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_that_cannot_start_takes_nothing_over_and_its_page_agrees() {
     let drill = sound_cluster();
     let sound = without(&drill, "6");

@@ -136,6 +136,7 @@ fn nodes_come_up_as_predicted() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn diagnosis_agrees_with_kafka() {
     let mut wrong = Vec::new();
     for (start, answer) in ASSESSED.iter() {

@@ -379,6 +379,7 @@ fn answer_fits_one_screen() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn thousand_old_brokers_are_summarized() {
     let temp = tempfile::tempdir().unwrap();
     let mut records = vec![builder::feature("metadata.version", 25)];
@@ -607,6 +608,7 @@ fn listeners_are_checked_against_target_release() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn retirement_follows_stock_and_patched_rules() {
     let marked = samples().join("marked-controllers");
     let demo = samples().join("demo");
@@ -656,6 +658,7 @@ fn target_is_checked_after_decommissioning() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn steps_for_a_voter_do_not_bring_it_back() {
     let answer = answer(&samples().join("demo"), &["--decommission", "3001"]);
     let steps = answer["steps"].as_array().unwrap().iter();

@@ -51,6 +51,7 @@ fn alarms(answer: &Value) -> BTreeSet<&str> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn demo_audit_finds_only_scripted_problems() {
     let evening = run_json(&["audit", DEMO]);
     assert_eq!(

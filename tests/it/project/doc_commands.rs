@@ -70,6 +70,7 @@ fn run_script(script: &str, dir: &Path) -> Output {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn documented_commands_on_samples_work() {
     for path in pages() {
         let page = fs::read_to_string(&path).unwrap();

@@ -62,6 +62,7 @@ fn paths_in_code_font_exist() {
 /// Only checks that each part of a name such as `image::Timeline` is defined somewhere, which
 /// catches most renames.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn rust_names_are_defined() {
     let definition =
         Regex::new(r"(?m)\b(?:mod|struct|enum|trait|type|fn|const|static) (\w+)|^ +([A-Z]\w*)")

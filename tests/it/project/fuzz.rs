@@ -56,6 +56,7 @@ impl Random {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_target_passes_on_seeds_and_mutations() {
     let seeds = corpus::Seeds::from_samples(&samples()).unwrap();
     let mut random = Random(0x9e37_79b9_7f4a_7c15);
@@ -83,6 +84,7 @@ fn every_target_passes_on_seeds_and_mutations() {
 
 /// Mutations seldom make two replicas of one partition, so these are generated.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn laws_of_recover_hold_for_replicas_with_any_epochs_and_damage() {
     const NO_METADATA: [u8; 2] = [0x14, 0];
     let count = sweep::quick_or_full(10, 400);

@@ -228,6 +228,7 @@ impl Rng {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn both_decoders_agree_on_damaged_records() {
     let values: Vec<_> = values().into_iter().filter(|v| v.len() < 2_000).collect();
     let mut rng = Rng(0x5eed);
@@ -309,6 +310,7 @@ fn retained_fields(record: &RecordSchema, version: i16, all: &Fields) -> Fields 
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn random_records_round_trip() {
     let schemas = Schemas::builtin();
     let mut rng = Rng(42);
@@ -373,6 +375,7 @@ fn decoders_agree_on_control_records() {
 /// Each byte of each sample record, damaged or not, is in exactly one leaf span, and the spans are
 /// in file order.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn labeled_spans_cover_record_in_order() {
     let schemas = kraftlens::internal::record::schema::Schemas::builtin();
     let mut seen = 0;

@@ -73,6 +73,7 @@ fn plan_on_stdin_is_applied_only_if_complete_and_confirmed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_interruption_can_be_finished_or_undone() {
     let recreated = Drill::new("recreated-and-majority-lost");
     let disks = Drill::new("several-disks");
@@ -131,6 +132,7 @@ fn half_repaired_node_can_neither_start_nor_be_planned_again() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn changed_directories_are_refused() {
     let changes: [fn(&Drill); 6] = [
         |drill| {
@@ -324,6 +326,7 @@ fn plan_file_is_private_and_checked() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn audit_advises_no_start_until_every_node_has_the_plan() {
     let drill = Drill::new("old-backup");
     let plan = drill.recover(&none()).plan;
@@ -385,6 +388,7 @@ fn apply_fails_while_kafka_could_not_start() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn audit_advises_only_apply_after_any_interruption() {
     for (name, node) in
         sweep::one_in(3, [("truncated-snapshot", 0), ("several-disks", 0), ("several-disks", 4)])

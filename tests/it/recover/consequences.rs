@@ -94,6 +94,7 @@ fn given_configuration_takes_the_place_of_one_that_fails_the_proof() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn plan_that_fixes_nothing_says_so() {
     let drill = Drill::healthy();
     for node in subdirs(drill.root()) {

@@ -201,7 +201,8 @@ fn zeroed_segment_is_not_called_harmless() {
 
     let cluster = crate::cli::only_cluster(&["audit", crate::cli::arg(temp.path())]);
     assert_eq!(crate::cli::codes(&cluster)[0], Code::ZeroTail.as_str());
-    assert!(!cluster.to_string().contains("Nothing needs"), "{cluster}");
+    assert_eq!(cluster["severity"], "error");
+    assert_eq!(cluster["plan"]["safety"], "do-not-start");
 }
 
 #[test]

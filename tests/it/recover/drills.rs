@@ -119,6 +119,7 @@ fn broken_sample_gets_the_plan_that_kafka_has_judged() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn plans_are_those_that_kafka_has_judged() {
     use rayon::prelude::*;
     let rows = rows();
@@ -140,6 +141,7 @@ fn lost_segments_are_noticed_but_not_those_that_kafka_removed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn diagnosis_reports_the_same_lost_segments_and_none_after_the_repair() {
     let drill = Drill::new("segments-lost");
     let damaged = ["broker-4/data/journal-0", "broker-5/data/journal-1", "broker-6/data/journal-2"];
@@ -156,6 +158,7 @@ fn diagnosis_reports_the_same_lost_segments_and_none_after_the_repair() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn checks_point_to_recover_only_where_it_helps() {
     for (name, helps) in [
         ("backup-only", true),
@@ -233,6 +236,7 @@ fn recover_is_not_offered_where_it_would_refuse() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn sound_cluster_with_a_warning_needs_no_repair() {
     use crate::support::builder::config;
     let warnings: [fn(&Drill); 2] = [

@@ -63,6 +63,7 @@ fn assert_link_is_refused(repair: &NodeRepair<'_>, step: &Step, link: &Path, nod
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn link_is_refused_at_every_step_in_both_directions() {
     let drill = Drill::new("recreated-and-majority-lost");
     let dir = drill.path("broker-4/data");

@@ -96,6 +96,7 @@ fn verify_checks_the_messages_beside_the_plan() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn bundles_and_the_replica_that_they_ask_for_give_the_same_plan() {
     let (drill, _) = scattered_damage();
     let bundles = drill.bundles();

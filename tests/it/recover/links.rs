@@ -64,6 +64,7 @@ fn with_link(path: &Path, check: impl FnOnce(&Path)) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn link_in_place_of_any_file_leaks_nothing() {
     let drill = damaged_cluster();
     let data = drill.path("broker-4/data");
@@ -128,6 +129,7 @@ fn repair_takes_no_metadata_or_messages_through_a_link() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn valid_file_behind_a_link_is_neither_planned_nor_bundled() {
     let drill = Drill::healthy();
     let node = drill.path("broker-4");
@@ -211,6 +213,7 @@ fn server_properties_that_links_to_another_directory_is_packed_only_on_request()
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn recover_refuses_the_links_that_apply_would() {
     let drill = Drill::healthy();
     let data = drill.path("broker-4/data");

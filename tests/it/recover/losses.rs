@@ -56,6 +56,7 @@ fn adopted_topics_keep_all_messages() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn records_have_the_versions_of_the_level() {
     for (release, broker, partition) in [("3.3", 1, 0), ("3.9", 3, 1), ("4.4", 4, 2)] {
         let recovery = Drill::new("metadata-lost").recover(&with_release(release));
@@ -74,6 +75,7 @@ fn records_have_the_versions_of_the_level() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn outdated_retention_deletes_nothing() {
     let short = [config(2, "clicks", "retention.ms", Some("1000"))];
     let retention = |drill: &Drill, options| {
@@ -118,6 +120,7 @@ fn both_sides_of_a_split_brain_are_compared() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn diverged_replica_is_announced_and_kept() {
     let drill = Drill::healthy();
     drill.append_message("broker-4/data/refunds-0", 10, 0);
@@ -186,6 +189,7 @@ fn deleted_topic_stays_deleted_although_a_broker_missed_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn undeleted_topic_does_not_get_the_log_start_of_its_successor() {
     let drill = Drill::new("recreated-and-majority-lost");
     let file = "broker-4/data/log-start-offset-checkpoint";
@@ -253,6 +257,7 @@ fn epoch_that_begins_at_two_offsets_is_a_divergence_unless_compacted() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn logs_that_end_before_the_high_watermark_are_announced() {
     let drill = Drill::healthy();
     let cut = |broker: i32| {
@@ -295,6 +300,7 @@ pub(super) fn mark_cleaned(drill: &Drill, topic: &str, partition: i32) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn replica_without_a_middle_segment_is_copied_again() {
     let drill = Drill::healthy();
     let remove = |broker: i32, partition: &str| {
@@ -336,6 +342,7 @@ fn replica_without_a_middle_segment_is_copied_again() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn gaps_below_the_offset_of_the_log_cleaner_are_not_lost() {
     let drill = Drill::healthy();
     let gap = [4, 5, 6]
@@ -382,6 +389,7 @@ fn diagnosis_advises_no_copy_of_a_replica_that_lacks_other_messages() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn log_that_ends_before_its_checkpoint_is_a_missing_replica() {
     let drill = Drill::healthy();
     let severities = || {
@@ -402,6 +410,7 @@ fn log_that_ends_before_its_checkpoint_is_a_missing_replica() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn values_from_config_providers_are_not_judged() {
     for (roles, is_wrong) in [("broker", true), ("${env:ROLES}", false)] {
         let drill = Drill::new("segments-lost");
@@ -416,6 +425,7 @@ fn values_from_config_providers_are_not_judged() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn thousands_of_segments_switch_no_check_off() {
     let drill = Drill::healthy();
     remove_batch(&drill, "broker-4/data/orders-1", 2);
@@ -449,6 +459,7 @@ fn replica_that_retention_has_cut_leads_before_one_with_a_gap() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn corrupt_batch_is_announced_unless_another_replica_has_it() {
     let drill = Drill::healthy();
     for broker in 4..=6 {
@@ -494,6 +505,7 @@ fn partition_that_only_a_checkpoint_names_is_announced() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn plan_by_hand_is_offered_only_if_it_replaces_an_incomplete_replica() {
     let drill = Drill::new("old-backup");
     remove_batch(&drill, "broker-4/data/orders-1", 2);
@@ -517,6 +529,7 @@ fn plan_by_hand_is_offered_only_if_it_replaces_an_incomplete_replica() {
 // Checked with Kafka 4.4.0: left in the ISR, such a replica was elected, and its oldest messages
 // could not be read.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn replica_without_its_oldest_segment_is_copied_again() {
     let drill = Drill::healthy();
     let remove_start =
@@ -545,6 +558,7 @@ fn replica_without_its_oldest_segment_is_copied_again() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn second_plan_names_what_the_first_has_set_aside() {
     let drill = Drill::new("topic-deleted");
     drill.apply(&drill.recover(&none()).plan);
@@ -572,6 +586,7 @@ fn snapshot_from_before_every_topic_is_still_the_metadata() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn replica_that_was_moved_away_is_no_sign_of_a_deleted_topic() {
     let drill = Drill::healthy();
     let evidence = drill.evidence();

@@ -7,6 +7,7 @@ use crate::support::copy_dir;
 use kraftlens::internal::record::record;
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_node_is_given_or_declared_lost() {
     for (node, id) in [("broker-6", 6), ("controller-3", 3)] {
         let drill = Drill::healthy();
@@ -19,6 +20,7 @@ fn every_node_is_given_or_declared_lost() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_disk_is_given() {
     let drill = Drill::new("several-disks");
     drill.remove("broker-6/data2");
@@ -54,6 +56,7 @@ fn static_quorum_needs_one_voter_list_and_a_majority() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn unknown_records_and_unproven_features_are_refused() {
     let unknown_field = config(2, "orders", "segment.ms", Some("60000")).raw_tag(9, [1]);
     for unproven in [
@@ -98,6 +101,7 @@ fn masked_bundle_is_refused_but_not_a_compressed_tar() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_the_operator_decides_what_the_files_cannot_show() {
     assert_eq!(Drill::new("metadata-lost").refusal(&none()), Reason::NeedsOption);
     assert_eq!(Drill::new("metadata-lost-started-once").refusal(&none()), Reason::NeedsOption);

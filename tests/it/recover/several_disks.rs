@@ -31,6 +31,7 @@ fn lacks_log_dirs(answer: &Value) -> bool {
 
 /// Kafka 4.4.0 refuses to start: "No `meta.properties` found in" the directory that does not exist.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn unmounted_disk_is_an_error_also_in_a_bundle() {
     let drill = two_mounts();
     let out = tempfile::tempdir().unwrap();
@@ -107,6 +108,7 @@ fn remark_after_the_metadata_dir_is_not_quoted() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn disks_are_counted_also_if_their_paths_are_unknown() {
     let drill = Drill::new("several-disks");
     drill.remove("broker-6/data2");

@@ -37,6 +37,7 @@ fn sharing_nodes(drill: &Drill) -> Vec<i32> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_intact_logs_of_brokers_with_the_same_end_are_shared() {
     let drill = Drill::new("old-backup");
     assert_eq!(sharing_nodes(&drill), [5, 6]);

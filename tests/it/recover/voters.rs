@@ -63,6 +63,7 @@ fn new_voter_is_announced_first_and_a_decommissioned_one_is_the_last_choice() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn decommissioning_marks_and_reported_configs_survive() {
     let drill = Drill::healthy();
     let registrations =
@@ -134,6 +135,7 @@ fn older_source_does_not_bring_a_removed_voter_back() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn bootstrap_servers_with_only_former_addresses_get_a_warning() {
     let drill = Drill::healthy();
     drill.remove("controller-3");

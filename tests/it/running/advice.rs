@@ -30,6 +30,7 @@ fn most_down(answer: &Assessment, among: [i32; 3]) -> usize {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_plan_stops_a_majority_of_running_voters() {
     for name in ["corrupt-batch-everywhere", "poison-record", "backup-only"] {
         let drill = Drill::new(name);
@@ -56,6 +57,7 @@ fn running_voters_are_repaired_one_after_the_other() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn last_running_replica_is_not_stopped() {
     let drill = open_cluster();
     fs::create_dir(drill.path("broker-4/data/notes")).unwrap();
@@ -93,6 +95,7 @@ fn check_steps_do_no_harm(answer: &Assessment) -> Result<(), String> {
 
 /// Advice does no harm: with each node down in turn, and a fault on another.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_step_stops_a_node_that_the_cluster_needs() {
     let faults = ["notes", "__cluster_metadata-0/notes.log"];
     let pairs = ALL_NODES.into_iter().permutations(2).cartesian_product(faults);
@@ -112,6 +115,7 @@ fn no_step_stops_a_node_that_the_cluster_needs() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_is_not_stopped_if_writes_would_fail() {
     let drill = open_cluster();
     fs::create_dir(drill.path("broker-4/data/lost+found")).unwrap();
@@ -121,6 +125,7 @@ fn broker_is_not_stopped_if_writes_would_fail() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn recover_begins_with_the_running_nodes() {
     let drill = open_cluster();
     let lock = fs::File::create(drill.path("broker-4/data/.lock")).unwrap();

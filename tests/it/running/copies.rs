@@ -45,17 +45,20 @@ fn check_moment(name: &str, severity: &str, code: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn logs_copied_one_after_the_other_lose_no_records() {
     check_moment("copied-node-by-node", "error", "records-at-risk");
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn recreated_topic_is_no_alarm() {
     check_moment("topic-created-again", "warning", "deleted-topic-data");
     check_moment("topic-created-again-12s-later", "warning", "deleted-topic-data");
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn retention_at_work_loses_no_segments() {
     check_moment("retention-at-work", "error", "missing-segments");
 }
@@ -70,6 +73,7 @@ fn stop_steps(answer: &Value) -> Vec<&Value> {
 
 /// Disks that were restored from snapshots look the same, and a start on them loses messages.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn copies_made_in_turn_must_not_be_started_but_stop_no_running_node() {
     let answer = check_archives("audit", "copied-in-turn");
     assert_eq!(answer["severity"], "error");
@@ -89,12 +93,14 @@ fn bundle_from_before_a_restart_is_not_the_disk_of_its_node() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn old_backup_is_judged_by_its_own_metadata() {
     let answer = check_archives("verify", "backups-of-a-deleted-topic");
     assert!(problems(&answer).is_empty(), "{:?}", problems(&answer));
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn failed_disk_is_one_error_with_its_time() {
     let answer = check_archives("audit", "failed-disk");
     let [problem] = problems(&answer)[..] else { panic!("{:?}", problems(&answer)) };

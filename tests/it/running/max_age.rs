@@ -23,6 +23,7 @@ fn count_old_nodes(path: &Path, max_age: &str, hours: i64) -> usize {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_node_is_judged_by_its_newest_copy() {
     let drill = Drill::healthy();
     let backups = tempfile::tempdir().unwrap();
@@ -44,6 +45,7 @@ fn each_node_is_judged_by_its_newest_copy() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn old_log_fails_every_check_by_the_clock() {
     let node = crate::support::case("disks/copy-of-a-running-broker/complete");
     let commands: [(&[&str], i32); 6] = [
@@ -64,6 +66,7 @@ fn old_log_fails_every_check_by_the_clock() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn running_nodes_without_new_records_get_no_all_clear() {
     let drill = open_cluster();
     for (idle_ms, is_fine) in [(5_000, true), (HOUR_MS, false)] {
@@ -86,6 +89,7 @@ fn growing_log_is_alive_although_this_clock_is_ahead() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn voters_that_do_not_run_are_started_if_the_quorum_needs_them() {
     let drill = open_cluster();
     for (running, expected) in [(&[1, 4, 5, 6][..], &[2, 3][..]), (&[1, 2, 4, 5, 6], &[])] {

@@ -85,16 +85,19 @@ fn check_is_read_again(begin: fn(&Drill) -> PendingWrite, code: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn segment_that_retention_is_removing_is_read_again() {
     check_is_read_again(begin_retention, "missing-segments");
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn half_created_partition_is_read_again() {
     check_is_read_again(begin_writing_topic_id, "no-topic-id");
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn half_written_metadata_batch_is_read_again() {
     check_is_read_again(begin_appending_metadata, "cut-batch");
 }
@@ -143,6 +146,7 @@ fn growing_log_shows_a_node_whose_lock_is_hidden() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn record_on_its_way_to_running_followers_is_not_at_risk() {
     let drill = open_cluster();
     let change = config(2, "orders", "max.message.bytes", Some("500000"));
@@ -205,6 +209,7 @@ fn rules_see_all_history_of_a_log_that_grows_meanwhile() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn zeros_after_the_last_batch_are_normal_if_segments_are_preallocated() {
     let drill = open_cluster();
     let mut bytes = fs::read(drill.path(SEGMENT)).unwrap();

@@ -55,6 +55,7 @@ fn quits_while_loading() {
 
 /// Suspends the browser with Ctrl-Z, and with a SIGTSTP from another process.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn suspends_and_resumes() {
     let (_dir, pipe) = endless_pipe();
     for (path, expected) in [(SAMPLE, "1 Overview"), (pipe.to_str().unwrap(), "reading")] {

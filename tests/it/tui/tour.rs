@@ -7,6 +7,7 @@ const SAMPLE: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 
 /// The expected metadata.version comes from Kafka's own tree of the same directory.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_sample_opens() {
     let samples = trees();
     assert!(samples.len() > 15);
@@ -120,6 +121,7 @@ fn screen_follows_terminal_size() {
 
 /// A resize and a key arrive at the same time, and neither may be lost.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn key_during_resize_is_not_lost() {
     let mut session = Session::browse(SAMPLE);
     session.press("3").wait_for("weird_name-1.2");
@@ -197,6 +199,7 @@ fn archive_on_stdin_takes_keys_from_terminal() {
 
 /// Keys that are typed before the rows have loaded still apply to those rows.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn keys_wait_for_rows() {
     let dir = tempfile::tempdir().unwrap();
     crate::cli::inputs::truncated_while_mapped::write_large_log(dir.path());

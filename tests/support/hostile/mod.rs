@@ -1,5 +1,5 @@
 //! Runs the program on files built to be as expensive as possible, and checks its memory, CPU time
-//! and exit status.
+//! and exit status. The limits are those of an optimized build.
 
 mod archives;
 mod files;
@@ -10,8 +10,6 @@ use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-/// The exhaustive tests are built with `--release`.
-const IS_OPTIMIZED: bool = cfg!(feature = "exhaustive");
 /// Names that a terminal would interpret, or that look confusing.
 const NAMES: &[&str] = &[
     "\u{1b}[2J\u{1b}]0;title\u{7}",
@@ -29,7 +27,6 @@ const NAMES: &[&str] = &[
 ];
 
 /// The commands that are run on every file.
-#[cfg(feature = "exhaustive")]
 const COMMANDS: &[&[&str]] = &[
     &["info"],
     &["info", "--format", "json"],
@@ -63,9 +60,7 @@ struct RunResult {
     stderr_text: String,
 }
 
-/// The memory of a process in KiB: the peak RSS in optimized builds. Unoptimized builds have about
-/// 18 MiB of resident code regardless of the input, so only their current anonymous memory is
-/// counted.
+/// The peak RSS of a process in KiB, which includes the files that it has mapped.
 fn memory_kib(id: u32) -> Option<u64> {
     static OURS: LazyLock<PathBuf> =
         LazyLock::new(|| std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).unwrap());
@@ -75,8 +70,7 @@ fn memory_kib(id: u32) -> Option<u64> {
         return None;
     }
     let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-    let name = if IS_OPTIMIZED { "VmHWM:" } else { "RssAnon:" };
-    let line = status.lines().find_map(|line| line.strip_prefix(name))?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
     line.trim().strip_suffix(" kB")?.parse().ok()
 }
 
@@ -119,7 +113,7 @@ fn run(path: &Path, args: &[&str]) -> RunResult {
     RunResult { status: status.code(), peak, time, stderr_text: stderr_text.join().unwrap() }
 }
 
-/// Longer than any run takes, even unoptimized on a busy machine.
+/// Longer than any run takes, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The memory limit of a run.
@@ -144,8 +138,6 @@ fn read(
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     let bytes = hostile.bytes();
     std::fs::write(&path, &bytes).unwrap();
-    // The file is mapped. VmHWM already includes it, but RssAnon does not.
-    let mapped = if IS_OPTIMIZED { 0 } else { bytes.len() as u64 >> 10 };
     let mut failures = Vec::new();
     let mut max_memory = None;
     let mut longest = (Duration::ZERO, String::new());
@@ -160,7 +152,7 @@ fn read(
         if result.stderr_text.contains("--help") {
             failures.push(format!("{what} is a usage error: {first_line}"));
         }
-        let peak = result.peak.unwrap_or(0).saturating_add(mapped);
+        let peak = result.peak.unwrap_or(0);
         if peak > MAX_MEMORY_KIB {
             failures.push(format!("{what} took {} MiB", peak >> 10));
         }
@@ -202,22 +194,18 @@ fn check(
 
     // A short run can end before it is sampled, but not all of them.
     assert!(has_memory, "memory was not measured: this needs /proc/PID/status");
-    if IS_OPTIMIZED {
-        assert!(has_time, "CPU time was not measured: this needs /proc/PID/schedstat");
-    }
+    assert!(has_time, "CPU time was not measured: this needs /proc/PID/schedstat");
 
     println!("{} files with {} commands each", files.len(), commands.len());
     failures
 }
 
 /// Runs every command on every file and returns the failures.
-#[cfg(feature = "exhaustive")]
 pub(crate) fn check_all(max_cpu_time: Duration) -> Vec<String> {
     // This many records fill the decompression budget of a file of this size.
     check(&all(300_000), COMMANDS, max_cpu_time)
 }
 
-#[cfg(feature = "exhaustive")]
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "measures memory through /proc")]
 fn no_1_mib_file_takes_64_mib() {
@@ -226,20 +214,3 @@ fn no_1_mib_file_takes_64_mib() {
     let failures = check_all(Duration::from_secs(20));
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
-
-/// Only the worst files, with one command that reads everything: the full set takes minutes.
-#[cfg(not(feature = "exhaustive"))]
-#[test]
-#[cfg_attr(not(target_os = "linux"), ignore = "measures memory through /proc")]
-fn the_worst_files_of_a_mebibyte_do_not_take_64_mebibytes() {
-    let worst = |file: &files::HostileFile| WORST.contains(&file.name.as_str());
-    let files: Vec<_> = all(65_000).into_iter().filter(worst).collect();
-    assert_eq!(files.len(), WORST.len());
-    let files = crate::support::sweep::one_in(4, files);
-    let failures = check(&files, &[&["info"]], Duration::MAX);
-    assert!(failures.is_empty(), "{}", failures.join("\n"));
-}
-
-#[cfg(not(feature = "exhaustive"))]
-const WORST: &[&str] =
-    &["quotas-zstd", "bombs-of-31-mib-zstd", "every-conflict-plain", "tar-of-segments"];

@@ -39,6 +39,7 @@ fn confirmed_code(path: &Path, log: &str) -> Option<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_files_of_each_failed_start_explain_its_message() {
     let mut wrong = Vec::new();
     let mut seen = BTreeSet::new();
@@ -88,6 +89,7 @@ fn the_message_of_each_failed_chaos_start_lists_a_cause_of_the_audit() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn sound_files_give_no_all_clear_beside_an_error() {
     let data = case("disks/no-free-byte/data");
     let audit = ["audit", arg(&data), "--server-log", "-"];

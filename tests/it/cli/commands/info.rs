@@ -5,6 +5,7 @@ use crate::support::{all_cases, case, samples, subdirs, sweep};
 use kraftlens::internal::cli::run_in_process;
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn healthy_cluster_fits_fifteen_lines() {
     for path in [
         case("brokers/cluster-stopped/three-nodes-stopped"),
@@ -24,6 +25,7 @@ fn healthy_cluster_fits_fifteen_lines() {
 
 /// Runs on every case and sample, and on each of their direct subdirectories.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_case_and_sample_fits_on_a_screen() {
     let cases = [all_cases(), subdirs(&samples())].concat();
     let parts = cases

@@ -70,6 +70,7 @@ fn pairs(row: &Value, columns: &[&str]) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn topics_match_kafka() {
     let wanted = |path: &str| {
         path.starts_with("/topics/byId/") && (path.ends_with("/name") || path.ends_with("/id"))
@@ -97,6 +98,7 @@ fn topics_match_kafka() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn partitions_match_kafka() {
     let wanted = |path: &str| {
         let number = path.rsplit('/').next().unwrap();
@@ -180,6 +182,7 @@ fn without_protocols(text: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn brokers_and_controllers_match_kafka() {
     let mut brokers = 0;
     let mut controllers = 0;
@@ -246,6 +249,7 @@ fn brokers_and_controllers_match_kafka() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn settings_match_kafka() {
     let has_prefix = |dir: &'static str| move |path: &str| path.starts_with(dir);
     let seen = compare("configs", has_prefix("/configs/"), |row| {
@@ -284,6 +288,7 @@ fn settings_match_kafka() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn access_rules_match_kafka() {
     let has_prefix = |dir: &'static str| move |path: &str| path.starts_with(dir);
     let seen = compare("acls", has_prefix("/acls/byId/"), |row| {

@@ -41,6 +41,7 @@ fn is_exempt(kafka: &str, ours: &str) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn dump_log_matches_kafka() {
     let mut compared = 0;
     let mut exempt = 0;
@@ -110,6 +111,7 @@ const FATAL_TO_KAFKA: [&str; 14] = [
 ];
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn dump_log_matches_kafka_on_odd_logs_and_continues_after_its_crash() {
     let mut seen = BTreeSet::new();
     for entry in fs::read_dir(project().join("tests/dump-log")).unwrap() {

@@ -28,6 +28,7 @@ struct Recorded {
 /// Kafka's shell exits with an exception and status 1 on a name that it lists but cannot look up.
 /// Ours continues, so in that case Kafka's output must be a prefix of ours.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn batch_commands_match_kafka() {
     let mut runs = 0;
     for golden in files("shell.jsonl") {
@@ -396,6 +397,7 @@ fn prompt_works_without_state_dir() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn names_are_completed_among_a_hundred_thousand() {
     let dir = tempfile::tempdir().unwrap();
     let file = crate::support::large::write_snapshot(dir.path(), 100_000, 1);

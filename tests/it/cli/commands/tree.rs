@@ -12,6 +12,7 @@ fn lines(text: &str) -> BTreeSet<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn kafka_jsonl_matches_kafka() {
     for golden in trees() {
         let args = ["tree", arg(&golden.sample), "--format", "kafka-jsonl", "--reveal"];

@@ -81,6 +81,7 @@ fn state_dirs() -> Vec<PathBuf> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn archives_give_same_output_as_dirs() {
     const COMMANDS: &[&[&str]] = &[
         &["info", "--format", "json"],
@@ -176,6 +177,7 @@ fn truncated_gzip_yields_earlier_batches() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn discarded_topic_data_leaves_room_for_the_metadata() {
     let mut data = Vec::new();
     for offset in 0..64 {

@@ -19,6 +19,7 @@ fn node(from: &Path, to: &Path, node: i32, directory: &str) {
 
 /// In the 4.4.0 dynamic sample, node 3001 has the newest log.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn single_state_commands_read_newest_copy() {
     let all = samples().join("kafka-4.4.0-dynamic");
     let newest = all.join("controller-3001/__cluster_metadata-0");
@@ -84,6 +85,7 @@ fn diverged_copies_are_listed_as_choices() {
 
 /// Each copy is intact, but together they show that records are at risk.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn diagnosis_uses_all_copies() {
     let path = case("quorum/empty-disk-beside-a-lagging-one");
     for command in ["info", "audit", "verify"] {
@@ -165,6 +167,7 @@ fn verify_names_copy_to_keep_unless_copies_diverge() {
 
 /// The advice must not depend on the order of the paths.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn path_order_does_not_change_answer() {
     for (parent, copies) in [
         ("copies/two-histories", ["controller-1", "controller-2"]),
@@ -273,6 +276,7 @@ fn overwrite(file: &Path, position: usize, with: &[u8]) {
 /// No CRC covers a batch's offset and epoch. The last batch of node 3002 begins at byte 17691, the
 /// one before at 17578, an earlier one at 15871. Node 3001 has them all.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn damaged_offset_or_epoch_does_not_make_log_newer() {
     let dir = tempfile::tempdir().unwrap();
     copy_dir(&samples().join("kafka-4.4.0-dynamic"), dir.path());

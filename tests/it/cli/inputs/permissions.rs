@@ -87,6 +87,7 @@ const METADATA: &str = "__cluster_metadata-0";
 
 /// Kafka creates snapshots that only their owner can read, while segments are world-readable.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn unreadable_required_file_fails() {
     for file in ["00000000000000000158-0000000001.checkpoint", "00000000000000000000.log", ""] {
         let mut shared = PublicDir::new();
@@ -195,6 +196,7 @@ fn denied_log_dir_reports_no_missing_replicas() {
 
 /// One of each kind of file and directory, on a broker with two disks among its controllers.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn denied_path_comes_first_and_is_no_damage() {
     let mut shared = PublicDir::new();
     let cluster = shared.node("cluster", "kafka-4.4.0-dynamic");

@@ -35,6 +35,7 @@ fn tar(dir: &Path) -> Vec<u8> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn tar_on_stdin_gives_same_output_as_dir() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
     let tar = tar(&node);

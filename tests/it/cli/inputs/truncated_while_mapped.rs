@@ -49,6 +49,7 @@ pub(crate) fn truncate_files(dir: &Path) {
 pub(crate) const EXPECTED_TERMS: [&str; 2] = ["truncated", "--no-mmap"];
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn truncation_is_reported() {
     let temp = tempfile::tempdir().unwrap();
     write_large_log(temp.path());
@@ -63,6 +64,7 @@ fn truncation_is_reported() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_mmap_survives_truncation() {
     let temp = tempfile::tempdir().unwrap();
     write_large_log(temp.path());

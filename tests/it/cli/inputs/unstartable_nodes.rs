@@ -10,6 +10,7 @@ fn verbose_info(name: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn startup_blocker_comes_first_with_repair() {
     const SNAPSHOT: &str = "00000000000000000020-0000000001.checkpoint";
     const LOG: &str = "__cluster_metadata-0";
@@ -181,6 +182,7 @@ fn nodes_without_log_are_listed() {
 
 /// The sample brokers have their metadata log in one of two log directories, three levels down.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn unsearched_log_is_not_reported_lost() {
     let samples = project().join("sample-snapshots");
     for path in [samples.join("kafka-4.4.0-dynamic"), samples] {

@@ -214,6 +214,7 @@ fn decoded(path: &Path) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_output_has_the_secrets_of_a_cluster() {
     let drill = Drill::healthy();
     let untouched = Drill::healthy();
@@ -256,6 +257,7 @@ fn no_output_has_the_secrets_of_a_cluster() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_output_has_the_secrets_of_a_damaged_log() {
     let temp = tempdir().unwrap();
     let log = tempdir().unwrap();

@@ -219,6 +219,7 @@ fn damaged_control_record_leftovers_are_masked() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn compared_and_refused_values_show_only_when_revealed() {
     let temp = tempfile::tempdir().unwrap();
     let mut options = Vec::new();

@@ -11,6 +11,7 @@ use std::sync::Arc;
 const HISTORIES: u64 = 270;
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_offline_partition_is_reported() {
     for seed in sweep::one_in(10, 20_000..20_000 + HISTORIES) {
         let temp = tempfile::tempdir().unwrap();

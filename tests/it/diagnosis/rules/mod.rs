@@ -143,6 +143,7 @@ fn newly_reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn rules_report_violations_and_ignore_near_misses() {
     let mut wrong = String::new();
     for example in examples() {

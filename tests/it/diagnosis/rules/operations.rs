@@ -46,6 +46,7 @@ fn minutes(count: usize) -> Vec<RecordBuilder> {
 
 /// Every set of replicas, under every way to put four brokers into two racks or none.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn single_rack_counts_the_replicated_partitions_that_one_rack_takes_down() {
     let replica_sets: Vec<Vec<i32>> = (0..4).powerset().skip(1).collect();
     for racks in (0..4).map(|_| ["", "a", "b"]).multi_cartesian_product() {
@@ -64,6 +65,7 @@ fn single_rack_counts_the_replicated_partitions_that_one_rack_takes_down() {
 
 /// The records of kafka-reassign-partitions.sh with --execute --throttle, and later with --verify.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn throttle_is_a_warning_only_well_after_its_reassignment() {
     const LIST: &str = "follower.replication.throttled.replicas";
     const RATE: &str = "follower.replication.throttled.rate";

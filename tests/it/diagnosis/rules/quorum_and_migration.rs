@@ -143,6 +143,7 @@ fn overdue_snapshot_is_reported() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn fast_growth_is_reported() {
     let rule = "fast-growth";
     let big = config(2, "t", "note", Some(&"x".repeat(32_000)));

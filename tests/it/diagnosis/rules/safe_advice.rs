@@ -26,6 +26,7 @@ fn with_properties(text: &str) -> AuditOptions {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn cases_report_expected_problems() {
     assert_alarms(&[
         ("configs/threads-raised-in-steps/from-8-to-40", &[(Warning, "refused-thread-count")]),

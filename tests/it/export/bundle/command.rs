@@ -115,6 +115,7 @@ fn masked_config_that_a_check_needs_is_reported_as_not_checked() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn altered_bundle_fails_and_names_the_file() {
     type Change = fn(&Path);
     let changes: [(&str, Change); 9] = [
@@ -170,6 +171,7 @@ fn altered_bundle_fails_and_names_the_file() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn config_from_an_altered_bundle_is_refused() {
     let temp = tempfile::tempdir().unwrap();
     let data = node(temp.path());
@@ -233,6 +235,7 @@ fn summary_cannot_name_a_path_outside_its_log_directory() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn cut_bundle_never_passes() {
     let temp = tempfile::tempdir().unwrap();
     let path = pack(&node(temp.path()), &temp.path().join("b.tar.gz"), false);
@@ -344,6 +347,7 @@ fn nothing_is_copied_through_a_link() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn files_may_vanish_while_a_node_is_packed() {
     let temp = tempfile::tempdir().unwrap();
     let dir = temp.path().join("data/__cluster_metadata-0");
@@ -370,6 +374,7 @@ fn files_may_vanish_while_a_node_is_packed() {
 /// Thousands of identical lines compress so well that they could be mistaken for a decompression
 /// bomb.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn bundle_of_many_partitions_fits_the_memory_budget() {
     let temp = tempfile::tempdir().unwrap();
     let data = node(temp.path());

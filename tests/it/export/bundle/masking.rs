@@ -145,6 +145,7 @@ fn report_and_export(path: &Path, out: &Path) -> [String; 2] {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn planted_secrets_are_only_in_an_exact_bundle() {
     let temp = tempfile::tempdir().unwrap();
     let node = temp.path().join("node");
@@ -194,6 +195,7 @@ fn bundle_does_not_depend_on_the_secrets() {
 /// With a wrong length, the reader interprets the password or the CRC as a length, an offset or a
 /// timestamp.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn report_and_export_do_not_depend_on_the_secrets() {
     fn shorten(batch: &mut [u8], by: usize) {
         let length = (batch.len() - 12 - by) as u32;

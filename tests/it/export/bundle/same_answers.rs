@@ -58,6 +58,7 @@ fn plans(answers: &[Assessment]) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let samples =
         subdirs(&samples()).into_iter().filter(|path| !path.ends_with("kafka-4.3.1-dynamic"));
@@ -107,6 +108,7 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_plan_copies_masked_metadata() {
     let copies = |answer: &Assessment| {
         let mut actions = answer.plan.steps.iter().map(|step| &step.action);
@@ -268,6 +270,7 @@ fn bootstrap_file_does_not_pass_for_a_node_that_never_ran() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
     const FOOTER_BATCH_BYTES: usize = 75;
     const MAGIC: usize = 16;

@@ -168,6 +168,7 @@ fn reset_events(dir: &Path) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn what_was_committed_before_a_reset_did_happen() {
     for seed in seeds() {
         let temp = tempfile::tempdir().unwrap();
@@ -214,6 +215,7 @@ fn what_was_committed_before_a_reset_did_happen() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_reset_between_single_copies_of_each_node_is_in_doubt() {
     // The copies of the days 4 and 5 no longer have the offsets that a new log reaches in a day.
     for (first_day, is_wiped) in [(1, true), (1, false), (4, true), (4, false)] {
@@ -352,6 +354,7 @@ fn a_setting_may_have_changed_before_an_acl_of_the_same_day() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_forgery_puts_its_own_period_in_doubt_and_no_other() {
     for seed in seeds() {
         let dir = tempfile::tempdir().unwrap();
@@ -423,6 +426,7 @@ fn a_missing_server_properties_ends_no_right() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn times_that_occur_twice_are_in_doubt() {
     for seed in seeds() {
         let dir = tempfile::tempdir().unwrap();
@@ -470,6 +474,7 @@ fn a_deny_has_no_effect_without_an_authorizer() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_server_properties_counts_for_its_own_time() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();

@@ -80,6 +80,7 @@ impl Case {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn overlapping_copies_answer_like_the_complete_log() {
     for seed in seeds() {
         let case = Case::new(seed, 0);

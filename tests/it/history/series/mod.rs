@@ -87,6 +87,7 @@ impl Nights {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn directories_and_bundles_answer_like_the_complete_log() {
     // With one every 3 minutes, most NoOpRecords are left out of the joined log.
     let nights = Nights::new(5, 480);
@@ -130,6 +131,7 @@ fn a_change_names_its_place_in_a_real_file() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_report_and_the_tables_reach_back_and_spare_old_copies() {
     let nights = Nights::new(5, 4);
     assert!(text(&nights.dir, "report --out -").contains("User:visitor-1"));
@@ -439,6 +441,7 @@ fn a_bare_snapshot_hides_no_other_copy() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_gate_passes_without_the_newest_copy() {
     let nights = Nights::new(5, 4);
     let bundles = nights.bundles();
@@ -497,6 +500,7 @@ fn a_snapshot_of_another_cluster_is_not_the_present() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_question_about_one_day_unpacks_only_what_it_needs() {
     let nights = Nights::new(12, 4);
     let complete = nights.complete();
@@ -537,6 +541,7 @@ fn an_older_copy_makes_up_for_damage() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_receipt_has_hashes_periods_and_gaps() {
     let nights = Nights::new(10, 4);
     let bundles = nights.bundles();
