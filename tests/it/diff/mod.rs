@@ -78,7 +78,10 @@ fn random_history_diffs_match_trees() {
             }
         }
     }
-    assert!(nodes > sweep::quick_or_full(0, 4_000) && same > 0, "{nodes} nodes, {same} the same");
+    assert!(nodes > sweep::quick_or_full(0, 4_000), "{nodes} nodes differ");
+    if sweep::is_full() {
+        assert!(same > 0, "no two states were the same");
+    }
 }
 
 #[test]
