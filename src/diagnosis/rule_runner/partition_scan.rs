@@ -1,6 +1,7 @@
 //! The single pass over all partitions, which runs the partition rules and counts replicas per
 //! broker.
 
+use crate::base::broker_map::BrokerMap;
 use crate::diagnosis::rule_runner::AuditOptions;
 use crate::diagnosis::rules::RULES;
 use crate::diagnosis::rules::framework::*;

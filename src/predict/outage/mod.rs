@@ -14,13 +14,15 @@ pub use quorum::QuorumOutcome;
 pub use readiness::Readiness;
 pub use service::ServingCluster;
 
+use crate::base::broker_map::BrokerMap;
 use crate::image::{Partition, Topic};
 use crate::model::availability::{LeaderCandidates, describe_absence};
 use crate::model::effective_configs::ConfigSource;
+use foldhash::HashMap;
 use rayon::prelude::*;
 use serde::Serialize;
 use service::{Placement, Service};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// How a partition is affected.
@@ -159,32 +161,31 @@ impl<'a> Outage<'a> {
         self.affected_partitions.extend(other.affected_partitions);
     }
 
-    /// Counts a partition that loses a replica.
+    /// Counts a partition that loses a replica. Returns the broker that takes it over, if any.
     fn add_difference(
         &mut self,
         topic: &'a Arc<Topic>,
         partition: &'a Partition,
         before: Service,
         after: Service,
-    ) {
+    ) -> Option<i32> {
         self.partitions_losing_replica += 1;
-        if partition.is_offline() {
-            self.already_offline += 1;
-        } else if let Some(leader) = after.leader
-            && after.leader != before.leader
-        {
-            *self.new_leaders_by_broker.entry(leader).or_default() += 1;
+        if let Some(impact) = after.impact_since(before, partition) {
+            *self.counts_by_impact.entry(impact).or_default() += 1;
+            self.affected_partitions.push(AffectedPartition {
+                topic,
+                partition,
+                impact,
+                leader_after: after.leader,
+                min_isr: after.min_isr,
+            });
         }
 
-        let Some(impact) = after.impact_since(before, partition) else { return };
-        *self.counts_by_impact.entry(impact).or_default() += 1;
-        self.affected_partitions.push(AffectedPartition {
-            topic,
-            partition,
-            impact,
-            leader_after: after.leader,
-            min_isr: after.min_isr,
-        });
+        if partition.is_offline() {
+            self.already_offline += 1;
+            return None;
+        }
+        if after.leader == before.leader { None } else { after.leader }
     }
 
     /// The leader election of a partition, with all its candidates.
@@ -246,19 +247,35 @@ impl<'a> Outage<'a> {
     }
 }
 
+/// An outage that can take replicas from a broker.
+struct BrokerOutage {
+    /// Its position among the outages.
+    index: usize,
+    /// Whether the broker stops, rather than one of its log directories.
+    is_whole_broker: bool,
+}
+
+/// Of a thousand brokers, only a few matter to a partition.
+fn outages_by_broker(outages: &[Outage<'_>]) -> BrokerMap<Vec<BrokerOutage>> {
+    let mut by_broker: BrokerMap<Vec<_>> = BrokerMap::default();
+    for (index, Outage { failed, .. }) in outages.iter().enumerate() {
+        for broker in failed.brokers.union(&failed.disk_owners) {
+            let is_whole_broker = failed.brokers.contains(broker);
+            by_broker.entry(*broker).push(BrokerOutage { index, is_whole_broker });
+        }
+    }
+    by_broker
+}
+
 /// Adds to each outage how these topics fare without its parts.
 fn compare_topics<'a>(
     cluster: &ServingCluster<'a>,
     topics: &[&'a Arc<Topic>],
     mut outages: Vec<Outage<'a>>,
 ) -> Vec<Outage<'a>> {
-    // Of a thousand brokers, only a few matter to a partition.
-    let mut by_broker: HashMap<i32, Vec<usize>, foldhash::fast::RandomState> = HashMap::default();
-    for (index, outage) in outages.iter().enumerate() {
-        for broker in outage.failed.brokers.union(&outage.failed.disk_owners) {
-            by_broker.entry(*broker).or_default().push(index);
-        }
-    }
+    let by_broker = outages_by_broker(&outages);
+    // By outage and broker. Searching the sorted map of an outage for each partition is slow.
+    let mut takeovers: HashMap<(usize, i32), u64> = HashMap::default();
 
     // For the current partition: the outages that take replicas away, and which ones each takes.
     let mut concerned: Vec<usize> = Vec::new();
@@ -270,8 +287,11 @@ fn compare_topics<'a>(
         for partition in topic.partitions() {
             placement.load(partition);
             for (position, replica) in placement.replicas.iter().enumerate() {
-                for &index in by_broker.get(&replica.broker).into_iter().flatten() {
-                    if !placement.is_on(position, &outages[index].failed) {
+                for &BrokerOutage { index, is_whole_broker } in
+                    by_broker.get(replica.broker).into_iter().flatten()
+                {
+                    let failed = &outages[index].failed;
+                    if !is_whole_broker && !placement.is_in_failed_directory(position, failed) {
                         continue;
                     }
                     if lost_positions[index].is_empty() {
@@ -285,9 +305,18 @@ fn compare_topics<'a>(
             for index in concerned.drain(..) {
                 placement.take_away(&lost_positions[index]);
                 lost_positions[index].clear();
-                outages[index].add_difference(topic, partition, before, placement.service());
+
+                let after = placement.service();
+                if let Some(broker) = outages[index].add_difference(topic, partition, before, after)
+                {
+                    *takeovers.entry((index, broker)).or_default() += 1;
+                }
             }
         }
+    }
+
+    for ((index, broker), count) in takeovers {
+        outages[index].new_leaders_by_broker.insert(broker, count);
     }
     outages
 }

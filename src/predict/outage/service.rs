@@ -3,6 +3,7 @@
 // PartitionChangeBuilder.tryElection.
 
 use super::{FailedComponents, Impact, QuorumOutcome, Readiness};
+use crate::base::broker_map::BrokerMap;
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::{BrokerState, Image, Partition, Topic};
 use crate::kafka::features::ELR_VERSION;
@@ -11,7 +12,6 @@ use crate::model::availability::{
     MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect,
 };
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
-use std::collections::HashSet;
 use std::sync::Arc;
 
 /// A cluster as it runs, or as it would after a start.
@@ -22,8 +22,8 @@ pub struct ServingCluster<'a> {
     pub(crate) unclean_policy: UncleanElectionPolicy<'a>,
     pub(super) is_elr_enabled: bool,
     min_isr: MinIsrResolver<'a>,
-    /// The brokers that are neither fenced nor shutting down.
-    active_brokers: HashSet<i32, foldhash::fast::RandomState>,
+    /// For each registered broker, whether it is neither fenced nor shutting down.
+    is_active: BrokerMap<bool>,
 }
 
 impl<'a> ServingCluster<'a> {
@@ -35,15 +35,18 @@ impl<'a> ServingCluster<'a> {
             files.iter().find(|file| file.node_id().is_some_and(|id| voters.contains(&NodeId(id))));
         let of_controller = EffectiveConfigs::new(image, of_voter.or(files.first()));
 
-        let brokers = image.cluster().brokers().values();
-        let active = brokers.filter(|broker| broker.state() == BrokerState::Active);
+        let mut is_active = BrokerMap::default();
+        for broker in image.cluster().brokers().values() {
+            *is_active.entry(broker.id) = broker.state() == BrokerState::Active;
+        }
+
         Arc::new(Self {
             image,
             readiness,
             unclean_policy: UncleanElectionPolicy::new(of_controller),
             is_elr_enabled: image.features().level(ELR_VERSION) > 0,
             min_isr: MinIsrResolver::from_files(image, files),
-            active_brokers: active.map(|broker| broker.id).collect(),
+            is_active,
         })
     }
 
@@ -129,7 +132,7 @@ impl<'c> Placement<'c> {
     }
 
     pub(super) fn load(&mut self, partition: &Partition) {
-        let ServingCluster { image, readiness, is_elr_enabled, active_brokers, .. } = self.cluster;
+        let ServingCluster { image, readiness, is_elr_enabled, is_active, .. } = self.cluster;
         self.id.1 = partition.id();
         self.leader = partition.leader().0;
         self.replicas.clear();
@@ -143,7 +146,7 @@ impl<'c> Placement<'c> {
                 directory,
                 standing: standings.of(broker),
                 is_away: false,
-                is_active: active_brokers.contains(&broker),
+                is_active: is_active.get(broker) == Some(&true),
                 is_down: readiness.is_down(broker) || readiness.offline_disks.contains(&directory),
                 is_incomplete: incomplete.is_some_and(|brokers| brokers.contains(&broker)),
             });
@@ -152,9 +155,18 @@ impl<'c> Placement<'c> {
 
     /// Whether the replica at this position is on one of the `failed` parts.
     pub(super) fn is_on(&self, position: usize, failed: &FailedComponents) -> bool {
+        failed.brokers.contains(&self.replicas[position].broker)
+            || self.is_in_failed_directory(position, failed)
+    }
+
+    /// Whether the replica at this position is in a log directory that fails by itself.
+    pub(super) fn is_in_failed_directory(
+        &self,
+        position: usize,
+        failed: &FailedComponents,
+    ) -> bool {
         let replica = &self.replicas[position];
-        failed.brokers.contains(&replica.broker)
-            || failed.directories.contains(&replica.directory)
+        failed.directories.contains(&replica.directory)
             || failed.replicas.contains(&(self.id, replica.broker))
     }
 

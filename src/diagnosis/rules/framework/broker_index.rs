@@ -1,6 +1,6 @@
 //! Broker lookups for partition rules: the status of each broker and of each log directory.
 
-use super::broker_map::BrokerMap;
+use crate::base::broker_map::BrokerMap;
 use crate::base::ids::Uuid;
 use crate::image::{BrokerState, Image, PartitionView};
 use itertools::Itertools as _;

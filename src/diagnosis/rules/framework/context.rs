@@ -2,10 +2,10 @@
 //! has supplied.
 
 use super::broker_index::BrokerIndex;
-use super::broker_map::BrokerMap;
 use super::decommissions::{DecommissionHistory, DecommissionPeriod};
 use super::placement::{BrokerPartitionCounts, PartitionImpact};
 use super::rack_index::RackIndex;
+use crate::base::broker_map::BrokerMap;
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::HumanTime;

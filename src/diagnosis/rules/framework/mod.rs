@@ -2,7 +2,6 @@
 //! module with `*`, so it also re-exports what several rules need from elsewhere.
 
 mod broker_index;
-mod broker_map;
 mod context;
 mod decommissions;
 pub(crate) mod fixes;
@@ -13,7 +12,6 @@ mod rule;
 mod violations;
 
 pub(crate) use broker_index::DirectoryStatus;
-pub(crate) use broker_map::BrokerMap;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{

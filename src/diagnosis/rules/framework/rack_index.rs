@@ -1,6 +1,6 @@
 //! The rack of each broker, for lookups on every partition.
 
-use super::broker_map::BrokerMap;
+use crate::base::broker_map::BrokerMap;
 use crate::image::{Image, PartitionView};
 use std::collections::BTreeMap;
 
