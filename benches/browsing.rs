@@ -3,7 +3,8 @@
 //!
 //! Goals: the first screen within twice the time of reading, a frame within 16 ms of every key, a
 //! filter within 100 ms. On the busy cluster, a page is complete within 50 ms of a key once the
-//! index is built, and building it takes at most twice as long as the history alone.
+//! index is built, and building it takes at most twice as long as the history alone. No frame is
+//! blank during a step in time, and ten quick steps take at most two loads.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
@@ -120,6 +121,28 @@ fn measure_pages(browser: &mut HeadlessApp) {
     }
 }
 
+/// Steps back in time on the overview: ten times slowly, and then ten times at once.
+fn check_scrubbing(browser: &mut HeadlessApp) {
+    browser.press("1").wait_for_screen();
+    let mut frames = Vec::new();
+    for _ in 0..10 {
+        frames.extend(browser.press("K").frames_until_loaded());
+    }
+
+    let loads_before = browser.load_count();
+    frames.extend(browser.press(&"K".repeat(10)).frames_until_loaded());
+    let loads = browser.load_count() - loads_before;
+    browser.press("E").wait_for_screen();
+
+    let is_blank = |frame: &&String| {
+        ["reading", "checking", "Checking"].iter().any(|placeholder| frame.contains(placeholder))
+    };
+    let blank = frames.iter().filter(is_blank).count();
+    println!("steps in time: {blank} of {} frames are blank (goal: 0)", frames.len());
+    println!("ten quick steps: {loads} loads (goal: at most 2)");
+    assert!(blank == 0 && loads <= 2);
+}
+
 fn open_and_measure_pages(path: &Path) -> HeadlessApp {
     let started = Instant::now();
     let (timeline, point) = Timeline::open(path, LogOptions::default(), &()).unwrap();
@@ -188,7 +211,7 @@ fn main() {
     let busy = tempfile::tempdir().unwrap();
     let metadata = busy.path().join("__cluster_metadata-0");
     large::busy::write(&metadata);
-    open_and_measure_pages(&metadata);
+    check_scrubbing(&mut open_and_measure_pages(&metadata));
     if std::env::args().any(|argument| argument == "--pages") {
         return;
     }

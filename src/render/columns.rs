@@ -78,7 +78,7 @@ impl Block {
         let title = format!("{} ", escape(&section.title));
         let rule = "─".repeat(width.saturating_sub(display_width(&title)));
         let spans = vec![(Some(Tone::Heading), title), (Some(Tone::Dim), rule)];
-        let mut lines = vec![StyledLine { spans, link: None }];
+        let mut lines = vec![StyledLine::from_spans(spans)];
         if is_spacious {
             lines.insert(0, StyledLine::default());
         }

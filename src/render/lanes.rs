@@ -114,7 +114,7 @@ impl Lane {
         {
             spans.push((None, format!(" {:3}.{}%", share / 10, share % 10)));
         }
-        StyledLine { spans, link: None }
+        StyledLine::from_spans(spans)
     }
 }
 
@@ -137,7 +137,7 @@ impl Lanes {
             }
         }
         let spans = vec![label(&window.start_date()), (Some(Tone::Dim), axis)];
-        lines.push(StyledLine { spans, link: None });
+        lines.push(StyledLine::from_spans(spans));
         lines.extend(self.lanes.iter().map(|lane| lane.to_line(window)));
     }
 }

@@ -3,6 +3,7 @@
 //! A page holds unescaped text; [`Page::pane_lines`] escapes it.
 
 pub(crate) mod columns;
+pub(crate) mod config_grid;
 pub(crate) mod formats;
 mod lanes;
 mod link;
@@ -33,6 +34,7 @@ use crate::base::text::{
     PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes, to_sentence,
     truncate_middle,
 };
+use std::sync::Arc;
 
 /// What a color is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -108,6 +110,23 @@ pub struct Row {
     /// If set, the row is running text with this extra indent: the text follows its label (`note:`,
     /// `1.`) directly, and not in the column of the other rows.
     pub prose_indent: Option<usize>,
+    /// What the browser copies in place of the text.
+    pub value: Option<RowValue>,
+}
+
+/// The value that a row describes, as a command takes it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RowValue {
+    /// `host:port`.
+    Address(String),
+    /// A key, and its value unless that is masked or differs between brokers.
+    Config(String, Option<String>),
+}
+
+impl RowValue {
+    pub(crate) fn config(key: &str, value: Option<String>) -> Self {
+        Self::Config(key.to_owned(), value)
+    }
 }
 
 impl Row {
@@ -165,6 +184,10 @@ impl Row {
     pub(crate) fn with_link(self, path: impl Into<String>) -> Self {
         Self { link: Some(path.into()), ..self }
     }
+
+    pub(crate) fn with_value(self, value: RowValue) -> Self {
+        Self { value: Some(value), ..self }
+    }
 }
 
 /// A line as it is drawn. Its texts are escaped.
@@ -174,11 +197,21 @@ pub struct StyledLine {
     pub spans: Vec<(Option<Tone>, String)>,
     /// As in [`Row`].
     pub link: Option<String>,
+    /// The row that the line is a part of, with raw texts.
+    pub row: Option<Arc<Row>>,
 }
 
 impl StyledLine {
-    fn new(tone: Tone, text: String) -> Self {
-        Self { spans: vec![(Some(tone), text)], link: None }
+    fn new(tone: impl Into<Option<Tone>>, text: String) -> Self {
+        Self::from_spans(vec![(tone.into(), text)])
+    }
+
+    fn from_spans(spans: Vec<(Option<Tone>, String)>) -> Self {
+        Self { spans, ..Self::default() }
+    }
+
+    fn of_row(row: &Arc<Row>, spans: Vec<(Option<Tone>, String)>) -> Self {
+        Self { spans, link: row.link.clone(), row: Some(row.clone()) }
     }
 
     /// Without its colors.
@@ -213,7 +246,7 @@ impl Page {
         for (_, text) in &mut spans {
             *text = escape(text).into_owned();
         }
-        self.blocks.push(Block::Line(StyledLine { spans, link }));
+        self.blocks.push(Block::Line(StyledLine { spans, link, row: None }));
     }
 
     fn lanes(&mut self, lanes: lanes::Lanes) {
@@ -266,6 +299,15 @@ impl Page {
         self.blocks.append(&mut other.blocks);
     }
 
+    /// The shell commands among its rows, outside of sections.
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &str> {
+        let rows = self.blocks.iter().flat_map(|block| match block {
+            Block::Rows(_, rows) => rows.as_slice(),
+            _ => &[],
+        });
+        rows.filter(|row| row.is_command).map(|row| row.text.as_str())
+    }
+
     /// The lines at a width in columns. Without one nothing is wrapped, as for a pipe. A command
     /// that is too wide is continued with backslashes, since a pane would cut it off.
     pub fn pane_lines(&self, width: Option<usize>) -> Vec<StyledLine> {
@@ -285,11 +327,7 @@ impl Page {
                 Block::Text(text, tone) => {
                     let wrapped =
                         wrap_text(&escape_keeping_shell_quotes(text), width.unwrap_or(usize::MAX));
-                    lines.extend(
-                        wrapped
-                            .into_iter()
-                            .map(|line| StyledLine { spans: vec![(*tone, line)], link: None }),
-                    );
+                    lines.extend(wrapped.into_iter().map(|line| StyledLine::new(*tone, line)));
                 }
                 Block::ProblemHeading(row) => lay_out_problem_heading(row, width, &mut lines),
                 Block::Rows(min_label_width, rows) => {
@@ -327,13 +365,13 @@ fn lay_out_problem_heading(row: &Row, width: Option<usize>, lines: &mut Vec<Styl
     let first = wrapped.next().unwrap_or_default();
     let headline = first.strip_prefix(&row.label).unwrap_or(&first).to_owned();
     let spans = vec![(row.tone, row.label.clone()), (Some(Tone::Heading), headline)];
-    lines.push(StyledLine { spans, link: None });
+    lines.push(StyledLine::from_spans(spans));
     for text in wrapped {
         lines.push(StyledLine::new(Tone::Heading, format!("{CONTINUATION}{text}")));
     }
 }
 
-fn lay_out_prose(row: &Row, indent: usize, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+fn lay_out_prose(row: &Arc<Row>, indent: usize, width: Option<usize>, lines: &mut Vec<StyledLine>) {
     let mut prefix = " ".repeat(indent);
     if !row.label.is_empty() {
         prefix.push_str(&escape(&row.label));
@@ -348,7 +386,7 @@ fn lay_out_prose(row: &Row, indent: usize, width: Option<usize>, lines: &mut Vec
     let wrap = if row.is_command { wrap::wrap_command } else { wrap_text };
     for text in wrap(&escape_keeping_shell_quotes(&row.text), room) {
         let spans = vec![(Some(Tone::Dim), prefix), (row.tone, text)];
-        lines.push(StyledLine { spans, link: row.link.clone() });
+        lines.push(StyledLine::of_row(row, spans));
         prefix = " ".repeat(margin);
     }
 }
@@ -380,13 +418,14 @@ fn lay_out_rows(
     let taken = widest + indent + 2;
     let room = width.map_or(usize::MAX, |width| width.saturating_sub(taken));
     for (row, label) in rows.iter().zip(labels) {
+        let row = &Arc::new(row.clone());
         if let Some(extra) = row.prose_indent {
             lay_out_prose(row, indent + extra, width, lines);
             continue;
         }
         if has_own_line(row) {
             let spans = vec![(Some(Tone::Dim), format!("{:indent$}{}", "", escape(&row.label)))];
-            lines.push(StyledLine { spans, link: row.link.clone() });
+            lines.push(StyledLine::of_row(row, spans));
         }
         let mut label = label.as_str();
         let wrap = if row.is_command { wrap::wrap_command } else { wrap_text };
@@ -396,7 +435,7 @@ fn lay_out_rows(
                 Some(Tone::Dim),
                 format!("{:indent$}{}  ", "", PadRight(std::mem::take(&mut label), widest)),
             );
-            lines.push(StyledLine { spans: vec![label, (row.tone, text)], link: row.link.clone() });
+            lines.push(StyledLine::of_row(row, vec![label, (row.tone, text)]));
         }
     }
 }
@@ -423,7 +462,7 @@ fn lay_out_table(rows: &[Vec<String>], lines: &mut Vec<StyledLine>) {
         });
         let line = cells.collect::<Vec<_>>().join("  ");
         let tone = (n == 0).then_some(Tone::Dim);
-        lines.push(StyledLine { spans: vec![(tone, line.trim_end().to_owned())], link: None });
+        lines.push(StyledLine::new(tone, line.trim_end().to_owned()));
     }
 }
 

@@ -141,17 +141,37 @@ impl HeadlessApp {
         self
     }
 
+    /// Draws a frame now, and another after each background task until none is left.
+    ///
+    /// # Panics
+    /// When a background task does.
+    pub fn frames_until_loaded(&mut self) -> Vec<String> {
+        let mut frames = vec![self.press("").screen.backend().to_string()];
+        while self.model.is_busy() {
+            self.wait_for_task();
+            frames.push(self.press("").screen.backend().to_string());
+        }
+        frames
+    }
+
+    /// How many states the moves in time have loaded.
+    pub fn load_count(&self) -> usize {
+        self.model.browser.as_ref().map_or(0, |browser| browser.time_travel.load_count)
+    }
+
+    fn wait_for_task(&mut self) {
+        let event = self.events.recv();
+        assert!(matches!(event, Ok(Event::Action(Action::TaskDone))), "a background task failed");
+        self.model.update(Action::TaskDone);
+    }
+
     /// Waits until all panels are filled in, and returns the screen.
     ///
     /// # Panics
     /// When a background task does.
     pub fn wait_for_screen(&mut self) -> String {
         while self.model.is_busy() {
-            assert!(
-                matches!(self.events.recv(), Ok(Event::Action(Action::TaskDone))),
-                "a background task failed"
-            );
-            self.model.update(Action::TaskDone);
+            self.wait_for_task();
         }
         self.press("").screen.backend().to_string()
     }

@@ -75,8 +75,9 @@ pub(crate) enum Command {
     ShowConfigs,
     ShowPartitions,
     ShowInTree,
-    CopyPath,
-    CopyValue,
+    Copy,
+    /// An item of the open menu, by its index.
+    Choose(usize),
     Filter,
     NextMatch,
     PreviousMatch,
@@ -273,13 +274,12 @@ pub(crate) const BINDINGS: &[Binding] = {
             "tree",
             "show it in the tree of kafka-metadata-shell",
         ),
-        bind(Selection, &[K::Char('y')], C::CopyPath, "copy path", "copy its path"),
         bind(
             Selection,
-            &[K::Char('Y')],
-            C::CopyValue,
+            &[K::Char('y')],
+            C::Copy,
             "copy",
-            "copy its details, or the value selected in them",
+            "copy a name, ID, value or command; yy copies the first",
         ),
         bind(
             List,

@@ -3,7 +3,7 @@
 
 use crate::base::problem::Severity;
 use crate::query::tree::StatusMark;
-use ratatui::buffer::Buffer;
+use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::{Color, Modifier, Style};
 
 /// Whether the browser uses colors.
@@ -17,10 +17,38 @@ pub(crate) enum Theme {
 impl Theme {
     /// Adapts a finished frame.
     pub(super) fn apply(self, buffer: &mut Buffer) {
-        if self == Self::Monochrome {
-            buffer.set_style(buffer.area, Style::new().fg(Color::Reset));
+        match self {
+            Self::Color => buffer.content.iter_mut().for_each(keep_contrast),
+            Self::Monochrome => buffer.set_style(buffer.area, Style::new().fg(Color::Reset)),
         }
     }
+}
+
+/// Yellow, green and cyan are too pale for text on white, and a terminal does not say what its
+/// background is. So they color only shapes, and the background of black text.
+fn keep_contrast(cell: &mut Cell) {
+    if !matches!(cell.fg, Color::Yellow | Color::Green | Color::Cyan) {
+        return;
+    }
+
+    let is_warning = cell.fg == Color::Yellow;
+    if cell.modifier.contains(Modifier::REVERSED) || is_warning && cell.symbol() == "!" {
+        // The usual cyan is too dark for black text in some palettes.
+        cell.bg = if cell.fg == Color::Cyan { Color::LightCyan } else { cell.fg };
+        cell.fg = Color::Black;
+        // Many terminals draw bold black as gray.
+        cell.modifier.remove(Modifier::REVERSED | Modifier::BOLD | Modifier::DIM);
+    } else if !cell.symbol().starts_with(is_shape) {
+        cell.fg = Color::Reset;
+        if is_warning {
+            cell.modifier.insert(Modifier::BOLD);
+        }
+    }
+}
+
+/// Borders, bars, lanes and the symbols of states.
+fn is_shape(c: char) -> bool {
+    matches!(c, '\u{2500}'..='\u{25ff}' | '★' | '·' | '‹' | '›')
 }
 
 pub(super) const TEXT: Style = Style::new();
@@ -32,6 +60,8 @@ pub(super) const ACCENT: Style = TITLE.fg(Color::Cyan);
 pub(super) const GOOD: Style = Style::new().fg(Color::Green);
 pub(super) const WARNING: Style = Style::new().fg(Color::Yellow);
 pub(super) const ERROR: Style = Style::new().fg(Color::Red);
+/// A value that is not like those beside it.
+pub(super) const ODD_VALUE: Style = WARNING.add_modifier(Modifier::REVERSED);
 /// A replica on a broker that is down.
 pub(super) const BROKER_DOWN: Style = ERROR.add_modifier(Modifier::CROSSED_OUT);
 pub(super) const FILTER_MATCH: Style = ACCENT.add_modifier(Modifier::UNDERLINED);

@@ -77,7 +77,7 @@ impl Tree<'_> {
         let fenced = || image.cluster().brokers().values().filter(|broker| broker.fenced).count();
         let number = |n: usize| Annotation::plain(thousands(n));
         let sums = image.topics().partition_counts();
-        let topics = |count| replication_annotation(count, sums.offline, sums.under_replicated);
+        let topics = |count| topics_annotation(count, sums.offline, sums.under_replicated);
         match node {
             Node::Topics | Node::TopicsBy(TopicsBy::Id) => topics(image.topics().len()),
             Node::TopicsBy(TopicsBy::Name) => topics(image.topics().reachable_by_name().count()),
@@ -87,7 +87,7 @@ impl Tree<'_> {
                 let count = |what: fn(&Partition) -> bool| all.iter().filter(|p| what(p)).count();
                 let offline = count(Partition::is_offline);
                 let under_replicated = count(Partition::is_under_replicated);
-                let annotation = replication_annotation(all.len(), offline, under_replicated);
+                let annotation = topic_annotation(all.len(), offline, under_replicated);
                 match by {
                     TopicsBy::Id => Annotation {
                         text: format!("{} {}", topic.name(), annotation.text),
@@ -126,7 +126,7 @@ impl Tree<'_> {
                     (0, _) | (_, None) => StatusMark::Good.with_text("no damage"),
                     (all, Some(worst)) => Annotation {
                         status: StatusMark::from_severity(worst),
-                        text: Thousands(all).to_string(),
+                        text: format!("{} in these files", Thousands(all)),
                     },
                 }
             }
@@ -249,16 +249,38 @@ impl Tree<'_> {
     }
 }
 
-/// A total, and the number of offline or else under-replicated partitions.
-fn replication_annotation(all: usize, offline: usize, under_replicated: usize) -> Annotation {
-    match offline {
-        0 => Annotation::total_and_affected(
-            all,
-            under_replicated,
-            StatusMark::Warning,
-            "under-replicated",
-        ),
-        _ => Annotation::total_and_affected(all, offline, StatusMark::Error, "offline"),
+/// `20`, or if any partition needs attention, `20; 1 partition offline`.
+fn topics_annotation(count: usize, offline: usize, under_replicated: usize) -> Annotation {
+    let count = thousands(count);
+    let Some((status, affected, state)) = worst_partitions(offline, under_replicated) else {
+        return Annotation::plain(count);
+    };
+    let affected = counted(thousands(affected), "partition", "partitions");
+    status.with_text(format!("{count}; {affected} {state}"))
+}
+
+/// `12`, or if any partition needs attention, `3 of 12 under-replicated`.
+fn topic_annotation(partitions: usize, offline: usize, under_replicated: usize) -> Annotation {
+    let all = thousands(partitions);
+    match worst_partitions(offline, under_replicated) {
+        Some((status, count, state)) => {
+            status.with_text(format!("{} of {all} {state}", thousands(count)))
+        }
+        None => Annotation::plain(all),
+    }
+}
+
+/// The offline partitions, or else the under-replicated ones: their mark, number and state.
+fn worst_partitions(
+    offline: usize,
+    under_replicated: usize,
+) -> Option<(StatusMark, usize, &'static str)> {
+    if offline > 0 {
+        Some((StatusMark::Error, offline, "offline"))
+    } else if under_replicated > 0 {
+        Some((StatusMark::Warning, under_replicated, "under-replicated"))
+    } else {
+        None
     }
 }
 

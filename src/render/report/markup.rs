@@ -1,14 +1,16 @@
 //! Pages, rows and tables as HTML.
 
+use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::text::{
-    HumanTime, Thousands, capitalize, counted, escape, escape_keeping_shell_quotes,
+    HumanTime, Thousands, capitalize, counted, escape, escape_keeping_shell_quotes, zone_label,
 };
 use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
 use crate::record::schema::snake_case;
 use crate::render::formats::table::is_name_column;
 use crate::render::{Block, Page, Row, Tone};
-use maud::{Markup, html};
+use maud::{Markup, PreEscaped, html};
+use regex::Regex;
 
 /// The longest list that a reader can be expected to go through.
 pub(super) const MAX_ROWS: usize = 200;
@@ -44,6 +46,17 @@ pub(super) fn name_to_html(name: &str) -> Markup {
             html! { span.name { span { (&name[..index]) } span { (&name[index..]) } } }
         }
         _ => html! { (name) },
+    }
+}
+
+/// Removes the zone after each time, since the heading names it. Sentences bring theirs from other
+/// modules. Times that have another label than `time`, such as CEST beside CET, keep it.
+pub(super) fn without_zone_label(markup: Markup, time: Timestamp) -> Markup {
+    let label = regex::escape(zone_label(time));
+    let pattern = format!("([0-9]{{2}}:[0-9]{{2}}:[0-9]{{2}}) {label}([^0-9A-Za-z+-])");
+    match Regex::new(&pattern) {
+        Ok(regex) => PreEscaped(regex.replace_all(&markup.0, "$1$2").into_owned()),
+        Err(_) => markup,
     }
 }
 

@@ -4,6 +4,7 @@
 //! other file.
 
 mod access;
+mod configs;
 mod incidents;
 mod input_files;
 mod markup;
@@ -210,9 +211,7 @@ impl ClusterReport<'_> {
                 h3 { "Copies of the metadata" } (page_to_html(&copies))
             },
             html! {
-                p.intro { "Configs that differ between brokers, with broker IDs in \
-                     brackets." }
-                (objects(Kind::ConfigDifference))
+                (configs::to_html(&derived))
                 @if let Some(limit) = &unknown_configs { p { (limit) } }
             },
             html! {
@@ -221,7 +220,8 @@ impl ClusterReport<'_> {
                 (self.access_changes(timelines.iter().any(Option::is_some)))
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 @for (kind, name) in ACCESS_CONTROL_KINDS {
-                    @if !derived.ids(kind).is_empty() {
+                    // The permissions above are the ACLs.
+                    @if kind != Kind::Acl && !derived.ids(kind).is_empty() {
                         h3 { (name) " at the end of the log" } (objects(kind))
                     }
                 }
@@ -234,7 +234,7 @@ impl ClusterReport<'_> {
             } },
             input_files::to_html(self, report),
         ];
-        html! { article #{ "c" (cluster_number) } {
+        let article = html! { article #{ "c" (cluster_number) } {
             header {
                 p.kicker { "Metadata report" }
                 h1 { (text_to_html(&self.title())) }
@@ -262,7 +262,8 @@ impl ClusterReport<'_> {
                     h2 { span { (index + 1) } (name) } (content)
                 }
             }
-        } }
+        } };
+        markup::without_zone_label(article, end.time)
     }
 
     fn verdict(&self, report: &Report<'_>, caveats: &[String]) -> Markup {

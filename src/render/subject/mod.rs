@@ -18,7 +18,7 @@ pub(crate) use name::Subject;
 pub(crate) use warnings::TopicWarnings;
 
 use super::time_axis::{format_event_time, format_since, short_time};
-use super::{Link, Page, Row, Tone, stopped_cluster_note};
+use super::{Link, Page, Row, RowValue, Tone, stopped_cluster_note};
 use crate::base::ids::Timestamp;
 use crate::base::text::HumanTime;
 use crate::base::text::to_sentence;
@@ -230,8 +230,14 @@ fn address_rows(node: &Object<'_>) -> Vec<Row> {
     let mut rows = Vec::new();
     for (listener, host, port, protocol) in node.endpoints() {
         let protocol = SecurityProtocol(protocol);
-        let text = format!("{}:{port} {protocol}", host.to_str());
-        rows.push(Row::new(listener.to_str(), text));
+        let address = host_and_port(&host.to_str(), port);
+        let row = Row::new(listener.to_str(), format!("{address} {protocol}"));
+        rows.push(row.with_value(RowValue::Address(address)));
     }
     rows
+}
+
+/// An address as `--bootstrap-server` takes it, with brackets around an IPv6 host.
+pub(crate) fn host_and_port(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
 }

@@ -2,6 +2,7 @@
 //! the focus.
 
 use super::Focus;
+use super::following::LiveUpdates;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::shell_quote;
 use crate::model::{Id, Kind, selected_paths};
@@ -13,7 +14,7 @@ use crate::tui::data::event_history::EventHistory;
 use crate::tui::data::log_position::MarkedState;
 use crate::tui::data::time_travel::{Destination, StateUpdate, TimeTravel};
 use crate::tui::detail::{DetailPane, Section};
-use crate::tui::frame::banner;
+use crate::tui::frame::{self, banner};
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::views::records::record_at;
@@ -24,6 +25,7 @@ use crate::tui::views::{
 };
 use crate::tui::widgets::layout::{DetailPlacement, Layout, LayoutRequest, content_area};
 use crate::tui::widgets::text_filter::Syntax;
+use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use std::collections::BTreeSet;
@@ -40,6 +42,14 @@ pub(crate) struct Screen {
     /// The most lines that details have had here. It never shrinks, so that the layout does not
     /// jump with each row.
     peak_detail_lines: usize,
+    /// The same for the width of the list.
+    peak_panel_width: Option<usize>,
+}
+
+impl Screen {
+    fn new(panels: Vec<Box<dyn View>>, active_panel: usize) -> Self {
+        Self { panels, active_panel, peak_detail_lines: 0, peak_panel_width: None }
+    }
 }
 
 /// A main screen and the stack of screens opened from it.
@@ -52,8 +62,7 @@ struct ScreenStack {
 impl ScreenStack {
     fn open(id: ScreenId, ctx: &Context) -> Self {
         let active_panel = if id == ScreenId::Overview { overview::PROBLEMS_PANEL } else { 0 };
-        let screen = Screen { panels: (id.entry().open)(ctx), active_panel, peak_detail_lines: 0 };
-        Self { id, screens: vec![screen] }
+        Self { id, screens: vec![Screen::new((id.entry().open)(ctx), active_panel)] }
     }
 }
 
@@ -61,13 +70,12 @@ pub(crate) struct Browser {
     pub(crate) ctx: Context,
     pub(crate) time_travel: TimeTravel,
     pub(super) diagnosis_task: Option<Task<DiagnosisSummary>>,
-    /// When the followed node was last diagnosed by the clock, and whether its log was silent then.
-    pub(super) last_check: Option<(Timestamp, bool)>,
+    pub(super) live: LiveUpdates,
     /// The diagnosis of the end of the log, kept while other moments are shown.
     end_of_log_diagnosis: Option<(Offset, Arc<DiagnosisSummary>)>,
     history_task: Option<Task<EventHistory>>,
     /// Whether the log has grown since its history was read.
-    history_is_stale: bool,
+    pub(super) history_is_stale: bool,
     /// Whether other moments reuse the diagnosis. Only for random keys, where audits would take
     /// most of the time.
     pub(crate) reuses_stale_diagnosis: bool,
@@ -82,6 +90,8 @@ pub(crate) struct Browser {
     pub(crate) focus: Focus,
     /// The text above the panels.
     pub(crate) banner: Vec<Line<'static>>,
+    /// The banner and the panels of the previous state, while the views load this one.
+    pub(crate) held_contents: Option<Buffer>,
     /// The path that `cd` led to, unless that is the root.
     pub(crate) cd_path: Option<String>,
     /// Another copy that the user asked for; the model reads it.
@@ -99,7 +109,7 @@ impl Browser {
             ctx,
             time_travel,
             diagnosis_task: None,
-            last_check: None,
+            live: LiveUpdates::default(),
             end_of_log_diagnosis: None,
             history_task: None,
             history_is_stale: false,
@@ -109,6 +119,7 @@ impl Browser {
             are_details_expanded: false,
             focus: Focus::View,
             banner: Vec::new(),
+            held_contents: None,
             cd_path: None,
             requested_log_copy: None,
         };
@@ -135,15 +146,14 @@ impl Browser {
 
     /// Whether anything on the screen waits for a background task.
     pub(crate) fn is_busy(&self) -> bool {
-        self.shown_views().any(|view| view.progress_percent().is_some())
+        self.are_contents_loading()
             || self.time_travel.travel_percent().is_some()
-            || self.detail.as_ref().is_some_and(DetailPane::is_busy)
             || self.is_diagnosing()
             || self.history_task.is_some()
     }
 
     /// Switches to another state, keeping the position in each view.
-    pub(crate) fn set_context(&mut self, mut ctx: Context) {
+    pub(crate) fn set_context(&mut self, ctx: Context) {
         if self.ctx.log_position.is_end {
             self.end_of_log_diagnosis = self
                 .ctx
@@ -155,15 +165,8 @@ impl Browser {
             self.history_task = None;
             self.end_of_log_diagnosis = None;
         }
-        let is_current = |(offset, _): &(Offset, _)| {
-            *offset == ctx.log_position.offset
-                && self.time_travel.following.is_none()
-                && !ctx.input.is_running
-        };
-        let cached = self.end_of_log_diagnosis.clone().filter(is_current);
-        ctx.diagnosis = ctx.diagnosis.or(cached.map(|(_, diagnosis)| diagnosis));
-        if ctx.diagnosis.is_none() && self.reuses_stale_diagnosis {
-            ctx.diagnosis.clone_from(&self.ctx.diagnosis);
+        if !Arc::ptr_eq(&ctx.input, &self.ctx.input) {
+            self.live = LiveUpdates::default();
         }
 
         self.history_is_stale |= self.time_travel.following.is_some();
@@ -182,12 +185,45 @@ impl Browser {
     }
 
     pub(crate) fn travel(&mut self, to: Destination) {
-        self.time_travel.travel_to(to, &self.ctx.executor);
+        self.time_travel.queue_move(to);
+        self.start_queued_moves();
+    }
+
+    fn start_queued_moves(&mut self) {
+        let stale = if self.reuses_stale_diagnosis { self.ctx.diagnosis.clone() } else { None };
+        // The files of a running node are no longer those that were diagnosed.
+        let at_end = if self.is_running() { None } else { self.end_of_log_diagnosis.clone() };
+        self.time_travel.start_queued_moves(&self.ctx, move |position| match at_end {
+            Some((offset, diagnosis)) if offset == position.offset => Some(diagnosis),
+            _ => stale,
+        });
+    }
+
+    /// Whether a panel or the details wait for their contents.
+    fn are_contents_loading(&self) -> bool {
+        self.shown_views().any(|view| view.progress_percent().is_some())
+            || self.detail.as_ref().is_some_and(DetailPane::is_busy)
+    }
+
+    /// Keeps what is on the screen until the views have loaded the next state.
+    fn hold_contents(&mut self, size: (u16, u16)) {
+        if let (None, Some(layout)) = (&self.held_contents, self.layout(size)) {
+            let mut buffer = Buffer::empty(layout.contents());
+            frame::draw_contents(self, &layout, &mut buffer);
+            self.held_contents = Some(buffer);
+        }
     }
 
     /// Shows the target of a move in time once it is loaded. Returns a status message.
-    pub(crate) fn poll_time_travel(&mut self) -> Option<String> {
-        match self.time_travel.take_update()? {
+    pub(crate) fn poll_time_travel(&mut self, size: (u16, u16)) -> Option<String> {
+        let update = self.time_travel.take_update()?;
+        let message = self.apply_state_update(update, size);
+        self.start_queued_moves();
+        message
+    }
+
+    fn apply_state_update(&mut self, update: StateUpdate, size: (u16, u16)) -> Option<String> {
+        match update {
             StateUpdate::NoOpsOnly(state, _) => {
                 self.ctx.state = state;
                 self.ctx.log_position = self.time_travel.log_position.clone();
@@ -197,10 +233,12 @@ impl Browser {
             StateUpdate::Changed { loaded, .. } => {
                 let is_marked = loaded.mark.is_some();
                 let message = loaded.message;
+                self.hold_contents(size);
                 self.set_context(self.ctx.at_moment(*loaded));
                 // The end of a running node's log is the present.
-                let is_paused = self.ctx.input.is_running && self.time_travel.following.is_none();
-                if is_paused && self.ctx.log_position.is_end {
+                let is_paused = self.is_running() && self.time_travel.following.is_none();
+                if is_paused && self.ctx.log_position.is_end && !self.time_travel.has_queued_moves()
+                {
                     self.follow();
                 }
                 if is_marked {
@@ -373,11 +411,7 @@ impl Browser {
     /// Opens a view on top of the current screen.
     pub(crate) fn push_view(&mut self, view: Box<dyn View>) {
         self.close_details();
-        self.stack_mut().0.screens.push(Screen {
-            panels: vec![view],
-            active_panel: 0,
-            peak_detail_lines: 0,
-        });
+        self.stack_mut().0.screens.push(Screen::new(vec![view], 0));
     }
 
     /// Does what a view asked for. Returns a status message.
@@ -543,7 +577,7 @@ impl Browser {
     }
 
     /// The node at a tree path, or that of an object's notation.
-    fn find_node(&self, object: &str) -> Option<Node> {
+    pub(super) fn find_node(&self, object: &str) -> Option<Node> {
         let path = match object.chars().next()? {
             '/' => object.to_owned(),
             _ => selected_paths(&object.parse().ok()?, &self.ctx.state).into_iter().next()?,
@@ -611,7 +645,7 @@ impl Browser {
         let is_overview = self.shows_main_screen(ScreenId::Overview);
         let is_object = self.detail.as_ref().is_some_and(|detail| detail.origin_record.is_some());
         let mut commands = vec![Command::Open];
-        if self.ctx.input.is_running || self.time_travel.following.is_some() {
+        if self.is_running() || self.time_travel.following.is_some() {
             commands.push(Command::ToggleFollow);
         } else if !self.time_travel.log_position.is_end {
             commands.push(Command::EndOfLog);
@@ -622,7 +656,7 @@ impl Browser {
             if is_object {
                 commands.push(Command::ToggleShowAll);
             }
-            commands.push(Command::CopyValue);
+            commands.push(Command::Copy);
         } else {
             if self.has_other_panels() {
                 commands.push(Command::CycleFocus { forward: true });
@@ -636,7 +670,13 @@ impl Browser {
             if view.filter().is_some() {
                 commands.push(Command::Filter);
             }
-            commands.extend(view.own_commands());
+            // Outside of lists, a view's main commands matter more than copying.
+            let own = view.own_commands();
+            let is_list = view.detail_placement() == DetailPlacement::BesideOrBelow;
+            let (first, others) = own.split_at(if is_list { 0 } else { own.len().min(2) });
+            commands.extend(first);
+            commands.push(Command::Copy);
+            commands.extend(others);
         }
 
         if is_overview && self.ctx.input.copies_if_several.len() > 1 {
@@ -678,6 +718,7 @@ impl Browser {
             panel_lines: screen.panels.iter().map(|view| view.unfiltered_height()).collect(),
             detail_lines: screen.peak_detail_lines,
             active_panel: screen.active_panel,
+            panel_width: screen.peak_panel_width,
             is_overview: self.shows_main_screen(ScreenId::Overview),
             banner_lines: self.banner.len(),
             detail_placement: self.active_view().detail_placement(),
@@ -760,6 +801,7 @@ impl Browser {
             self.ctx.diagnosis = Some(Arc::new(diagnosis));
             self.ctx.results_revision += 1;
         }
+        self.update_present(now);
         // The verdict comes first, and only the screens that show events pay for them.
         let shows_events = matches!(self.main_screen_id(), ScreenId::Timeline | ScreenId::Outages)
             || self.ctx.diagnosis.is_some()
@@ -790,6 +832,9 @@ impl Browser {
                 break;
             }
         }
+        if !self.are_contents_loading() {
+            self.held_contents = None;
+        }
     }
 
     fn update_views(&mut self, layout: Option<&Layout>) {
@@ -806,6 +851,10 @@ impl Browser {
                 view.update(ctx, size);
             }
         }
+
+        let wanted_width = self.active_view().wanted_width();
+        let (screen, _) = self.screen_mut();
+        screen.peak_panel_width = screen.peak_panel_width.max(wanted_width);
 
         let selected = self.active_view().selected(&self.ctx);
         if selected.as_ref() != self.detail.as_ref().map(|detail| &detail.selection) {

@@ -1,6 +1,7 @@
 //! What is on the screen, and what each action does to it. Nothing here knows a terminal.
 
 pub(crate) mod browser;
+pub(crate) mod copy;
 mod following;
 pub(crate) mod prompt_commands;
 mod save;
@@ -13,7 +14,6 @@ use super::data::time_travel::{Destination, TimeTravel};
 use super::frame::{footer, header, help, time_bar};
 use super::keymap::{self, Command, Key, line_delta};
 use super::task::TaskProgress;
-use super::terminal::clipboard;
 use super::views::{SCREENS, ScreenId};
 use super::widgets::cursor::ListCursor;
 use crate::base::ids::Timestamp;
@@ -21,6 +21,7 @@ use crate::base::text::escape;
 use crate::query::tree::Secrets;
 use crate::tui::widgets::layout::{Layout, content_area};
 use browser::{Browser, content_size};
+use copy::CopyMenu;
 use ratatui::layout::{Position, Rect};
 use save::{Saving, is_save_command};
 use search::PromptSearch;
@@ -49,6 +50,19 @@ pub(crate) enum Action {
     TaskDone,
     /// The clock has advanced to this time.
     Tick(Timestamp),
+}
+
+impl Action {
+    /// Whether its effect must be seen at once, even if the panels are still loading.
+    fn acts_on_panels(&self) -> bool {
+        use Command::{EndOfLog, LastHealthy, StepInTime};
+        !matches!(
+            self,
+            Self::Command(StepInTime { .. } | LastHealthy | EndOfLog)
+                | Self::TaskDone
+                | Self::Tick(_)
+        )
+    }
 }
 
 /// A side effect for the event loop to perform.
@@ -99,6 +113,7 @@ pub(super) enum Mode {
         columns: Vec<String>,
         list: ListCursor,
     },
+    CopyMenu(CopyMenu),
 }
 
 /// What is being read.
@@ -161,7 +176,7 @@ impl Model {
         let selects =
             matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch));
         let must_wait = match &self.mode {
-            Mode::Help { .. } | Mode::SortMenu { .. } => false,
+            Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) => false,
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
                 let needs_moment = matches!(
@@ -208,6 +223,12 @@ impl Model {
     }
 
     fn command_for_key(&self, key: Key) -> Option<Command> {
+        if let (Mode::CopyMenu(menu), Key::Char(key)) = (&self.mode, key)
+            && let Some(index) = menu.position_of_key(key)
+        {
+            return Some(Command::Choose(index));
+        }
+
         let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
         keymap::command_for_key(is_typing, key)
     }
@@ -227,13 +248,21 @@ impl Model {
     /// Whether the screen changes by itself, and so needs [`Action::Tick`].
     pub(super) fn needs_clock(&self) -> bool {
         self.browser.as_ref().is_some_and(|browser| {
-            browser.ctx.input.is_running || browser.time_travel.following.is_some()
+            browser.ctx.input.log_end.is_some()
+                || browser.is_running()
+                || browser.time_travel.following.is_some()
         })
     }
 
     /// Does an action, and then the keys that were typed ahead, up to the first effect. The next
     /// call goes on from there.
     pub(super) fn update(&mut self, action: Action) -> Option<Effect> {
+        if let Some(browser) = &mut self.browser
+            && action.acts_on_panels()
+        {
+            browser.held_contents = None;
+        }
+
         let mut effect = match action {
             Action::Command(command) => {
                 self.status_message = None;
@@ -298,7 +327,7 @@ impl Model {
             // While something is typed, what it is about stays, unless keys wait for the move.
             let is_typing = !matches!(self.mode, Mode::Panes | Mode::Help { .. });
             if (!is_typing || !self.type_ahead.is_empty())
-                && let Some(message) = browser.poll_time_travel()
+                && let Some(message) = browser.poll_time_travel(self.size)
             {
                 self.status_message = Some(message);
             }
@@ -315,7 +344,7 @@ impl Model {
             Mode::SortMenu { columns, list } => {
                 list.resize(columns.len(), usize::from(self.size.1) / 2)
             }
-            Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } => {}
+            Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } | Mode::CopyMenu(_) => {}
         }
     }
 
@@ -387,6 +416,7 @@ impl Model {
                     self.mode = Mode::Panes;
                 }
             }
+            (Mode::CopyMenu(_), ..) => return self.handle_in_copy_menu(command),
             (.., Command::Help) => self.mode = Mode::Help { top: 0, shows_all_keys: false },
             (_, None, _) => return (command == Command::Close).then_some(Effect::Quit),
             (Mode::Filter { .. }, ..) => self.handle_in_filter(command),
@@ -454,7 +484,7 @@ impl Model {
             Command::ShowCommandLine => {
                 *message = Some(browser.command_line(&self.settings.read_option_args))
             }
-            Command::CopyPath | Command::CopyValue => return self.copy_selection(command),
+            Command::Copy => self.open_copy_menu(),
             Command::ToggleSecrets if !self.settings.may_reveal_secrets => {
                 *message = Some("secrets stay masked: start with --reveal to show them".to_owned());
             }
@@ -526,27 +556,8 @@ impl Model {
         self.mode = Mode::SortMenu { columns, list };
     }
 
-    fn copy_selection(&mut self, command: Command) -> Option<Effect> {
-        let browser = self.browser.as_ref()?;
-        let text = browser.detail.as_ref().map(|detail| match command {
-            Command::CopyPath => detail.path.clone(),
-            _ => detail.clipboard_text(browser.focus == Focus::Detail, &browser.ctx),
-        });
-        let Some(text) = text.filter(|text| !text.is_empty()) else {
-            self.status_message = Some("nothing to copy here".to_owned());
-            return None;
-        };
-        let fits = text.len() <= clipboard::MAX_BYTES;
-        self.status_message = Some(match text.lines().next() {
-            Some(first) if fits => format!("copied, and printed on exit: {}", first.trim()),
-            _ => "too long for the clipboard; it will be printed on exit".to_owned(),
-        });
-        self.copied_texts.push(text);
-        fits.then_some(Effect::CopyToClipboard)
-    }
-
     fn click(&mut self, click: Position, double: bool) -> Option<Effect> {
-        if let Mode::Help { .. } | Mode::SortMenu { .. } = self.mode {
+        if let Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) = self.mode {
             self.mode = Mode::Panes;
             return None;
         }
@@ -633,5 +644,5 @@ fn needs_rows(command: Command) -> bool {
             command,
             C::Details | C::History | C::GoToRecord | C::Bytes | C::ShowConfigs | C::ShowInTree
         )
-        || matches!(command, C::CopyPath | C::CopyValue | C::ShowCommandLine | C::ShowPartitions)
+        || matches!(command, C::Copy | C::ShowCommandLine | C::ShowPartitions)
 }

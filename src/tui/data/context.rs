@@ -111,6 +111,10 @@ pub(crate) struct Context {
     pub(crate) mark: Option<MarkedState>,
     /// Grows whenever a background result is added, so that views can catch up.
     pub(crate) results_revision: usize,
+    /// How long ago the last record arrived, while a node is live.
+    pub(crate) live_age_ms: i64,
+    /// Whether the log of a followed node has fallen silent.
+    pub(crate) is_log_silent: bool,
     tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
     derived: Arc<DerivedCache>,
     history_index: Arc<OnceLock<Option<HistoryIndex>>>,
@@ -143,6 +147,8 @@ impl Context {
             step_changes,
             mark,
             results_revision: 0,
+            live_age_ms: 0,
+            is_log_silent: false,
             tables: Arc::default(),
             history_index: Arc::default(),
             replay_lock: Arc::default(),
@@ -175,6 +181,20 @@ impl Context {
             history_index: Arc::default(),
             ..self.clone()
         }
+    }
+
+    /// Has the history read again, up to the NoOp records that have arrived since.
+    pub(crate) fn forget_history_index(&mut self) {
+        self.history_index = Arc::default();
+    }
+
+    /// The time that durations count up to. On a live screen it goes on between records.
+    pub(crate) fn present(&self) -> Option<Timestamp> {
+        Some(Timestamp(self.log_position.time?.0.saturating_add(self.live_age_ms)))
+    }
+
+    pub(crate) fn present_second(&self) -> Option<i64> {
+        Some(self.present()?.0 / 1000)
     }
 
     /// Starts a task that works on a copy of the context. It is an `Option`, as `take_if_finished`

@@ -87,6 +87,12 @@ impl EventHistory {
         }
     }
 
+    /// Whether an index means the same row in both.
+    pub(crate) fn has_same_rows(&self, other: &Self) -> bool {
+        let position = |row: &EventRow| (row.start.offset, row.subtree_end);
+        self.rows.iter().map(position).eq(other.rows.iter().map(position))
+    }
+
     pub(crate) fn top_level_events(&self) -> impl DoubleEndedIterator<Item = &EventRow> {
         self.rows.iter().filter(|row| row.depth == 0)
     }

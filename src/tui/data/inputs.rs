@@ -7,7 +7,8 @@ use crate::evidence::series::{Catalog, Findings};
 use crate::evidence::{Cluster, Evidence, Node};
 use crate::history::HistoryBounds;
 use crate::image::{State, Timeline, TimelinePoint};
-use crate::log::{LogOptions, Moment, ReadDepth, ServerProperties};
+use crate::log::{DirListing, Log, LogOptions, Moment, ReadDepth, ServerProperties};
+use crate::source::Storage;
 use crate::tui::task::TaskProgress;
 use std::cmp::Reverse;
 use std::path::{Path, PathBuf};
@@ -55,6 +56,8 @@ pub(crate) struct Inputs {
     pub(crate) options: ReadOptions,
     /// Whether Kafka was running on the copy when it was opened.
     pub(crate) is_running: bool,
+    /// Where the log ended when it was opened, if it is in a directory that Kafka could write to.
+    pub(crate) log_end: Option<LogEnd>,
     /// The earliest time that the files have a state of.
     pub(crate) first_time: Option<Timestamp>,
     /// The time of the last record when the files were opened.
@@ -64,6 +67,34 @@ pub(crate) struct Inputs {
     catalog: Option<Arc<Catalog>>,
     /// What opening found, until the first diagnosis takes it.
     preloaded_cluster: Mutex<Option<Cluster>>,
+}
+
+/// The end of a metadata directory's newest segment. It shows that Kafka runs where its lock
+/// cannot be seen, as on some mounts.
+#[derive(Clone, Debug)]
+pub(crate) struct LogEnd {
+    dir: PathBuf,
+    base_offset_and_size: Option<(Offset, u64)>,
+}
+
+impl LogEnd {
+    fn of_log(log: &Log) -> Option<Self> {
+        if log.storage().archive().is_some() {
+            return None;
+        }
+        Some(Self::read(log.dir()?))
+    }
+
+    fn read(dir: &Path) -> Self {
+        let listing = DirListing::load(&Storage::Disk, dir).unwrap_or_default();
+        let newest = listing.segments.last();
+        let end = newest.and_then(|(offset, path)| Some((*offset, Storage::Disk.size(path)?)));
+        Self { dir: dir.to_owned(), base_offset_and_size: end }
+    }
+
+    pub(crate) fn has_grown(&self) -> bool {
+        Self::read(&self.dir).base_offset_and_size > self.base_offset_and_size
+    }
 }
 
 /// One node's copy of the metadata.
@@ -120,6 +151,7 @@ impl Inputs {
         let mut log_options = LogOptions { series: Some(catalog.clone()), ..options.log.clone() };
         log_options.follow |= is_running && log_options.at.is_none();
         let (timeline, point) = Timeline::open(path, log_options, progress)?;
+        let log_end = LogEnd::of_log(point.state.image().log());
         let first_time = timeline.available_ranges().first().and_then(|range| range.first_time);
         let last_time = timeline.available_ranges().last().and_then(|range| range.last_time);
         if copies.len() == 1 {
@@ -150,6 +182,7 @@ impl Inputs {
                 server_properties,
                 options,
                 is_running,
+                log_end,
                 first_time,
                 last_time,
                 timeline,

@@ -1,6 +1,7 @@
 //! What the views show: the current state, its diagnosis and history, and travel to other moments.
 
 pub(crate) mod context;
+pub(crate) mod copy_items;
 pub(crate) mod diagnosis;
 pub(crate) mod event_history;
 pub(crate) mod inputs;

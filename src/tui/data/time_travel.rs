@@ -10,7 +10,7 @@ use crate::base::text::{TimeSpec, escape};
 use crate::history::find_last_healthy;
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::log::Moment;
-use crate::tui::task::{Executor, Task, TaskProgress, take_if_finished};
+use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use std::sync::Arc;
 
 /// A way to another moment.
@@ -83,8 +83,10 @@ pub(crate) struct TimeTravel {
     pub(crate) log_position: LogPosition,
     /// The offsets that the bar spans.
     pub(crate) offset_range: (Offset, Offset),
-    /// What was asked for since the state on the screen.
-    pending_moves: Vec<Destination>,
+    /// What was asked for while a state loads.
+    queued_moves: Vec<Destination>,
+    /// How many loads the moves have taken.
+    pub(crate) load_count: usize,
     travel_task: Option<Task<StateUpdate>>,
     /// Whether it is on the screen: since the first move.
     pub(crate) shows_time_bar: bool,
@@ -101,30 +103,53 @@ impl TimeTravel {
             shows_time_bar: !log_position.is_end,
             offset_range: offset_range.unwrap_or((log_position.offset, log_position.offset)),
             log_position,
-            pending_moves: Vec::new(),
+            queued_moves: Vec::new(),
+            load_count: 0,
             travel_task: None,
             following: None,
         }
     }
 
-    /// Starts a move. An unfinished move is canceled and merged into this one.
-    pub(crate) fn travel_to(&mut self, to: Destination, executor: &Executor) {
-        let Some(timeline) = self.timeline.clone() else {
+    /// Asks for a move, which [`Self::start_queued_moves`] then makes.
+    pub(crate) fn queue_move(&mut self, to: Destination) {
+        if self.timeline.is_some() {
+            self.shows_time_bar = true;
+            // Moving stops following.
+            self.following = None;
+            self.queued_moves.push(to);
+        }
+    }
+
+    /// Loads the state that all queued moves lead to, with its verdict. While another state loads
+    /// they stay queued, so a key that is held down shows one state after the other.
+    pub(crate) fn start_queued_moves(
+        &mut self,
+        ctx: &Context,
+        known_diagnosis: impl FnOnce(&LogPosition) -> Option<Arc<DiagnosisSummary>> + Send + 'static,
+    ) {
+        if self.travel_task.is_some() || self.queued_moves.is_empty() {
             return;
-        };
-        self.shows_time_bar = true;
-        // Moving stops following.
-        self.following = None;
-        self.pending_moves.push(to);
-        let moves = self.pending_moves.clone();
+        }
+        let Some(timeline) = self.timeline.clone() else { return };
+
+        let moves = std::mem::take(&mut self.queued_moves);
         let from = self.log_position.clone();
-        self.travel_task = None;
-        self.travel_task = Some(executor.spawn(move |progress| {
-            // The task that holds the lock was canceled, and will release it soon.
-            let mut timeline = timeline.lock().ok()?;
-            let result = apply_moves(&mut timeline, &from, &moves, progress).transpose()?;
-            Some(result.map_or_else(StateUpdate::Failed, StateUpdate::changed))
-        }));
+        self.load_count += 1;
+        self.travel_task = ctx.spawn(move |ctx, progress| {
+            // A task that still holds the lock was canceled, and will release it soon.
+            let result = apply_moves(&mut *timeline.lock().ok()?, &from, &moves, progress);
+            let mut loaded = match result {
+                Ok(loaded) => loaded?,
+                Err(message) => return Some(StateUpdate::Failed(message)),
+            };
+            loaded.diagnosis = known_diagnosis(&loaded.log_position);
+            add_diagnosis(&mut loaded, ctx, progress)?;
+            Some(StateUpdate::changed(loaded))
+        });
+    }
+
+    pub(crate) fn has_queued_moves(&self) -> bool {
+        !self.queued_moves.is_empty()
     }
 
     /// The progress of the move, in percent.
@@ -134,7 +159,7 @@ impl TimeTravel {
 
     /// Cancels the move. Returns whether there was one.
     pub(crate) fn try_cancel_travel(&mut self) -> bool {
-        self.pending_moves.clear();
+        self.queued_moves.clear();
         self.travel_task.take().is_some()
     }
 
@@ -143,7 +168,6 @@ impl TimeTravel {
         let update = take_if_finished(
             self.following.as_mut().map_or(&mut self.travel_task, |following| &mut following.task),
         )?;
-        self.pending_moves.clear();
         let previous_offset = self.log_position.offset;
         match &update {
             StateUpdate::Changed { loaded, range_after_log_replaced } => {
@@ -188,14 +212,19 @@ impl TimeTravel {
         following.poll_time = now;
         following.task = ctx.spawn(move |ctx, progress| {
             let mut update = poll_once(&timeline, &ctx.log_position, was_readable, progress)?;
-            // A state arrives with its verdict. Otherwise a busy cluster would never get one.
             if let StateUpdate::Changed { loaded, .. } = &mut update {
-                let next = ctx.at_moment((**loaded).clone());
-                loaded.diagnosis = Some(Arc::new(DiagnosisSummary::diagnose(&next, progress)?));
+                add_diagnosis(loaded, ctx, progress)?;
             }
             Some(update)
         });
     }
+}
+
+/// A state arrives with its verdict, so that the screen is never without one. None if canceled.
+fn add_diagnosis(loaded: &mut LoadedState, ctx: &Context, progress: &TaskProgress) -> Option<()> {
+    let next = ctx.at_moment(loaded.clone());
+    loaded.diagnosis = Some(DiagnosisSummary::get_or_diagnose(&next, progress)?);
+    Some(())
 }
 
 fn poll_once(

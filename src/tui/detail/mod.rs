@@ -14,10 +14,9 @@ use super::widgets::page_view::PageView;
 use crate::base::ids::Offset;
 use crate::base::text::{capitalize, escape};
 use crate::model::TopicNames;
-use crate::query::tree::Node;
 use crate::record::Text;
 use crate::render::records::with_record;
-use crate::render::{Page, Tone};
+use crate::render::{Page, StyledLine, Tone};
 use crate::source::RecordRef;
 use crate::tui::keymap::Command;
 use bytes::HexView;
@@ -81,21 +80,9 @@ impl DetailPane {
         }
     }
 
-    /// The escaped text for the clipboard: the selected value while the pane has the focus, else
-    /// the summary.
-    pub(super) fn clipboard_text(&self, focused: bool, ctx: &Context) -> String {
-        let node_value = match &self.selection {
-            Selection::Node(node @ Node::Object(_)) => {
-                ctx.tree().object(node).and_then(|object| object.get("value"))
-            }
-            _ => None,
-        };
-        let revealed = node_value
-            .map(|value| if ctx.tree().reveals_secrets() { value.revealed() } else { value });
-        let selected = if focused { self.page_view.selected_value() } else { None };
-        selected
-            .or_else(|| revealed.map(|value| escape(&value.to_line()).into_owned()))
-            .unwrap_or_else(|| PageView::new(summary::describe(&self.selection, false, ctx)).text())
+    /// The line of the page that has the cursor.
+    pub(super) fn selected_line(&self) -> Option<&StyledLine> {
+        self.page_view.selected_line()
     }
 
     /// The equivalent command without PATH, if there is one.
@@ -169,7 +156,7 @@ impl DetailPane {
             self.loader = PageLoader::default();
             self.load(section, ctx);
         }
-        if let Some(loaded) = self.loader.poll() {
+        if let Some(loaded) = self.loader.poll(ctx) {
             self.page_view.set_page(loaded.page);
             self.exact_origin_offset = loaded.origin_offset.or(self.exact_origin_offset);
         }

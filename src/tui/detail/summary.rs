@@ -5,7 +5,7 @@ use crate::base::text::Thousands;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{DerivedState, Id, origin_fields};
 use crate::query::tree::{Node, Tree};
-use crate::render::subject::{PageOptions, Subject, subject_page};
+use crate::render::subject::Subject;
 use crate::render::{Page, Row, Tone, fields_page};
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
@@ -24,30 +24,17 @@ pub(super) fn load(selection: Selection, shows_all_fields: bool, ctx: &Context) 
                 Some(describe_node(&node, shows_all_fields, derived, ctx))
             })
         }
-        (_, selection) => PageLoader::for_page(ctx, move |ctx, _| {
-            Some(describe(&selection, shows_all_fields, ctx))
+        (_, Selection::Node(node)) => PageLoader::for_page(ctx, move |ctx, _| {
+            let page =
+                |derived: &DerivedState<'_>| describe_node(&node, shows_all_fields, derived, ctx);
+            Some(ctx.with_state_alone(page))
         }),
-    }
-}
-
-/// What the state alone shows of the selection.
-pub(super) fn describe(selection: &Selection, shows_all_fields: bool, ctx: &Context) -> Page {
-    let derived = DerivedState::with_server_properties(&ctx.state, &ctx.input.server_properties);
-    match (selection.subject(ctx).as_ref(), selection) {
-        (Some(subject), _) | (None, Selection::Subject(subject)) => {
-            let options = PageOptions {
-                secrets: ctx.secrets,
-                history: None,
-                lists_all_rows: false,
-                has_date_heading: ctx.time_with_obvious_date().is_some(),
-                stop_predictions: None,
-                topic_warnings: None,
-            };
-            subject_page(subject, &derived, options).unwrap_or_default()
+        (_, Selection::Custom(custom)) => {
+            PageLoader::for_page(ctx, move |_, _| Some(custom.page.clone()))
         }
-        (None, Selection::Custom(custom)) => custom.page.clone(),
-        (None, Selection::Node(node)) => describe_node(node, shows_all_fields, &derived, ctx),
-        (None, Selection::Record(record)) => describe_record(*record, shows_all_fields, ctx),
+        (_, Selection::Record(record)) => PageLoader::for_page(ctx, move |ctx, _| {
+            Some(describe_record(record, shows_all_fields, ctx))
+        }),
     }
 }
 

@@ -30,7 +30,7 @@ pub(super) fn draw(
     let (prompt, message) = match &model.mode {
         Mode::Filter { line } => (Some(("/", line)), Some(browser.active_view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
-        Mode::Panes | Mode::Help { .. } | Mode::SortMenu { .. } => {
+        Mode::Panes | Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) => {
             (None, model.status_message.clone())
         }
     };

@@ -9,9 +9,11 @@ mod loading;
 pub(super) mod time_bar;
 
 use super::app::browser::Browser;
+use super::app::copy::CopyMenu;
 use super::app::{Focus, Mode, Model};
 use super::data::context::Context;
 use super::theme::{self, PaneFocus, Theme};
+use super::views::overview::{BROKERS_PANEL, TOPICS_PANEL};
 use super::views::{ScreenId, View};
 use super::widgets::canvas::{Canvas, LineWriter};
 use crate::base::text::{Thousands, display_width, truncate_end, truncate_middle, truncate_start};
@@ -63,6 +65,19 @@ fn draw_browser(
     buffer: &mut Buffer,
 ) -> Option<(u16, u16)> {
     header::draw(browser, model.settings.now, layout, buffer);
+    match &browser.held_contents {
+        Some(held) if held.area == layout.contents() => buffer.merge(held),
+        _ => draw_contents(browser, layout, buffer),
+    }
+    if !layout.time_bar.is_empty() {
+        time_bar::draw(browser, layout.time_bar, buffer);
+    }
+    draw_open_menu(model, layout, buffer);
+    footer::draw(model, browser, layout, buffer).map(|column| (column, layout.footer.y))
+}
+
+/// Draws the banner, the panels and the details.
+pub(super) fn draw_contents(browser: &Browser, layout: &Layout, buffer: &mut Buffer) {
     Paragraph::new(browser.banner.clone()).render(layout.banner, buffer);
     let screen = browser.screen();
     let is_overview = browser.shows_main_screen(ScreenId::Overview);
@@ -85,6 +100,12 @@ fn draw_browser(
                 border.path = &detail.path;
             }
         }
+        border.legend = view.legend().to_owned();
+        // A low screen has no room for the topics, but their number belongs on every overview.
+        if is_overview && index == BROKERS_PANEL && layout.panels[TOPICS_PANEL].is_empty() {
+            let topics = &screen.panels[TOPICS_PANEL];
+            border.legend = topics.title() + &describe_rows(topics.as_ref(), true, &browser.ctx);
+        }
         if !area.is_empty() {
             draw_panel(view.as_ref(), &border, &browser.ctx, Canvas { buffer, area, focus });
         }
@@ -102,9 +123,9 @@ fn draw_browser(
         }
         _ => Border::new("Details".to_owned()).draw(false, area, buffer),
     }
-    if !layout.time_bar.is_empty() {
-        time_bar::draw(browser, layout.time_bar, buffer);
-    }
+}
+
+fn draw_open_menu(model: &Model, layout: &Layout, buffer: &mut Buffer) {
     // A hint takes the line above the prompt.
     let has_hint = matches!(model.mode, Mode::Prompt { hint: Some(_), .. });
     let above =
@@ -126,9 +147,28 @@ fn draw_browser(
                 buffer,
             );
         }
+        Mode::CopyMenu(menu) => draw_copy_menu(menu, above, buffer),
         Mode::Panes | Mode::Filter { .. } | Mode::Help { .. } => {}
     }
-    footer::draw(model, browser, layout, buffer).map(|column| (column, layout.footer.y))
+}
+
+fn draw_copy_menu(menu: &CopyMenu, area: Rect, buffer: &mut Buffer) {
+    /// The borders, the key, and the spaces between the columns.
+    const MARGINS: usize = 9;
+
+    let items = menu.items.iter().map(|(_, item)| item);
+    let label_width = items.clone().map(|item| item.label.len()).max().unwrap_or(0);
+    let text_width = items.map(|item| display_width(&item.text)).max().unwrap_or(0);
+    let width = (label_width + text_width + MARGINS).min(area.width.into());
+
+    let mut lines = Vec::new();
+    for (key, item) in &menu.items {
+        let label = format!("{}  {:label_width$}", key.unwrap_or(' '), item.label);
+        let text = truncate_end(&item.text, width.saturating_sub(label_width + MARGINS));
+        lines.push((label, text));
+    }
+    let area = Rect { width: width as u16, ..area };
+    draw_menu("Copy", lines, Some(menu.list.cursor()), area, buffer);
 }
 
 /// What follows the name of a view: `: 3/50`, or its own summary, and its progress.
@@ -190,6 +230,8 @@ struct Border<'a> {
     /// The other lists of the tab: those before this one, and those after it.
     other_lists: [Vec<String>; 2],
     path: &'a str,
+    /// Takes the place of the path.
+    legend: String,
 }
 
 impl Border<'_> {
@@ -220,7 +262,11 @@ impl Border<'_> {
             Span::styled(after, theme::DIM.remove_modifier(Modifier::BOLD)),
         ];
         let mut block = border_block(focused).title(Line::from_iter(title));
-        if !self.path.is_empty() {
+        if !self.legend.is_empty() {
+            let legend = format!(" {} ", truncate_end(&self.legend, full_width));
+            let style = theme::TEXT.remove_modifier(Modifier::DIM | Modifier::BOLD);
+            block = block.title_bottom(Span::styled(legend, style));
+        } else if !self.path.is_empty() {
             block = block.title_bottom(format!(" {} ", truncate_start(self.path, full_width)));
         }
         block.render(area, buffer);

@@ -61,6 +61,10 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
         writer.write(&format!("loading … {percent}%  Esc: cancel"), theme::TITLE);
         return;
     }
+    if browser.held_contents.is_some() && browser.time_travel.following.is_none() {
+        writer.write("loading …", theme::TITLE);
+        return;
+    }
     if area.height == 1 {
         writer.write(&format!("{}: ", log_position.offset), theme::TITLE);
     }

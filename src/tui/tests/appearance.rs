@@ -1,6 +1,6 @@
 //! Color, order, units and room. In the demo broker 2 is down, which takes audit-0 offline.
 
-use super::{DEMO, browser, keys, line_with, open_overview, screen, text};
+use super::{DEMO, browser, hue, keys, line_with, open_overview, screen, text};
 use crate::base::ids::Timestamp;
 use crate::base::text::Rfc3339;
 use crate::tui::app::{Action, Model};
@@ -26,7 +26,9 @@ fn worst_row_is_first_and_only_the_wrong_cell_has_color() {
     let (row, _) = line_with(&model, &["! orders"]);
     let terminal = screen(&model);
     let cells = (1..119).map(|column| &terminal.backend().buffer()[(column, row)]);
-    let colored: String = cells.filter(|cell| cell.fg != Color::Reset).map(Cell::symbol).collect();
+    let stands_out =
+        |cell: &&Cell| cell.fg != Color::Reset || cell.modifier.contains(Modifier::BOLD);
+    let colored: String = cells.filter(stands_out).map(Cell::symbol).collect();
     assert_eq!(colored.replace(' ', ""), "!12");
     assert!(cell(&model, "! orders", "0").modifier.contains(Modifier::DIM));
 
@@ -54,8 +56,8 @@ fn verdict_is_that_of_the_moment() {
         keys(&mut model, &format!(":{moment}<Enter>"));
         assert_eq!(line_with(&model, &[subject]).0, 2, "{}", text(&model));
         let verdict = cell(&model, "", subject);
-        assert_eq!(verdict.fg, color, "{moment}");
-        assert!(verdict.modifier.contains(Modifier::REVERSED | Modifier::BOLD));
+        assert_eq!(hue(&verdict), color, "{moment}");
+        assert!(verdict.bg == color || verdict.modifier.contains(Modifier::REVERSED));
         assert!(!text(&model).contains("Start broker"));
     }
 }
@@ -110,7 +112,7 @@ fn wrapped_rows_stay_visible_and_can_be_clicked_on_any_line() {
     for selected in (0..browser(&model).active_view().list_cursor().len()).rev() {
         let terminal = screen(&model);
         let buffer = terminal.backend().buffer();
-        let lines = (3..23).filter(|row| buffer[(5, *row)].modifier.contains(Modifier::REVERSED));
+        let lines = (3..23).filter(|row| buffer[(20, *row)].bg == Color::LightCyan);
         let lines = Vec::from_iter(lines);
         assert!(!lines.is_empty(), "{}", text(&model));
         tallest = tallest.max(lines.len());
@@ -122,4 +124,41 @@ fn wrapped_rows_stay_visible_and_can_be_clicked_on_any_line() {
         keys(&mut model, "k");
     }
     assert!(tallest > 1);
+}
+
+/// Yellow, green and cyan text has a contrast of 2 to 3.5 on white, and black text none on black.
+#[test]
+fn text_can_be_read_on_a_light_and_on_a_dark_terminal() {
+    let mut model = open_overview(DEMO, (120, 40));
+    for typed in ["1", "2", "3", "<Enter>", "4", "5", "6", "7", "8", ":9:00..<Enter>", "1L", "?"] {
+        keys(&mut model, typed);
+        let terminal = screen(&model);
+        let cells = terminal.backend().buffer().content().iter();
+        for cell in cells.filter(|cell| cell.symbol().starts_with(|c: char| c.is_ascii_graphic())) {
+            let is_readable = match cell.bg {
+                Color::Reset => matches!(cell.fg, Color::Reset | Color::Red),
+                _ => cell.fg == Color::Black,
+            };
+            assert!(is_readable, "after {typed}: {cell:?}");
+        }
+    }
+}
+
+#[test]
+fn list_takes_the_room_that_its_rows_need() {
+    let mut model = open_overview(DEMO, (200, 50));
+    keys(&mut model, "4");
+    let layout = model.layout().unwrap();
+    // Three brokers, their heading and the border.
+    assert_eq!((layout.panels[0].height, layout.detail.width), (6, 200));
+
+    keys(&mut model, "5a");
+    let layout = model.layout().unwrap();
+    assert_eq!(layout.panels[0].height, layout.detail.height);
+    assert!(layout.detail.width >= 84, "{layout:?}");
+}
+
+#[test]
+fn small_overview_counts_the_topics() {
+    line_with(&open_overview(DEMO, (80, 24)), &["Topics: 20 with 113 partitions"]);
 }

@@ -2,6 +2,7 @@
 //! crash it.
 
 mod appearance;
+mod copying;
 mod hostile;
 mod pages;
 pub(super) mod pictures;
@@ -139,6 +140,11 @@ fn screen(model: &Model) -> Terminal<TestBackend> {
     let mut terminal = Terminal::new(TestBackend::new(model.size.0, model.size.1)).unwrap();
     terminal.draw(|frame| frame::draw(model, Theme::Color, frame)).unwrap();
     terminal
+}
+
+/// The color of a cell, whether its text or its background has it.
+fn hue(cell: &Cell) -> Color {
+    if cell.bg == Color::Reset { cell.fg } else { cell.bg }
 }
 
 /// The lines of the screen.
@@ -292,7 +298,7 @@ fn state_has_color_and_symbol() {
         let (row, line) = line_with(model, texts);
         let column = line[..line.find(symbol).unwrap()].chars().count() as u16;
         let cell = screen(model).backend().buffer()[(column, row)].clone();
-        (cell.fg, cell.modifier.contains(Modifier::CROSSED_OUT))
+        (hue(&cell), cell.modifier.contains(Modifier::CROSSED_OUT))
     };
     assert_eq!(style_of(&model, &["✗ audit"], "✗"), (Color::Red, false));
     assert_eq!(style_of(&model, &["! orders"], "!"), (Color::Yellow, false));

@@ -40,24 +40,31 @@ const TIME_TRAVEL: &[(&str, u32, &str)] = &[
     ("1", 3, "Back at the end of the log, broker 2 is down"),
 ];
 
-/// The text and background colors of a cell, in GitHub's dark theme.
-fn colors(cell: &Cell) -> [String; 2] {
-    let text = match cell.fg {
-        Color::Reset => FOREGROUND,
+fn rgb(color: Color, default: [u8; 3]) -> [u8; 3] {
+    match color {
+        Color::Reset => default,
+        Color::Black => BACKGROUND,
         Color::Red => [0xff, 0x7b, 0x72],
         Color::Green => [0x3f, 0xb9, 0x50],
         Color::Yellow => [0xe3, 0xb3, 0x41],
         Color::Cyan => [0x39, 0xc5, 0xcf],
+        Color::LightCyan => [0x56, 0xd4, 0xdd],
         other => panic!("no theme uses {other:?}"),
-    };
-    let text = if cell.modifier.contains(Modifier::DIM) {
-        text.map(|part: u8| part / 5 * 3)
-    } else {
-        text
-    };
-    let both = [text, BACKGROUND].map(hex);
-    let [text, background] = both.clone();
-    if cell.modifier.contains(Modifier::REVERSED) { [background, text] } else { both }
+    }
+}
+
+/// The text and background colors of a cell, in GitHub's dark theme.
+fn colors(cell: &Cell) -> [String; 2] {
+    let mut text = rgb(cell.fg, FOREGROUND);
+    if cell.modifier.contains(Modifier::DIM) {
+        text = text.map(|part| part / 5 * 3);
+    }
+
+    let mut colors = [text, rgb(cell.bg, BACKGROUND)].map(hex);
+    if cell.modifier.contains(Modifier::REVERSED) {
+        colors.reverse();
+    }
+    colors
 }
 
 fn hex([r, g, b]: [u8; 3]) -> String {

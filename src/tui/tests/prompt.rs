@@ -232,7 +232,7 @@ fn enter_waits_for_background_search() {
 #[test]
 fn every_key_typed_ahead_has_its_effect() {
     let mut model = loading_model((80, 24));
-    "3yR".chars().for_each(|c| assert_eq!(model.handle_key(Key::Char(c)), None));
+    "3yyR".chars().for_each(|c| assert_eq!(model.handle_key(Key::Char(c)), None));
     assert_eq!(
         model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC))))),
         Some(Effect::CopyToClipboard)

@@ -5,7 +5,7 @@ use super::{
 };
 use crate::query::tree::Secrets;
 use crate::tui::app::{Action, Focus, LoadingState, Model};
-use ratatui::style::Modifier;
+use ratatui::style::{Color, Modifier};
 
 /// Offset 233 is a NoOp record, as are 235 and most between 165 and 200.
 #[test]
@@ -67,7 +67,9 @@ fn highlighted(model: &Model) -> Vec<String> {
     let buffer = terminal.backend().buffer();
     let rows = buffer.content().chunks(buffer.area.width.into());
     let highlighted = rows.map(|row| {
-        let cells = row.iter().filter(|cell| cell.modifier.contains(Modifier::REVERSED));
+        let cells = row.iter().filter(|cell| {
+            cell.bg == Color::LightCyan || cell.modifier.contains(Modifier::REVERSED)
+        });
         cells.map(|cell| cell.symbol()).collect::<String>()
     });
     let highlighted = highlighted.map(|text| text.split_whitespace().collect::<Vec<_>>().join(" "));

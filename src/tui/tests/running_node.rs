@@ -1,6 +1,6 @@
 //! A node that runs and then dies. The tests play Kafka: they own the log, the lock and the clock.
 
-use super::{browser, keys, line_with, loading_model, screen, text};
+use super::{browser, hue, keys, line_with, loading_model, screen, text};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::log::LogOptions;
 use crate::log::writer::{BatchWriter, segment_name};
@@ -103,7 +103,7 @@ impl Node {
         let (panels, _) = line_with(&self.model, &["Brokers"]);
         let terminal = screen(&self.model);
         let mut cells = terminal.backend().buffer().content().iter().take(80 * usize::from(panels));
-        cells.any(|cell| cell.fg == color)
+        cells.any(|cell| hue(cell) == color)
     }
 }
 
@@ -197,4 +197,36 @@ fn copy_of_a_node_is_not_followed() {
     node.wait_seconds(60);
     assert!(browser(&node.model).time_travel.following.is_none());
     assert!(!text(&node.model).contains("no record for"));
+}
+
+#[test]
+fn log_that_grows_without_a_lock_is_followed() {
+    let mut node = Node::open(false);
+    node.wait_seconds(60);
+    node.idle_for_seconds(2);
+    line_with(&node.model, &["● live"]);
+
+    node.wait_seconds(10);
+    line_with(&node.model, &["! no record for 11s"]);
+    assert!(!node.heading_has(Color::Green), "{}", text(&node.model));
+}
+
+#[test]
+fn durations_count_with_the_clock() {
+    let mut node = Node::open(true);
+    node.model.update(Action::Resize(120, 40));
+    node.append(&record("RegisterBrokerRecord", 0).set("BrokerId", 3).set("Fenced", false));
+    node.idle_for_seconds(1);
+    node.append(&record("FenceBrokerRecord", 0).set("Id", 2));
+    node.idle_for_seconds(24);
+    line_with(&node.model, &["✗ 2", "down 24s"]);
+    // An event lasts up to the last record.
+    line_with(&node.model, &["broker 2 down for 23s"]);
+
+    node.wait_seconds(2);
+    line_with(&node.model, &["✗ 2", "down 26s"]);
+
+    keys(&mut node.model, ":broker:2<Enter>");
+    node.idle_for_seconds(4);
+    line_with(&node.model, &["broker 2 down for 29s"]);
 }

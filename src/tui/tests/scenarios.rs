@@ -38,12 +38,13 @@ fn which_controllers_were_decommissioned_or_removed() {
 
 #[test]
 fn which_static_configs_differ_and_what_is_effective() {
-    line_with(
-        &demo_after_keys("5"),
-        &["! num.io.threads", "8 on brokers 1 and 2", "2 on broker 3"],
-    );
+    let (heading, ids) = line_with(&demo_after_keys("5"), &["  key  ", "1, 2  3"]);
+    let (row, values) = line_with(&demo_after_keys("5"), &["! num.io.threads", "8     2"]);
+    assert_eq!((row, values.find('8')), (heading + 1, ids.find('1')));
+
     let model = demo_after_keys("5j");
-    line_with(&model, &["min.insync.replicas", "2 on brokers 1 and 3", "1 on broker 2"]);
+    line_with(&model, &["min.insync.replicas", "2 d   2 d", "static values differ"]);
+    line_with(&model, &["On broker 2"]);
     line_with(&model, &["▶ dynamic, all brokers", "2"]);
 }
 

@@ -1,6 +1,9 @@
 //! Time travel: navigation keys, the changes at an offset, and comparison with a mark.
 
-use super::{DYNAMIC, browser, keys, line_with, open_tree, summary};
+use super::{
+    DEMO, DYNAMIC, browser, keys, line_with, open_overview, open_tree, open_with_held_tasks,
+    summary, text,
+};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::tui::app::{Action, Model};
@@ -240,4 +243,39 @@ fn following_resumes_after_log_returns() {
     poll(&mut model);
     assert_eq!(offset(&model), 235);
     assert!(browser(&model).time_travel.following.is_some());
+}
+
+/// The tasks run one at a time, so every frame that a slow machine could draw is seen.
+#[test]
+fn screen_keeps_its_contents_while_a_step_loads() {
+    for tab in ["", "3", "4<Enter>", "5"] {
+        let (mut model, tasks) = open_with_held_tasks(DEMO);
+        keys(&mut model, tab);
+        tasks.run_all(&mut model);
+        keys(&mut model, "K");
+        let panels = |model: &Model| text(model).lines().skip(2).take(18).collect::<String>();
+        let before = panels(&model);
+
+        while model.is_busy() {
+            line_with(&model, &["loading …"]);
+            line_with(&model, &["✗ 1 error"]);
+            assert_eq!(panels(&model), before);
+            tasks.0.try_recv().unwrap()();
+            model.update(Action::TaskDone);
+        }
+        assert!(!text(&model).contains("ing …"), "{}", text(&model));
+    }
+}
+
+#[test]
+fn keys_that_come_while_a_step_loads_are_merged() {
+    let steps = "KKKKKJKKKK";
+    let mut one_by_one = open_overview(DYNAMIC, (80, 24));
+    keys(&mut one_by_one, steps);
+
+    let (mut model, tasks) = open_with_held_tasks(DYNAMIC);
+    keys(&mut model, steps);
+    tasks.run_all(&mut model);
+    assert_eq!(browser(&model).time_travel.load_count, 2);
+    assert_eq!(text(&model), text(&one_by_one));
 }

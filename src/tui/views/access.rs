@@ -23,6 +23,7 @@ use crate::render::subject::Subject;
 use crate::render::time_axis::short_event_time;
 use crate::render::{Link, Page, Row};
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::subject_items;
 use crate::tui::keymap::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -32,7 +33,9 @@ use std::cmp::Reverse;
 /// All rights, or those of one user or on one topic.
 pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
     let mut columns = vec![Column::name("principal"), Column::name("resource")];
-    columns.extend(["access", "since", "until", "granted by"].map(Column::text));
+    columns.push(Column::text("access"));
+    columns.extend(["since", "until"].map(Column::whole));
+    columns.push(Column::text("granted by"));
     ListView::open("Access", columns, &[Command::Sort], move |ctx, _, progress| {
         let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
         load(subject.as_ref(), history, ctx, progress)
@@ -124,6 +127,7 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     let details = right_details(right, &user, notes);
     let title = format!("{} on {}", cells[2], cells[1]);
     ListRow::new(status, &cells)
+        .with_copy_items(subject_items(&user, ctx))
         .with_saved_time(3, right.period.since)
         .with_saved_time(4, right.period.until)
         .with_details(&title, details, acl.as_ref().map(|node| (node, ctx)))

@@ -1,84 +1,108 @@
-//! The configs of all brokers side by side, those that differ first. The details show where each
-//! value comes from.
+//! The effective configs of all brokers as a grid, those that differ first. The details show where
+//! each value comes from.
 //!
 //! ```text
-//!    key                  most brokers          others         in force
-//!  ! num.io.threads       8 on brokers 1 and 2  2 on broker 3  differs
-//!    min.insync.replicas  2 on brokers 1 and 3  1 on broker 2  2 everywhere: cluster default
+//!    key                  1    2    3
+//!  ! num.io.threads       8    8    2
+//!    min.insync.replicas  2 d  2 d  2 d  static values differ
 //! ```
 
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
-use crate::base::text::{counted, humanize_config_value, join_and, join_with_noun};
+use crate::base::sort::sorted_by_key;
+use crate::base::text::{counted, escape, humanize_config_value, join_and};
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::effective_configs::{
-    BrokerConfigs, BrokersWithValue, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison,
-    Setting,
+    BrokerConfigs, ConfigLayer, ConfigSource, ConfigValue, KeyComparison, Setting,
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
+use crate::render::config_grid::{self, ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
 use crate::render::time_axis::{format_since, short_event_time, short_time};
-use crate::render::{self, Page, Tone};
+use crate::render::{self, Page, RowValue, Tone};
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::{CopyItem, config_items};
 use crate::tui::keymap::Command;
 use crate::tui::task::TaskProgress;
-use crate::tui::theme::Status;
+use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
-use itertools::Itertools as _;
+use ratatui::text::{Line, Span};
+use std::collections::BTreeMap;
 
-/// The most brokers whose chains the details of a key show.
-const MAX_BROKERS_IN_DETAILS: usize = 6;
-/// More brokers with the same value are counted.
-const MAX_NAMED_BROKERS: usize = 3;
+/// The most chains that the details of a key show.
+const MAX_GROUPS_IN_DETAILS: usize = 6;
+/// The most values of a key that the copy menu offers.
+const MAX_COPIED_VALUES: usize = 3;
 
 pub(super) fn open() -> Box<dyn View> {
-    ListView::open("Broker configs", columns(), &[Command::ToggleShowAll], load)
+    ListView::open("Broker configs", vec![Column::key("key")], &[Command::ToggleShowAll], load)
 }
 
 /// Only the row of one key.
 pub(crate) fn open_key(name: String) -> Box<dyn View> {
-    ListView::open("Broker config", columns(), &[], move |ctx, _, progress| {
+    ListView::open("Broker config", vec![Column::key("key")], &[], move |ctx, _, progress| {
         let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
-        let keys = layer_renderer.configs.compare_all();
-        let named = keys.iter().filter(|key| *key.key == *name);
-        let rows = named.map(|key| key_row(key, &layer_renderer)).collect();
-        let listing = Listing::new(rows, "No broker sets it.").with_summary(&name);
-        Some(listing.with_command_line("list effective-configs"))
+        let keys = [layer_renderer.configs.compare(name.as_str().into())];
+        let grid = ConfigGrid::new(&keys);
+        let listing = grid_listing(&grid, Vec::from_iter(&grid.rows), &layer_renderer)?;
+        Some(listing.with_summary(&name).with_command_line("list effective-configs"))
     })
 }
 
-fn columns() -> Vec<Column> {
-    vec![
-        Column::name("key"),
-        Column::text("majority"),
-        Column::text("others").with_status_color(),
-        Column::text("effective"),
-    ]
-}
+/// None if canceled.
+fn grid_listing(
+    grid: &ConfigGrid<'_>,
+    rows: Vec<&ConfigRow<'_>>,
+    layer_renderer: &ConfigLayerRenderer<'_>,
+) -> Option<Listing> {
+    let mut columns = vec![Column::key("key")];
+    columns.extend(grid.headings().map(|heading| Column::value(&heading)));
+    columns.push(Column::text("remark").with_hidden_title());
 
-fn key_row(key: &KeyComparison, layer_renderer: &ConfigLayerRenderer<'_>) -> ListRow {
-    let status =
-        if key.agreement == ConfigAgreement::Differs { Status::Warning } else { Status::Plain };
-    let mut groups = key.displayed_groups().iter().map(|group| describe_group(&key.key, group));
-    let majority = groups.next().unwrap_or_default();
-    let others = groups.join("; ");
-
-    ListRow::new(status, [&*key.key, &majority, &others, &key.describe_effective()]).with_details(
-        &*key.key,
-        layer_renderer.comparison_page(key),
-        None,
-    )
-}
-
-/// `8 on brokers 1 and 2`.
-fn describe_group(key: &str, group: &BrokersWithValue) -> String {
-    let value = with_unit(key, &group.value.to_string());
-    if group.brokers.len() > MAX_NAMED_BROKERS {
-        return format!("{value} on {} brokers", group.brokers.len());
+    let mut list_rows = Vec::new();
+    for row in &rows {
+        layer_renderer.progress.continue_unless_canceled()?;
+        list_rows.push(key_row(row, layer_renderer));
     }
-    format!("{value} on {}", join_with_noun("broker", &group.brokers))
+
+    let empty = "No broker reported its static configs. Pass their files with --server-properties.";
+    let mut legend = vec!["by broker ID"];
+    legend.extend(config_grid::legend(rows.iter().copied()));
+    let legend = if rows.is_empty() { String::new() } else { legend.join(" · ") };
+    Some(Listing { columns: Some(columns), legend, ..Listing::new(list_rows, empty) })
+}
+
+fn key_row(row: &ConfigRow<'_>, layer_renderer: &ConfigLayerRenderer<'_>) -> ListRow {
+    let key = &*row.comparison.key;
+    let status = if row.differs { Status::Warning } else { Status::Plain };
+    let mut list_row = ListRow::new(status, [key]);
+    list_row.grid_row.cells.extend(row.cells.iter().map(value_cell));
+    list_row.grid_row.cells.push(Span::styled(row.remark(), theme::DIM).into());
+
+    // The key comes first, since a row has several values.
+    let mut items = vec![CopyItem::new("name", key)];
+    for group in row.comparison.effective_groups.iter().take(MAX_COPIED_VALUES) {
+        items.extend(config_items(
+            key,
+            layer_renderer.plain_value(group.brokers[0], key).as_deref(),
+        ));
+    }
+    let details = layer_renderer.comparison_page(row.comparison);
+    list_row.with_copy_items(items).with_details(key, details, None)
+}
+
+fn value_cell(cell: &ConfigCell<'_>) -> Line<'static> {
+    let style = if cell.is_odd {
+        theme::ODD_VALUE
+    } else if cell.is_unknown() {
+        theme::DIM
+    } else {
+        theme::TEXT
+    };
+    let value = Span::styled(escape(&cell.text()).into_owned(), style);
+    if cell.is_dynamic { value + Span::styled(" d", theme::DIM) } else { value.into() }
 }
 
 /// `7 days (604800000)`. The number stays, since two that differ may be rounded alike.
@@ -90,47 +114,41 @@ pub(super) fn with_unit(key: &str, value: &str) -> String {
 }
 
 fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listing> {
-    let image = ctx.state.image();
     let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
     let keys = layer_renderer.configs.compare_all();
-    let differing =
-        keys.iter().filter(|key| key.agreement <= ConfigAgreement::DiffersOverridden).count();
+    let grid = ConfigGrid::new(&keys);
+
     // With nothing that differs, there is room for the rest.
-    let shows_all = shows_all || differing == 0;
-    let mut rows = Vec::new();
-    for key in keys.iter().take(if shows_all { keys.len() } else { differing }) {
-        progress.continue_unless_canceled()?;
-        rows.push(key_row(key, &layer_renderer));
+    let mut rows = Vec::from_iter(&grid.rows);
+    if !shows_all && rows.iter().any(|row| row.is_notable()) {
+        rows.retain(|row| row.is_notable());
     }
-    if !shows_all && keys.len() > differing {
-        rows.push(ListRow::hint(&format!("Press a to show {} more.", keys.len() - differing)));
+    let hidden = grid.rows.len() - rows.len();
+    let mut listing = grid_listing(&grid, rows, &layer_renderer)?;
+    if hidden > 0 {
+        listing.rows.push(ListRow::hint(&format!("Press a to show {hidden} more.")));
     }
-    let brokers = image.cluster().brokers();
-    let unknown: Vec<i32> = brokers
-        .keys()
-        .copied()
-        .filter(|id| !layer_renderer.configs.knows_static_configs(*id))
-        .collect();
-    let verb = if differing == 1 { "differs" } else { "differ" };
-    let counts = format!("{differing} of {} {verb}", counted(keys.len(), "key", "keys"));
-    let summary = match unknown.len() {
-        _ if keys.is_empty() => "unknown".to_owned(),
-        0 if brokers
-            .keys()
-            .any(|id| layer_renderer.configs.reported_static_configs(*id).is_none()) =>
-        {
-            format!("{counts}; from server.properties")
-        }
-        0 => counts,
-        count if count == brokers.len() => format!("{counts}; static configs unknown"),
-        _ => format!("{counts}; static configs of {} unknown", join_and(&unknown)),
-    };
-    let empty = "No broker reported its static configs. Pass their files with --server-properties.";
-    Some(
-        Listing::new(rows, empty)
-            .with_summary(summary)
-            .with_command_line("list config-differences"),
-    )
+
+    let summary = summarize(&grid, &layer_renderer.configs, ctx);
+    Some(listing.with_summary(summary).with_command_line("list config-differences"))
+}
+
+/// How many keys differ, and where the static values come from.
+fn summarize(grid: &ConfigGrid<'_>, configs: &BrokerConfigs<'_>, ctx: &Context) -> String {
+    let brokers = Vec::from_iter(ctx.state.image().cluster().brokers().keys().copied());
+    let unknown = Vec::from_iter(brokers.iter().filter(|id| !configs.knows_static_configs(**id)));
+    let counts = grid.summary();
+    if grid.rows.is_empty() {
+        "unknown".to_owned()
+    } else if unknown.len() == brokers.len() {
+        format!("{}; static configs unknown", counted(grid.rows.len(), "key", "keys"))
+    } else if !unknown.is_empty() {
+        format!("{counts}; static configs of {} unknown", join_and(unknown))
+    } else if brokers.iter().any(|id| configs.reported_static_configs(*id).is_none()) {
+        format!("{counts}; from server.properties")
+    } else {
+        counts
+    }
 }
 
 /// Explains where the values of brokers come from.
@@ -149,18 +167,47 @@ impl<'w> ConfigLayerRenderer<'w> {
         Some(Self { configs, history, ctx, progress: progress.clone() })
     }
 
-    /// A chain for each value, the rarest first.
+    /// A chain for each group of brokers that get the same values from the same places, the
+    /// smallest group first.
     fn comparison_page(&self, key: &KeyComparison) -> Page {
+        let mut groups = BTreeMap::<_, Vec<i32>>::new();
+        for (index, group) in key.effective_groups.iter().enumerate() {
+            for id in &group.brokers {
+                let has_id = |ids: &[i32]| ids.binary_search(id).is_ok();
+                let statics = key.static_groups.iter().position(|it| has_id(&it.brokers));
+                let dynamic = key.dynamic_overrides.values().position(|ids| has_id(ids));
+                groups.entry((index, statics, dynamic)).or_default().push(*id);
+            }
+        }
+
         let mut page = Page::default();
-        let overriding = key.dynamic_overrides.get(&ConfigSource::Broker).into_iter().flatten();
-        let one_per_value =
-            key.displayed_groups().iter().rev().filter_map(|group| group.brokers.first());
-        for broker in overriding.chain(one_per_value).unique().take(MAX_BROKERS_IN_DETAILS) {
+        for ids in
+            sorted_by_key(groups.values(), |ids| ids.len()).iter().take(MAX_GROUPS_IN_DETAILS)
+        {
+            let mut heading = format!("On broker {}", ids[0]);
+            if ids.len() > 1 {
+                heading += &format!(" (the same on {})", format_id_ranges(&ids[1..]));
+            }
             page.blank_line();
-            page.line(format!("On broker {broker}"), Tone::Heading);
-            page.rows(self.layer_rows(*broker, &key.key));
+            page.line(heading, Tone::Heading);
+            page.rows(self.layer_rows(ids[0], &key.key));
         }
         page
+    }
+
+    /// A broker's effective value as a command takes it. None if it is unknown, unset or masked.
+    pub(super) fn plain_value(&self, broker: i32, key: &str) -> Option<String> {
+        self.unmasked_value(&self.configs.effective_setting(broker, key)?)
+    }
+
+    fn unmasked_value(&self, setting: &Setting) -> Option<String> {
+        if self.ctx.tree().reveals_secrets() {
+            return setting.value.clone();
+        }
+        match self.configs.display_value(setting) {
+            ConfigValue::Text(text) => Some(text),
+            _ => None,
+        }
     }
 
     /// The value as it may be shown.
@@ -190,6 +237,7 @@ impl<'w> ConfigLayerRenderer<'w> {
                 .map(|origin| format!(", {origin}"))
                 .unwrap_or_default();
             let row = render::Row::new(label, self.display_value(setting) + &origin)
+                .with_value(RowValue::config(key, self.unmasked_value(setting)))
                 .with_tone(link.is_effective.then_some(Tone::Heading));
             render::Row {
                 link: setting_node(setting, "", broker).map(|node| self.ctx.tree().path(&node)),

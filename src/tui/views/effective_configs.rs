@@ -21,6 +21,7 @@ use crate::query::table::quote_value;
 use crate::query::tree::Node;
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::config_items;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
@@ -29,7 +30,7 @@ use std::sync::Arc;
 
 /// None unless the node is or belongs to a broker or topic.
 pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
-    let columns = vec![Column::name("name"), Column::text("value"), Column::text("source")];
+    let columns = vec![Column::key("name"), Column::text("value"), Column::text("source")];
     Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
             ListView::open(
@@ -102,7 +103,8 @@ fn broker_row(
         None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));
-    row.with_details(key, details, node.as_ref().map(|node| (node, ctx)))
+    let items = config_items(key, layer_renderer.plain_value(broker, key).as_deref());
+    row.with_copy_items(items).with_details(key, details, node.as_ref().map(|node| (node, ctx)))
 }
 
 fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
@@ -159,7 +161,9 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     {
         Some((value, broker, setting)) => {
             let node = setting_node(setting, topic, broker);
-            let row = setting_row(key, value, setting, ConfigResourceType::TOPIC);
+            let plain_value = if value == REDACTED { None } else { setting.value.as_deref() };
+            let row = setting_row(key, value, setting, ConfigResourceType::TOPIC)
+                .with_copy_items(config_items(key, plain_value));
             row.with_details(key, details, node.as_ref().map(|node| (node, ctx)))
         }
         None if only.is_some() => ListRow::new(Status::Inactive, [key, "-", "not set"]),

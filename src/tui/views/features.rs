@@ -18,7 +18,7 @@ use crate::{model, render};
 
 pub(super) fn open() -> Box<dyn View> {
     let columns = vec![
-        Column::name("feature"),
+        Column::key("feature"),
         Column::text("level"),
         Column::text("note").with_hidden_title().with_status_color(),
     ];

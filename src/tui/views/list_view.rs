@@ -9,6 +9,7 @@ use crate::query::tree::Node;
 use crate::render::Page;
 use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::table_file::{RowSource, value_of_escaped};
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
@@ -32,8 +33,7 @@ pub(super) struct ListRow {
     detail_subject: Option<Selection>,
     /// Where Enter leads, if not to the details.
     enter_target: Option<Target>,
-    /// Whether it only explains a key, so that it is not saved.
-    is_hint: bool,
+    copy_items: Vec<CopyItem>,
     /// The times that cells show in short, by column.
     saved_times: Vec<(usize, EventTime)>,
 }
@@ -47,7 +47,13 @@ impl ListRow {
     }
 
     pub(super) fn hint(text: &str) -> Self {
-        Self { is_hint: true, ..Self::new(Status::Inactive, [text]) }
+        let mut row = Self::new(Status::Inactive, [text]);
+        row.grid_row.is_hint = true;
+        row
+    }
+
+    pub(super) fn with_copy_items(self, copy_items: Vec<CopyItem>) -> Self {
+        Self { copy_items, ..self }
     }
 
     /// Styles the cell of a column.
@@ -134,6 +140,12 @@ pub(super) struct Listing {
     pub(super) starts_at_end: bool,
     /// The orders that the user can choose from, the default first. May be empty.
     pub(super) sort_orders: Vec<SortOrder>,
+    /// The columns, if they depend on the rows.
+    pub(super) columns: Option<Vec<Column>>,
+    /// What the signs in the rows mean.
+    pub(super) legend: String,
+    /// Whether a row has a duration that grows while a node is followed.
+    pub(super) counts_with_clock: bool,
 }
 
 #[derive(Debug)]
@@ -183,6 +195,8 @@ pub(super) struct ListView {
     is_stale: bool,
     /// The revision of the context that the last task was started for; None if a new one is needed.
     requested_revision: Option<usize>,
+    /// The second that its durations count up to.
+    requested_second: Option<i64>,
     matcher: Matcher,
     /// The indexes of the rows that match the filter.
     matching_rows: Vec<usize>,
@@ -213,6 +227,7 @@ impl ListView {
             task: None,
             is_stale: true,
             requested_revision: None,
+            requested_second: None,
             matcher: Matcher::default(),
             matching_rows: Vec::new(),
             sort_order: 0,
@@ -325,6 +340,19 @@ impl View for ListView {
         self.commands
     }
 
+    fn wanted_width(&self) -> Option<usize> {
+        Some(self.grid.wanted_width())
+    }
+
+    fn legend(&self) -> &str {
+        &self.listing.legend
+    }
+
+    fn copy_items(&self) -> Vec<CopyItem> {
+        let row = self.row_at_line(self.list.cursor());
+        row.map(|row| row.copy_items.clone()).unwrap_or_default()
+    }
+
     fn selected(&self, _: &Context) -> Option<Selection> {
         if self.is_stale {
             return None;
@@ -359,7 +387,12 @@ impl View for ListView {
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         // A hidden panel has no width.
         self.width = if width > 0 { width } else { self.width };
-        if self.requested_revision.replace(ctx.results_revision) != Some(ctx.results_revision) {
+        let is_behind_clock = self.listing.counts_with_clock
+            && self.task.is_none()
+            && self.requested_second != ctx.present_second();
+        if is_behind_clock || self.requested_revision != Some(ctx.results_revision) {
+            self.requested_revision = Some(ctx.results_revision);
+            self.requested_second = ctx.present_second();
             // A filter also searches the rows that are usually hidden.
             let load = self.load.clone();
             let all = self.show_all || !self.matcher.is_empty();
@@ -369,6 +402,9 @@ impl View for ListView {
             let subject = self.selected_first_cell();
             let jumps_to_end = listing.starts_at_end
                 && (self.is_stale || self.list.cursor() + 1 >= self.list.len());
+            if let Some(columns) = &listing.columns {
+                self.grid.columns.clone_from(columns);
+            }
             self.listing = Arc::new(listing);
             self.is_stale = false;
             self.grid.reset_widths();
@@ -402,7 +438,7 @@ impl View for ListView {
             file.write_header(saved.map(|column| &column.name))?;
 
             let rows = matching_rows.iter().filter_map(|index| listing.rows.get(*index));
-            for row in rows.filter(|row| !row.is_hint) {
+            for row in rows.filter(|row| !row.grid_row.is_hint) {
                 file.write_row(&row.values(&columns))?;
             }
             Ok(())

@@ -21,6 +21,7 @@ mod timeline;
 mod tree;
 
 use super::data::context::Context;
+use super::data::copy_items::CopyItem;
 use super::data::table_file::RowSource;
 use super::data::time_travel::Destination;
 use super::widgets::canvas::Canvas;
@@ -32,7 +33,7 @@ use crate::model::Kind;
 use crate::query::tree::Node;
 use crate::render::subject::Subject;
 pub(super) use crate::render::time_axis::short_time;
-use crate::render::{Link, Page};
+use crate::render::{Link, Page, StyledLine};
 use crate::source::RecordRef;
 use crate::tui::keymap::Command;
 use crate::tui::widgets::layout::DetailPlacement;
@@ -349,6 +350,26 @@ pub(super) trait View {
     /// For a view of one object: the offset of the record that last set it, if the log has that.
     fn origin_offset(&self) -> Option<Offset> {
         None
+    }
+
+    /// What can be copied from the selected row, besides the values of [`View::selected`].
+    fn copy_items(&self) -> Vec<CopyItem> {
+        Vec::new()
+    }
+
+    /// For a view that is a page: the line with the cursor.
+    fn selected_page_line(&self) -> Option<&StyledLine> {
+        None
+    }
+
+    /// The columns that its rows would fill, if that is known.
+    fn wanted_width(&self) -> Option<usize> {
+        None
+    }
+
+    /// What the signs in its rows mean.
+    fn legend(&self) -> &str {
+        ""
     }
 
     /// What the footer says that Enter does.

@@ -11,13 +11,16 @@ use crate::model::DerivedState;
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::CopyItem;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 use std::cmp::Reverse;
 
+pub(crate) const BROKERS_PANEL: usize = 0;
 /// It has the focus at first.
 pub(crate) const PROBLEMS_PANEL: usize = 2;
+pub(crate) const TOPICS_PANEL: usize = 5;
 const MAX_BROKER_LANES: usize = 6;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
@@ -38,7 +41,7 @@ pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
 fn open_brokers() -> Box<dyn View> {
     let mut columns = vec![
         Column::name("id"),
-        Column::name("state").with_status_color(),
+        Column::whole("state").with_status_color(),
         Column::number("leaders"),
     ];
     columns.extend([Column::bar(), Column::text("rack")]);
@@ -62,10 +65,13 @@ fn open_cluster_facts() -> Box<dyn View> {
 
 /// Each broker's state and share of the leaders.
 fn list_brokers(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
+    Some(ctx.with_state_alone(|derived| broker_listing(derived, ctx)))
+}
+
+fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
     let image = ctx.state.image();
     let brokers = image.cluster().brokers();
-    let derived = DerivedState::new(&ctx.state);
-    let balance = LeaderBalance::new(&derived);
+    let balance = LeaderBalance::new(derived);
 
     let mut rows = Vec::new();
     for broker in brokers.values() {
@@ -94,7 +100,8 @@ fn list_brokers(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listing> {
     } else {
         format!("{up} of {} up", brokers.len())
     };
-    Some(Listing::new(rows, "No broker is registered.").with_summary(summary))
+    let listing = Listing::new(rows, "No broker is registered.").with_summary(summary);
+    Listing { counts_with_clock: up < brokers.len(), ..listing }
 }
 
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
@@ -126,7 +133,7 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
                     .origin(broker.fenced_change_record)
                     .map(|origin| (origin.time, origin.in_snapshot)),
             };
-            let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.log_position.time);
+            let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.present());
             let since =
                 since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
             let state = match since {
@@ -196,18 +203,25 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
     } else {
         "only this one".to_owned()
     };
-    let no_log = (!ctx.has_log_history())
-        .then(|| ("log", "no log, so no timeline".to_owned(), ScreenId::Files));
-    let facts = [
-        ("id", log.side_files().cluster_id().unwrap_or("unknown").to_owned(), ScreenId::Files),
-        ("version", format!("metadata.version {level}"), ScreenId::Features),
-        ("files", format!("up to offset {}", ctx.log_position.offset), ScreenId::Files),
-        ("copies", copies, ScreenId::Copies),
-    ];
-    let row = |(label, text, view): (&str, String, _)| {
-        ListRow::new(Status::Plain, [label, &text])
+    let fact = |label: &str, text: &str, screen| {
+        ListRow::new(Status::Plain, [label, text])
             .with_cell_style(0, theme::DIM)
-            .with_target(Target::Screen(view))
+            .with_target(Target::Screen(screen))
     };
-    Some(Listing::new(facts.into_iter().chain(no_log).map(row).collect(), "").with_summary(""))
+
+    let id = log.side_files().cluster_id();
+    let offset = ctx.log_position.offset;
+    let mut rows = vec![
+        fact("id", id.unwrap_or("unknown"), ScreenId::Files)
+            .with_copy_items(Vec::from_iter(id.map(|id| CopyItem::new("ID", id)))),
+        fact("version", &format!("metadata.version {level}"), ScreenId::Features)
+            .with_copy_items(vec![CopyItem::new("version", &level)]),
+        fact("files", &format!("up to offset {offset}"), ScreenId::Files)
+            .with_copy_items(vec![CopyItem::new("offset", offset)]),
+        fact("copies", &copies, ScreenId::Copies),
+    ];
+    if !ctx.has_log_history() {
+        rows.push(fact("log", "no log, so no timeline", ScreenId::Files));
+    }
+    Some(Listing::new(rows, "").with_summary(""))
 }

@@ -5,6 +5,7 @@ use super::{Target, View};
 use crate::base::problem::Severity;
 use crate::base::text::counted;
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::diagnosis::list_affected_objects;
 use crate::tui::keymap::Command;
 use crate::tui::theme::Status;
@@ -26,7 +27,11 @@ fn load(ctx: &Context, shows_notes: bool) -> Listing {
     let mut rows = Vec::new();
     for problem in &diagnosis.problems {
         if shows_notes || problem.severity > Severity::Info {
-            let row = ListRow::new(problem.severity.into(), [&problem.message]);
+            let row =
+                ListRow::new(problem.severity.into(), [&problem.message]).with_copy_items(vec![
+                    CopyItem::new("message", &problem.message),
+                    CopyItem::new("code", problem.code),
+                ]);
             rows.push(row.with_details(problem.code, problem.details.clone(), None));
         }
     }

@@ -36,7 +36,13 @@ enum ColumnKind {
     Wrapped,
     /// It loses its middle.
     Name,
+    /// It takes all the room that it needs, since keys differ anywhere. Beyond that it loses its end.
+    Key,
+    /// Columns of this kind share what the others leave. A cell loses the end of its first span.
+    Value,
     /// It is dropped, since a part would mislead.
+    Whole,
+    /// The same, and it is not saved to a file.
     Bar,
     /// The same, and right-aligned.
     Number,
@@ -69,6 +75,19 @@ impl Column {
 
     pub(crate) fn name(title: &str) -> Self {
         Self { kind: ColumnKind::Name, ..Self::text(title) }
+    }
+
+    pub(crate) fn key(title: &str) -> Self {
+        Self { kind: ColumnKind::Key, ..Self::text(title) }
+    }
+
+    pub(crate) fn value(title: &str) -> Self {
+        Self { kind: ColumnKind::Value, ..Self::text(title) }
+    }
+
+    /// A date or a state, which is never cut.
+    pub(crate) fn whole(title: &str) -> Self {
+        Self { kind: ColumnKind::Whole, ..Self::text(title) }
     }
 
     pub(crate) fn wrapped(title: &str) -> Self {
@@ -113,6 +132,9 @@ impl Column {
             wrap(cell, width)
         } else if let (ColumnKind::Name, [span]) = (self.kind, &*cell.spans) {
             vec![Span::styled(truncate_middle(&span.content, width), span.style).into()]
+        } else if let (ColumnKind::Value, [value, sign]) = (self.kind, &*cell.spans) {
+            let text = truncate_end(&value.content, width.saturating_sub(sign.width()));
+            vec![Span::styled(text, value.style) + sign.clone()]
         } else {
             vec![truncate(cell.clone(), width)]
         }
@@ -139,6 +161,8 @@ pub(crate) struct GridRow {
     /// Added to the style of the status.
     pub(crate) style: Style,
     pub(crate) cells: Vec<Line<'static>>,
+    /// Whether its one cell explains a key. That runs across all columns, and is not saved.
+    pub(crate) is_hint: bool,
 }
 
 #[derive(Debug, Default)]
@@ -162,11 +186,17 @@ impl Grid {
 
     /// Widens the columns for some rows.
     pub(crate) fn widen_to_fit<'r>(&mut self, rows: impl IntoIterator<Item = &'r GridRow>) {
-        for row in rows {
+        for row in rows.into_iter().filter(|row| !row.is_hint) {
             for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
                 column.max_cell_width = column.max_cell_width.max(cell.width());
             }
         }
+    }
+
+    /// The columns that the rows seen so far would fill.
+    pub(crate) fn wanted_width(&self) -> usize {
+        let widths = self.columns.iter().map(|column| column.max_cell_width + COLUMN_GAP);
+        SYMBOL_WIDTH + widths.sum::<usize>()
     }
 
     /// Forgets the widths of the rows seen so far.
@@ -201,6 +231,8 @@ impl Grid {
         for column in &self.columns {
             if column.kind == ColumnKind::Name && column.max_cell_width > MIN_NAME_WIDTH {
                 long_name_count += 1;
+            } else if matches!(column.kind, ColumnKind::Key | ColumnKind::Whole) {
+                left_by_others = left_by_others.saturating_sub(column.max_cell_width + COLUMN_GAP);
             } else {
                 let needed = column.max_cell_width.min(MIN_NAME_WIDTH) + COLUMN_GAP;
                 left_by_others = left_by_others.saturating_sub(needed);
@@ -210,7 +242,20 @@ impl Grid {
         (share / long_name_count.max(1)).max(MIN_NAME_WIDTH)
     }
 
+    /// The greatest width at which all value columns fit beside the first column.
+    fn value_width(&self, width: usize) -> usize {
+        let first = self.columns.first().map_or(0, |column| column.max_cell_width);
+        let room = width.saturating_sub(SYMBOL_WIDTH + 1 + first);
+        let values = self.columns.iter().filter(|column| column.kind == ColumnKind::Value);
+        let fits = |max: &usize| {
+            let widths = values.clone().map(|it| it.max_cell_width.min(*max) + COLUMN_GAP);
+            widths.sum::<usize>() <= room
+        };
+        (MIN_TEXT_WIDTH..=SOFT_MAX_TEXT_WIDTH).rfind(fits).unwrap_or(MIN_TEXT_WIDTH)
+    }
+
     fn visible_columns(&self, width: usize) -> Vec<VisibleColumn<'_>> {
+        let value_width = self.value_width(width);
         let name_width = self.name_width(width);
         let mut remaining = width.saturating_add(COLUMN_GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
@@ -225,13 +270,14 @@ impl Grid {
             let wanted = match column.kind {
                 ColumnKind::Text => column.max_cell_width.min(SOFT_MAX_TEXT_WIDTH),
                 ColumnKind::Name => column.max_cell_width.min(name_width),
+                ColumnKind::Value => column.max_cell_width.min(value_width),
                 ColumnKind::Wrapped => room,
                 _ => column.max_cell_width,
             };
             let wanted = wanted.max(title);
             if wanted > room
                 && index > 0
-                && (matches!(column.kind, ColumnKind::Bar | ColumnKind::Number)
+                && (matches!(column.kind, ColumnKind::Whole | ColumnKind::Bar | ColumnKind::Number)
                     || room < MIN_TEXT_WIDTH.max(title))
             {
                 break;
@@ -243,7 +289,7 @@ impl Grid {
         }
 
         // What is left goes to the texts that were cut, and then to the names.
-        for kind in [ColumnKind::Text, ColumnKind::Name] {
+        for kind in [ColumnKind::Text, ColumnKind::Value, ColumnKind::Name] {
             for (_, column, width) in visible.iter_mut().filter(|(_, it, _)| it.kind == kind) {
                 let more = column.max_cell_width.saturating_sub(*width).min(remaining);
                 *width += more;
@@ -307,7 +353,9 @@ impl Grid {
 
     /// The lines that a row takes in a pane of this width.
     pub(crate) fn row_height(&self, row: &GridRow, width: usize) -> usize {
-        if self.columns.last().is_none_or(|column| column.kind != ColumnKind::Wrapped) {
+        if row.is_hint
+            || self.columns.last().is_none_or(|column| column.kind != ColumnKind::Wrapped)
+        {
             return 1;
         }
 
@@ -359,16 +407,27 @@ fn draw_row(
     line: usize,
     canvas: &mut Canvas<'_>,
 ) -> usize {
-    canvas
-        .line_writer(line)
-        .write(&format!(" {} ", row.status.symbol()), row.status.symbol_style());
+    let mut writer = canvas.line_writer(line);
+    writer.skip(1);
+    writer.write(row.status.symbol(), row.status.symbol_style());
 
     let row_style = row.status.row_style().patch(row.style);
+    if row.is_hint {
+        let mut writer = canvas.line_writer(line);
+        writer.skip(SYMBOL_WIDTH);
+        writer.write(&row.cells.first().map(Line::to_string).unwrap_or_default(), row_style);
+        return 1;
+    }
+
     let mut x = SYMBOL_WIDTH;
     let mut height = 1;
     for &(index, column, width) in visible {
         let Some(cell) = row.cells.get(index) else { break };
-        let style = row_style.patch(column.cell_style(cell, row.status)).patch(cell.style);
+        let mut style = row_style.patch(column.cell_style(cell, row.status)).patch(cell.style);
+        // The name of what is broken is red too, so that the row is found at a glance.
+        if index == 0 && row.status == Status::Error {
+            style = style.patch(theme::ERROR);
+        }
         let parts = column.cell_lines(cell, width);
         height = height.max(parts.len());
 

@@ -23,7 +23,10 @@ const MAX_HEIGHT_GRANTED_FIRST: u16 = 14;
 
 /// From this width on, a list keeps its columns beside a page.
 const MIN_WIDTH_FOR_PAGE_BESIDE: u16 = 160;
+/// The least share of a page that is beside its list.
 const PAGE_WIDTH_PERCENT: u16 = 42;
+/// Room for the title of a list, and the names of the other lists.
+const MIN_LIST_WIDTH: u16 = 60;
 
 /// Where a view wants the details of its selection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,7 +34,8 @@ pub(crate) enum DetailPlacement {
     /// Beside the view from this width on, taking this percentage. On a narrower screen below, if
     /// there is room.
     Beside { min_width: u16, width_percent: u16 },
-    /// For a list and the page of its selected row: beside it on a wide screen, else below.
+    /// For a list and the page of its selected row: beside a long list on a wide screen, else
+    /// below.
     BesideOrBelow,
     /// Below, but only on a tall screen.
     BelowIfTall,
@@ -47,6 +51,8 @@ pub(crate) struct LayoutRequest {
     /// The same for the details; 0 if there are none.
     pub(crate) detail_lines: usize,
     pub(crate) active_panel: usize,
+    /// The columns of content in the active panel, if that is known.
+    pub(crate) panel_width: Option<usize>,
     /// Whether the panels are those of the overview.
     pub(crate) is_overview: bool,
     pub(crate) banner_lines: usize,
@@ -75,6 +81,11 @@ pub(crate) fn content_area(panel: Rect) -> Rect {
 }
 
 impl Layout {
+    /// The banner and the body.
+    pub(crate) fn contents(&self) -> Rect {
+        Rect { height: self.banner.height + self.body.height, ..self.banner }
+    }
+
     /// None if the screen is too small.
     pub(crate) fn new((width, height): (u16, u16), request: &LayoutRequest) -> Option<Self> {
         if width < MIN_WIDTH || height < MIN_HEIGHT {
@@ -133,11 +144,14 @@ fn split_body(body: Rect, panels_height: u16, request: &LayoutRequest) -> (Rect,
         _ if request.is_overview => height * u16::from(!request.are_details_expanded),
         DetailPlacement::OnRequest if request.are_details_expanded => 0,
         DetailPlacement::OnRequest => height,
+        // A short list has no use for the height, and a wide page has two columns.
+        DetailPlacement::BesideOrBelow
+            if details > 0 && (1..=height / 3).contains(&panels_height) =>
+        {
+            panels_height
+        }
         _ if body.width >= min_width && details > 0 => {
-            let [panels, detail] =
-                Split::horizontal([Constraint::Fill(1), Constraint::Percentage(width_percent)])
-                    .areas(body);
-            return (panels, detail);
+            return split_beside(body, width_percent, request.panel_width);
         }
         _ if request.are_details_expanded && height < 3 * MIN_PANEL_HEIGHT => 0,
         _ if request.are_details_expanded => panels_height.min((height / 4).max(MIN_PANEL_HEIGHT)),
@@ -152,6 +166,15 @@ fn split_body(body: Rect, panels_height: u16, request: &LayoutRequest) -> (Rect,
         _ => height,
     };
     let [panels, detail] = [panels, height - panels].map(take_rows(body));
+    (panels, detail)
+}
+
+/// The list gets the width that it wants, as long as the details keep their percentage.
+fn split_beside(body: Rect, details_percent: u16, list_width: Option<usize>) -> (Rect, Rect) {
+    let max_width = usize::from(body.width) * usize::from(100 - details_percent) / 100;
+    let wanted = list_width.map_or(max_width, |width| (width + 2).max(MIN_LIST_WIDTH.into()));
+    let list = Constraint::Length(wanted.min(max_width) as u16);
+    let [panels, detail] = Split::horizontal([list, Constraint::Fill(1)]).areas(body);
     (panels, detail)
 }
 

@@ -28,6 +28,8 @@ struct ScreenCell {
     width: usize,
     /// Whether it is the last line of a row with a link.
     ends_link: bool,
+    /// Whether it is a heading, a rule or empty, which the cursor skips.
+    is_heading: bool,
 }
 
 #[derive(Debug, Default)]
@@ -65,7 +67,26 @@ impl PageView {
             self.is_spacious = is_spacious;
             self.lay_out();
         }
+        self.list.resize(self.screen_lines.len(), 0);
+        self.skip_headings(true);
+        // The cursor cannot reach the headings above it, so they come into view with it.
+        let above = (0..self.list.cursor()).rev().take_while(|y| !self.is_selectable(*y));
+        let first = self.list.cursor() - above.count();
+        self.list.reveal_lines_above(self.list.top().saturating_sub(first));
         self.list.resize(self.screen_lines.len(), height);
+    }
+
+    fn is_selectable(&self, y: usize) -> bool {
+        self.screen_lines.get(y).is_some_and(|cells| cells.iter().any(|cell| !cell.is_heading))
+    }
+
+    /// Moves the cursor off headings and empty lines: onward if there is more, and else back.
+    fn skip_headings(&mut self, forward: bool) {
+        let cursor = self.list.cursor();
+        let below = (cursor..self.screen_lines.len()).find(|y| self.is_selectable(*y));
+        let above = (0..=cursor).rfind(|y| self.is_selectable(*y));
+        let found = if forward { below.or(above) } else { above.or(below) };
+        self.list.select(found.unwrap_or(cursor));
     }
 
     /// The selected link stays selected, wherever it moves.
@@ -111,6 +132,7 @@ impl PageView {
                     x,
                     width: width + MARGINS,
                     ends_link: line.link.is_some() && !is_continued && parts.peek().is_none(),
+                    is_heading: is_heading(line),
                 });
                 y += 1;
             }
@@ -120,11 +142,16 @@ impl PageView {
 
     fn selected_cell(&self) -> Option<&ScreenCell> {
         let cells = self.screen_lines.get(self.list.cursor())?;
-        if self.prefers_right_column { cells.last() } else { cells.first() }
+        let mut cells = cells.iter().filter(|cell| !cell.is_heading);
+        if self.prefers_right_column { cells.next_back() } else { cells.next() }
+    }
+
+    pub(crate) fn selected_line(&self) -> Option<&render::StyledLine> {
+        self.page_lines.get(self.selected_cell()?.page_line)
     }
 
     pub(crate) fn selected_link(&self) -> Option<&str> {
-        self.page_lines.get(self.selected_cell()?.page_line)?.link.as_deref()
+        self.selected_line()?.link.as_deref()
     }
 
     /// The cells that have the sign of a link, each with its line on the screen.
@@ -163,6 +190,7 @@ impl PageView {
     /// Returns whether the command moves the cursor. Left and Right do only between two columns.
     pub(crate) fn try_move(&mut self, command: Command, height: usize) -> bool {
         let has_columns = self.screen_lines.get(self.list.cursor()).is_some_and(|it| it.len() > 1);
+        let before = self.list.cursor();
         match command {
             Command::NextMatch => self.select_adjacent_link(true),
             Command::PreviousMatch => self.select_adjacent_link(false),
@@ -172,7 +200,9 @@ impl PageView {
             Command::Right if has_columns && !self.prefers_right_column => {
                 self.prefers_right_column = true
             }
-            _ if self.list.try_handle_movement(command, height) => {}
+            _ if self.list.try_handle_movement(command, height) => {
+                self.skip_headings(self.list.cursor() >= before);
+            }
             _ => return false,
         }
         self.was_moved_by_user = true;
@@ -186,37 +216,6 @@ impl PageView {
         self.should_select_first_link = false;
         self.prefers_right_column = x >= self.width / 2;
         self.list.try_select_screen_line(y)
-    }
-
-    /// The whole page, escaped and not wrapped.
-    pub(crate) fn text(&self) -> String {
-        self.page
-            .pane_lines(None)
-            .iter()
-            .map(render::StyledLine::text)
-            .collect::<Vec<_>>()
-            .join("\n")
-    }
-
-    /// The value of the selected row, escaped, joined again if it was wrapped.
-    pub(crate) fn selected_value(&self) -> Option<String> {
-        let selected = self.selected_cell()?.page_line;
-        let first = self
-            .page_lines
-            .get(..=selected)?
-            .iter()
-            .rposition(|line| !is_continuation(line))
-            .unwrap_or(0);
-        let row = self
-            .page_lines
-            .iter()
-            .skip(first)
-            .enumerate()
-            .take_while(|(n, line)| *n == 0 || is_continuation(line));
-        let parts = row
-            .filter_map(|(_, line)| line.spans.last())
-            .map(|(_, text)| text.trim().trim_end_matches(" \\"));
-        Some(parts.collect::<Vec<_>>().join(" "))
     }
 
     pub(crate) fn draw(&self, canvas: &mut Canvas<'_>) {
@@ -240,6 +239,11 @@ impl PageView {
             }
         }
     }
+}
+
+fn is_heading(line: &render::StyledLine) -> bool {
+    let has_heading_tone = matches!(line.spans.first(), Some((Some(Tone::Heading), _)));
+    line.link.is_none() && (has_heading_tone || line.text().trim().is_empty())
 }
 
 /// Whether a line has the rest of the row above it.

@@ -8,9 +8,9 @@ const SAMPLE: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 fn copied_text_reaches_clipboard_and_stdout() {
     let mut session = Session::browse(SAMPLE);
     session.press("3").wait_for("/image/topics/byName/__transaction_state");
-    session.press("y").wait_for("copied");
+    session.press("y").wait_for("Copy").press("p").wait_for("copied");
     session.press(":cd /image/configs/TOPIC:__transaction_state/segment.bytes<Enter>");
-    session.wait_for("▾ TOPIC").wait_for("104857600").press("Y").wait_for("on exit: 104857600");
+    session.wait_for("▾ TOPIC").wait_for("104857600").press("yy").wait_for("on exit: 104857600");
     session.quit();
     let path = "/image/topics/byName/__transaction_state";
     assert_eq!(session.copied(), [path, "104857600"]);
@@ -18,7 +18,7 @@ fn copied_text_reaches_clipboard_and_stdout() {
 }
 
 #[test]
-fn copied_secret_stays_masked() {
+fn credential_gives_its_name_and_path() {
     let mut session = Session::browse("sample-snapshots/every-record");
     session
         .wait_for("1 Overview")
@@ -26,9 +26,9 @@ fn copied_secret_stays_masked() {
         .wait_for("/image/scram/SCRAM-SHA-512/")
         .press("d")
         .wait_for("[redacted]");
-    session.press("qY").wait_for("copied").quit();
-    let copied = session.copied().join("");
-    assert!(copied.contains("[redacted]"), "{copied}");
+    session.press("qyy").wait_for("copied").press("yp").wait_for("on exit: /image/scram/").quit();
+    let [name, path] = &session.copied()[..] else { panic!("{:?}", session.copied()) };
+    assert!(path.ends_with(name.as_str()), "{name} {path}");
 }
 
 #[test]

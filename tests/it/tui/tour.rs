@@ -278,7 +278,7 @@ fn server_properties_supply_static_configs() {
     session
         .wait_for("1 Overview")
         .press("5/num.io<Enter>")
-        .wait_for("8 on broker 1")
-        .wait_for("3 on broker 2");
+        .wait_for("key             1  2  3")
+        .wait_for("! num.io.threads  8  3  ?");
     session.press("$").wait_for("2.properties").quit();
 }

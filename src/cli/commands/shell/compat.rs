@@ -4,7 +4,7 @@
 //! with an exception (names that it lists and cannot look up) we continue.
 
 use super::complete::{self, CompletionTarget};
-use super::{Interpreter, LineResult, LineStatus, tokens};
+use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
 use crate::base::text::escape;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::console::Console;
@@ -168,8 +168,18 @@ impl<'a> KafkaShell<'a> {
 }
 
 impl Interpreter for KafkaShell<'_> {
-    fn tokenize(&self, line: &str) -> Vec<String> {
-        tokens::into_texts(tokens::split_like_kafka_shell(line))
+    fn prompt(&self) -> String {
+        ">> ".to_owned()
+    }
+
+    fn run_line(
+        &mut self,
+        line: &str,
+        history: &[String],
+        console: &mut Console<'_>,
+    ) -> LineResult {
+        let tokens = tokens::into_texts(tokens::split_like_kafka_shell(line));
+        print_failure(self.run(&tokens, history, console), console)
     }
 
     fn run(

@@ -134,10 +134,25 @@ impl LineStatus {
 
 type LineResult = Result<LineStatus, Failure>;
 
+/// Prints the error of a line. Only output that cannot be written ends the prompt.
+fn print_failure(result: LineResult, console: &mut Console<'_>) -> LineResult {
+    match result {
+        Err(failure) if !matches!(failure, Failure::Write(_)) => {
+            failure.print(console.err);
+            Ok(LineStatus::Failed)
+        }
+        result => result,
+    }
+}
+
 /// The commands of a prompt.
 trait Interpreter {
-    /// Splits a line into a command and its arguments.
-    fn tokenize(&self, line: &str) -> Vec<String>;
+    /// What is shown before the line that is typed, safe for a terminal.
+    fn prompt(&self) -> String;
+
+    /// Runs a typed line, and prints its error. `history` includes this line.
+    fn run_line(&mut self, line: &str, history: &[String], console: &mut Console<'_>)
+    -> LineResult;
 
     /// Runs a command. `history` is what was typed so far, this line included.
     fn run(

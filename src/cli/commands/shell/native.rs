@@ -1,8 +1,8 @@
 //! The commands of our prompt: Kafka's ten, and every command of the command line without its PATH.
 
 use super::complete::{self, CompletionTarget};
-use super::{Interpreter, LineResult, LineStatus, tokens};
-use crate::base::text::Escaped;
+use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
+use crate::base::text::{Escaped, HumanTime, shell_quote};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::entries::WorkingDir;
@@ -12,7 +12,7 @@ use crate::cli::{self, Cli};
 use crate::image::State;
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
 use itertools::Itertools as _;
 use rustyline::completion::{FilenameCompleter, Pair};
 use std::ffi::OsString;
@@ -54,6 +54,63 @@ impl<'a> NativeShell<'a> {
         let all = self.command.get_subcommands().map(clap::Command::get_name);
         let available = all.filter(|name| !UNAVAILABLE_COMMANDS.contains(name));
         available.chain(BUILTINS.iter().map(|(name, ..)| *name)).sorted_unstable().dedup().collect()
+    }
+
+    /// Shows how to run `command` outside the prompt, where it can be piped to `rest`.
+    fn pipe_error(&self, command: &str, rest: &str) -> Failure {
+        let mut tokens = tokens::split_prompt_line(command);
+        let name = tokens.first().map_or("", String::as_str);
+        if tokens::TREE_PATH_COMMANDS.contains(&name) && self.cwd != "/" {
+            self.make_entries_absolute(&mut tokens);
+        }
+
+        let mut words = vec!["shell".to_owned(), self.path.to_string_lossy().into_owned()];
+        words.extend(self.global.file_reading_flags());
+        if self.global.at.is_some() {
+            words.push(format!("--at={}", self.state.image().provenance().offset));
+        }
+        words.append(&mut tokens);
+        let words = words.iter().map(|word| shell_quote(word)).join(" ");
+        Failure::Other {
+            message: "this prompt has no pipes".to_owned(),
+            hint: Some(format!("run it in your own shell: kraftlens {words} | {}", rest.trim())),
+        }
+    }
+
+    /// Rewrites a command on the tree, so that it means the same at the root.
+    fn make_entries_absolute(&self, tokens: &mut Vec<String>) {
+        let (operands, _) = tokens::operands_and_pending_flag(&self.command, tokens);
+        if operands.is_empty() {
+            tokens.push(self.cwd.clone());
+        }
+
+        let cwd = WorkingDir::new(self.tree(), &self.cwd);
+        for index in operands {
+            // An object such as `topic:orders` is no path.
+            let path = cwd.absolute_path(&tokens[index]).into_owned();
+            if !cwd.tree.find(&path).is_empty() {
+                tokens[index] = path;
+            }
+        }
+    }
+
+    /// Turns the commands that a message suggests into those of the prompt.
+    fn reword_for_prompt(&self, message: &str) -> String {
+        let metadata = self.state.image().log().path();
+        let paths = [metadata, &self.path].map(|it| shell_quote(&it.to_string_lossy()).to_string());
+
+        let mut message = message.to_owned();
+        for name in self.command_names() {
+            let outside = format!("kraftlens {name}");
+            for path in paths.iter().map(String::as_str).chain(["PATH"]) {
+                for end in [' ', '`', '\n'] {
+                    message =
+                        message.replace(&format!("{outside} {path}{end}"), &format!("{name}{end}"));
+                }
+            }
+            message = message.replace(&format!("{outside} --help"), &format!("{name} --help"));
+        }
+        message
     }
 
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {
@@ -139,7 +196,10 @@ impl<'a> NativeShell<'a> {
                 write!(console.out, "{}", page.replacen(" <PATH>", "", 1))?;
                 return Ok(LineStatus::Done);
             }
-            Err(error) => {
+            Err(mut error) => {
+                // The usage has a PATH, and the tip is about passing an option as a value.
+                error.remove(ContextKind::Usage);
+                error.remove(ContextKind::Suggested);
                 print_clap_error(&error, name, console.err);
                 return Ok(LineStatus::Failed);
             }
@@ -177,8 +237,40 @@ impl<'a> NativeShell<'a> {
 }
 
 impl Interpreter for NativeShell<'_> {
-    fn tokenize(&self, line: &str) -> Vec<String> {
-        tokens::split_prompt_line(line)
+    /// `/image/topics >> `, or with `--at`, `/image/topics @ 2026-01-01 14:00:00 UTC >> `.
+    fn prompt(&self) -> String {
+        let position = self.state.image().provenance();
+        match self.global.at {
+            None => format!("{} >> ", self.cwd),
+            Some(_) if position.time.0 > 0 => {
+                format!("{} @ {} >> ", self.cwd, HumanTime(position.time))
+            }
+            Some(_) => format!("{} @ offset {} >> ", self.cwd, position.offset),
+        }
+    }
+
+    fn run_line(
+        &mut self,
+        line: &str,
+        history: &[String],
+        console: &mut Console<'_>,
+    ) -> LineResult {
+        if let Some((command, rest)) = tokens::split_at_pipe(line) {
+            return print_failure(Err(self.pipe_error(command, rest)), console);
+        }
+
+        // The commands word their errors for the command line.
+        let mut errors = Vec::new();
+        let mut line_console = Console { out: &mut *console.out, err: &mut errors, ..*console };
+        let result = self.run(&tokens::split_prompt_line(line), history, &mut line_console);
+        let result = print_failure(result, &mut line_console);
+
+        if !errors.is_empty() {
+            let _ = console.out.flush();
+            let errors = self.reword_for_prompt(&String::from_utf8_lossy(&errors));
+            let _ = console.err.write_all(errors.as_bytes());
+        }
+        result
     }
 
     fn run(

@@ -1,6 +1,6 @@
 //! The prompt: line editing, completion and history.
 
-use super::{Interpreter, LineResult, LineStatus};
+use super::{Interpreter, LineStatus};
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
 use crate::cli::signal::set_flag_on_signal;
@@ -19,8 +19,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-const PROMPT: &str = ">> ";
-
 /// Runs lines until EOF or `exit`. Returns true if a line from non-interactive input failed.
 pub(super) fn run(
     shell: &mut dyn Interpreter,
@@ -35,7 +33,7 @@ pub(super) fn run(
     for line in io::stdin().lock().split(b'\n') {
         let line = String::from_utf8_lossy(&line?).trim_end_matches('\r').to_owned();
         lines.push(line.clone());
-        match run_line(shell, &line, &lines, console)? {
+        match shell.run_line(&line, &lines, console)? {
             LineStatus::Done => {}
             LineStatus::Failed => failed = true,
             LineStatus::Exit => break,
@@ -43,22 +41,6 @@ pub(super) fn run(
         console.out.flush()?;
     }
     Ok(failed)
-}
-
-/// Runs a line and prints its error. Only output that cannot be written ends the prompt.
-fn run_line(
-    shell: &mut dyn Interpreter,
-    line: &str,
-    lines: &[String],
-    console: &mut Console<'_>,
-) -> LineResult {
-    match shell.run(&shell.tokenize(line), lines, console) {
-        Err(failure) if !matches!(failure, Failure::Write(_)) => {
-            failure.print(console.err);
-            Ok(LineStatus::Failed)
-        }
-        result => result,
-    }
 }
 
 fn run_interactive(
@@ -79,7 +61,8 @@ fn run_interactive(
     // Ctrl-C ends the search or the output of a running command.
     set_flag_on_signal(signal_hook::consts::SIGINT, interrupted)?;
     loop {
-        let line = match editor.readline(PROMPT) {
+        let prompt = shell.borrow().prompt();
+        let line = match editor.readline(&prompt) {
             Ok(line) if !line.trim().is_empty() => line,
             Ok(_) | Err(ReadlineError::Interrupted) => continue,
             Err(ReadlineError::Eof) => return Ok(()),
@@ -100,7 +83,7 @@ fn run_interactive(
             listing_width: terminal_width(),
             ..*console
         };
-        let status = run_line(&mut **shell.borrow_mut(), &line, &lines, &mut line_console);
+        let status = shell.borrow_mut().run_line(&line, &lines, &mut line_console);
         let is_stopped = interrupted.swap(false, Ordering::Relaxed);
         match status {
             Ok(LineStatus::Exit) => return Ok(()),

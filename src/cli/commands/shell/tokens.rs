@@ -133,6 +133,24 @@ pub(super) fn split_prompt_line(line: &str) -> Vec<String> {
     }
 }
 
+/// What is before and after the first `|` that is neither quoted nor escaped.
+pub(super) fn split_at_pipe(line: &str) -> Option<(&str, &str)> {
+    let mut quote = None;
+    let mut chars = line.char_indices();
+    while let Some((index, c)) = chars.next() {
+        match (c, quote) {
+            ('|', None) => return Some((&line[..index], &line[index + 1..])),
+            ('\\', None | Some('"')) => {
+                chars.next();
+            }
+            ('"' | '\'', None) => quote = Some(c),
+            _ if quote == Some(c) => quote = None,
+            _ => {}
+        }
+    }
+    None
+}
+
 pub(super) fn into_texts(tokens: Vec<Token>) -> Vec<String> {
     tokens.into_iter().map(|token| token.text).collect()
 }

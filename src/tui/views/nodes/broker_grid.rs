@@ -61,9 +61,8 @@ struct Brokers {
 }
 
 impl Brokers {
-    fn load(ctx: &Context) -> Self {
+    fn load(derived: &DerivedState<'_>, ctx: &Context) -> Self {
         let image = ctx.state.image();
-        let derived = DerivedState::new(&ctx.state);
         let mut cells = Vec::new();
         for broker in image.cluster().brokers().values() {
             let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
@@ -73,7 +72,7 @@ impl Brokers {
             cells.push(BrokerCell { id: broker.id, rack, status, state, leader_count });
         }
 
-        let balance = LeaderBalance::new(&derived);
+        let balance = LeaderBalance::new(derived);
         let mut outliers = state_outliers(&cells);
         outliers.extend(load_outliers(&cells, balance));
 
@@ -134,6 +133,8 @@ struct BrokerGrid {
     task: Option<Task<Brokers>>,
     /// The revision of the context that the last task was started for.
     requested_revision: Option<usize>,
+    /// The second that its durations count up to.
+    requested_second: Option<i64>,
     is_loaded: bool,
     /// The cells of each line below the outliers.
     lines: Vec<Range<usize>>,
@@ -296,8 +297,12 @@ impl View for BrokerGrid {
     }
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
-        if self.requested_revision.replace(ctx.results_revision) != Some(ctx.results_revision) {
-            self.task = ctx.spawn(|ctx, _| Some(Brokers::load(ctx)));
+        let is_behind_clock = self.task.is_none() && self.requested_second != ctx.present_second();
+        if is_behind_clock || self.requested_revision != Some(ctx.results_revision) {
+            self.requested_revision = Some(ctx.results_revision);
+            self.requested_second = ctx.present_second();
+            self.task = ctx
+                .spawn(|ctx, _| Some(ctx.with_state_alone(|derived| Brokers::load(derived, ctx))));
         }
         if let Some(brokers) = take_if_finished(&mut self.task) {
             self.brokers = brokers;

@@ -14,8 +14,11 @@ use crate::tui::widgets::grid::Column;
 
 /// The brief list is for the overview, and has fewer columns.
 pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
-    let mut columns =
-        vec![Column::name("id"), Column::name("state").with_status_color(), Column::name("since")];
+    let mut columns = vec![
+        Column::name("id"),
+        Column::whole("state").with_status_color(),
+        Column::whole("since"),
+    ];
     let more: &[&str] = if is_overview_panel { &[""] } else { &["release", "upgrades"] };
     columns.extend(more.iter().copied().map(Column::text));
     ListView::open("Controllers", columns, &[], move |ctx, _, progress| {

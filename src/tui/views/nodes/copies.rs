@@ -3,6 +3,7 @@
 use crate::base::text::{HumanDuration, HumanTime, Thousands, counted};
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::inputs::LogCopy;
 use crate::tui::keymap::Command;
 use crate::tui::theme::{self, Status};
@@ -13,9 +14,9 @@ use crate::tui::widgets::grid::Column;
 pub(crate) fn open() -> Box<dyn View> {
     let mut columns = vec![Column::name("directory"), Column::id("node"), Column::id("offset")];
     columns.extend([
-        Column::name("lag").with_status_color(),
+        Column::whole("lag").with_status_color(),
         Column::bar(),
-        Column::text("last record"),
+        Column::whole("last record"),
     ]);
     ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| {
         Some(load(ctx).with_command_line("verify"))
@@ -88,6 +89,7 @@ fn load(ctx: &Context) -> Listing {
         let lag_bar = render_bar(records.max(0) as usize, max_lag, 8);
         let row = ListRow::new(status, [&name, &node, &offset, &behind, &lag_bar, &time]);
         row.with_cell_style(4, theme::WARNING)
+            .with_copy_items(vec![CopyItem::new("directory", copy.path.display())])
             .with_details(name, details, None)
             .with_target(Target::LogCopy(copy.path.clone()))
     };

@@ -5,10 +5,12 @@ mod reader;
 
 use super::{Response, Selection, Target, View};
 use crate::base::ids::Offset;
+use crate::base::text::Rfc3339;
 use crate::base::text::{BareTime, escape};
 use crate::log::Log;
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::table_file::{RowSource, value_of_escaped};
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
@@ -164,6 +166,7 @@ impl RecordsView {
                 [theme::DIM, theme::DIM, theme::TEXT, theme::TEXT, theme::TEXT, theme::DIM];
             let cell = |(text, style)| Span::styled(text, style).into();
             GridRow {
+                is_hint: false,
                 status,
                 style,
                 cells: texts.into_iter().zip(column_styles).map(cell).collect(),
@@ -423,5 +426,16 @@ impl View for RecordsView {
             args.push("-v".to_owned());
         }
         args
+    }
+}
+
+/// The offset and the time of a record, as `--at` takes them. A record of a snapshot has neither.
+pub(crate) fn record_copy_items(record: RecordRef, ctx: &Context) -> Vec<CopyItem> {
+    match log(ctx).origin(record) {
+        Some(origin) if !origin.in_snapshot => vec![
+            CopyItem::new("offset", origin.offset),
+            CopyItem::new("time", Rfc3339(origin.time)),
+        ],
+        _ => Vec::new(),
     }
 }

@@ -8,6 +8,7 @@ use crate::render::{Page, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
+use std::sync::Arc;
 
 /// A page, and the offset that last set its object if the log has that.
 pub(crate) struct LoadedPage {
@@ -22,7 +23,13 @@ pub(crate) struct PageLoader {
     preview_task: Option<Task<Option<Page>>>,
     final_task: Option<Task<LoadedPage>>,
     has_delivered: bool,
+    /// Builds the page again, since it depends on the diagnosis and on the history.
+    rebuild: Option<Arc<BuildFn>>,
+    /// The revision of the context that the page was built for.
+    revision: usize,
 }
+
+type BuildFn = dyn Fn(&Context, &TaskProgress) -> Option<LoadedPage> + Send + Sync;
 
 impl PageLoader {
     /// A page that is made in one step.
@@ -63,23 +70,40 @@ impl PageLoader {
     /// `build` runs once for each step, and returns None if it does not find the object.
     pub(crate) fn for_object<F>(node: Option<Node>, ctx: &Context, build: F) -> Self
     where
-        F: Fn(&DerivedState<'_>, &Context, &TaskProgress) -> Option<Page> + Clone + Send + 'static,
+        F: Fn(&DerivedState<'_>, &Context, &TaskProgress) -> Option<Page>
+            + Clone
+            + Send
+            + Sync
+            + 'static,
     {
         let build_preview = build.clone();
         let preview_task = ctx.spawn(move |ctx, progress| {
             Some(ctx.with_state_alone(|derived| build_preview(derived, ctx, progress)))
         });
-        let final_task = ctx.spawn(move |ctx, progress| {
+        let build_final = Arc::new(move |ctx: &Context, progress: &TaskProgress| {
             ctx.with_derived_state(progress, |derived| LoadedPage {
                 page: build(derived, ctx, progress).unwrap_or_else(missing_page),
-                origin_offset: node.and_then(|node| origin_offset(&node, derived)),
+                origin_offset: node.as_ref().and_then(|node| origin_offset(node, derived)),
             })
         });
-        Self { preview_task, final_task, has_delivered: false }
+        let mut loader = Self { preview_task, rebuild: Some(build_final), ..Self::default() };
+        loader.start_final_task(ctx);
+        loader
+    }
+
+    fn start_final_task(&mut self, ctx: &Context) {
+        if let Some(build) = self.rebuild.clone() {
+            self.revision = ctx.results_revision;
+            self.final_task = ctx.spawn(move |ctx, progress| build(ctx, progress));
+        }
     }
 
     /// A newer page than the last call gave, if there is one.
-    pub(crate) fn poll(&mut self) -> Option<LoadedPage> {
+    pub(crate) fn poll(&mut self, ctx: &Context) -> Option<LoadedPage> {
+        if self.final_task.is_none() && self.revision != ctx.results_revision {
+            self.start_final_task(ctx);
+        }
+
         let loaded = if let Some(loaded) = take_if_finished(&mut self.final_task) {
             self.preview_task = None;
             loaded

@@ -16,6 +16,7 @@ pub(crate) use loader::PageLoader;
 use super::{Response, Selection, Target, View};
 use crate::base::ids::Offset;
 use crate::base::text::{capitalize, escape};
+use crate::render::StyledLine;
 use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
@@ -81,7 +82,7 @@ impl View for SubjectView {
         let subject = &self.subject;
         let loader =
             self.loader.get_or_insert_with(|| PageLoader::for_subject(subject.clone(), ctx));
-        if let Some(loaded) = loader.poll() {
+        if let Some(loaded) = loader.poll(ctx) {
             self.origin_offset = loaded.origin_offset;
             self.page_view.set_page(loaded.page);
         }
@@ -115,6 +116,10 @@ impl View for SubjectView {
 
     fn origin_offset(&self) -> Option<Offset> {
         self.origin_offset
+    }
+
+    fn selected_page_line(&self) -> Option<&StyledLine> {
+        self.page_view.selected_line()
     }
 
     fn command_line(&self, _: &Context) -> Vec<String> {

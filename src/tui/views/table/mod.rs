@@ -139,9 +139,19 @@ impl TableView {
                 ["endpoints", "release", "staticConfigs"].contains(&field.name)
             });
         }
+        let has_config_keys = matches!(
+            self.kind,
+            Kind::Config
+                | Kind::StaticConfig
+                | Kind::EffectiveConfig
+                | Kind::ConfigDifference
+                | Kind::Quota
+        );
         let column = |(index, field): (usize, &&Field)| match field.name {
             _ if is_quantity(field) => Column::number(&column_title(field)),
             _ if field.value_type.is_numeric() => Column::id(&column_title(field)),
+            _ if field.value_type == FieldType::Time => Column::whole(&column_title(field)),
+            "name" | "key" if has_config_keys => Column::key(&column_title(field)),
             name if index == 0 || is_name_column(name) => Column::name(&column_title(field)),
             _ => Column::text(&column_title(field)),
         };
@@ -184,6 +194,7 @@ impl TableView {
                         .iter()
                         .map(|field| cells::cell(field, object, table, ctx))
                         .collect(),
+                    is_hint: false,
                 })
             };
             let rows = (self.list.top()..self.len())
@@ -268,6 +279,10 @@ impl View for TableView {
 
     fn unfiltered_height(&self) -> usize {
         self.last_unfiltered_count + usize::from(self.last_unfiltered_count > 0)
+    }
+
+    fn wanted_width(&self) -> Option<usize> {
+        Some(self.grid.wanted_width())
     }
 
     fn selected(&self, ctx: &Context) -> Option<Selection> {

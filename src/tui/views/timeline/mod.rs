@@ -17,6 +17,7 @@ use crate::model::nodes::EventTime;
 use crate::render::time_axis::short_time;
 use crate::render::{Page, Row, Tone};
 use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::event_history::{EventHistory, EventRow};
 use crate::tui::data::table_file::RowSource;
 use crate::tui::data::time_travel::Destination;
@@ -72,6 +73,11 @@ pub(super) fn open() -> Box<dyn View> {
 
 fn exact_time(PointInTime { offset, time }: PointInTime) -> EventTime {
     EventTime { offset, time, is_exact: true, after: None }
+}
+
+/// A moment as `--at`, `--from` and `--to` take it.
+fn moment_copy_items(moment: PointInTime) -> Vec<CopyItem> {
+    vec![CopyItem::new("offset", moment.offset), CopyItem::new("time", Rfc3339(moment.time))]
 }
 
 fn event_columns() -> Vec<Column> {
@@ -211,6 +217,7 @@ impl TimelineView {
             status: row.status,
             style,
             cells: vec![Span::styled(time.unwrap_or_default(), theme::DIM).into(), text],
+            is_hint: false,
         })
     }
 
@@ -400,6 +407,14 @@ impl View for TimelineView {
     }
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
+        if let (Some(shown), Some(newer)) = (&mut self.history, &ctx.event_history)
+            && !Arc::ptr_eq(shown, newer)
+            && shown.has_same_rows(newer)
+        {
+            // Only durations have grown, so the folds and the cursor stay.
+            *shown = newer.clone();
+            self.details = None;
+        }
         if self.history.as_ref().map(Arc::as_ptr) != ctx.event_history.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log
             // is followed.
@@ -506,6 +521,11 @@ impl View for TimelineView {
     fn on_state_changed(&mut self, _: &Context) {
         // The handle of its record belongs to the old state.
         self.details = None;
+    }
+
+    fn copy_items(&self) -> Vec<CopyItem> {
+        let Some(row) = self.row_at_line(self.list.cursor()) else { return Vec::new() };
+        moment_copy_items(row.start)
     }
 
     fn rows_to_save(&self) -> Option<RowSource> {

@@ -1,7 +1,7 @@
 //! The latest events and the lanes as small panels, for the overview. Both lead to the timeline.
 
 use super::lanes::{self, LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
-use super::{empty_message, event_columns, exact_time, short_time};
+use super::{empty_message, event_columns, exact_time, moment_copy_items, short_time};
 use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
 use crate::tui::theme;
@@ -27,6 +27,7 @@ fn list_latest_events(ctx: &Context) -> Listing {
         let time = short_time(event.start.time, ctx.time_with_obvious_date());
         let row = ListRow::new(event.status, [&time, &event.folded_text])
             .with_cell_style(0, theme::DIM)
+            .with_copy_items(moment_copy_items(event.start))
             .with_saved_time(0, Some(exact_time(event.start)));
         rows.push(row.with_target(Target::TimelineEvent(event.start.offset)));
     }

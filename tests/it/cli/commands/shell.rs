@@ -284,7 +284,7 @@ impl Terminal {
     /// Clears the screen and waits for the empty prompt.
     fn clear(&mut self) {
         self.type_in("\x0c");
-        self.wait_until("an empty prompt", |text| text == ">>");
+        self.wait_until("an empty prompt", |text| text.ends_with(">>") && !text.contains('\n'));
     }
 
     fn resize(&mut self, cols: u16) {
@@ -311,11 +311,13 @@ fn prompt_completes_edits_remembers_and_exits() {
     prompt.type_in("pw\t");
     prompt.wait_for_suffix(">> pwd");
     prompt.type_in("\r");
-    prompt.wait_for_suffix("/\n>>");
+    prompt.wait_for_suffix("/\n/ >>");
     prompt.type_in("cd /im\tto\tbyN\tor\t\r");
-    prompt.wait_for_suffix("/image/topics/byName/orders/\n>>");
+    prompt.wait_for_suffix("/image/topics/byName/orders/\n/image/topics/byName/orders >>");
     prompt.type_in("cat na\t\r");
-    prompt.wait_until("the name", |text| text.contains("orders\n") && text.ends_with("\n>>"));
+    prompt.wait_until("the name", |text| {
+        text.contains("orders\n") && text.ends_with("\n/image/topics/byName/orders >>")
+    });
 
     // With several matches, the first Tab completes the common prefix and the second lists them.
     prompt.clear();
@@ -324,12 +326,12 @@ fn prompt_completes_edits_remembers_and_exits() {
         .wait_until("both completions", |text| text.contains("byId/") && text.contains("byName/"));
     // Ctrl-C drops the line.
     prompt.type_in("\x03");
-    prompt.wait_for_suffix("\n>>");
+    prompt.wait_for_suffix("\n/image/topics/byName/orders >>");
 
     // Line editing: Ctrl-A, insert a letter, Ctrl-E, Backspace.
     prompt.clear();
     prompt.type_in("wdd\x01p\x05\x7f\r");
-    prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n>>");
+    prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n/image/topics/byName/orders >>");
 
     // An unknown command.
     prompt.clear();
@@ -342,22 +344,22 @@ fn prompt_completes_edits_remembers_and_exits() {
     prompt.type_in("\x1b[A\x1b[A");
     prompt.wait_for_suffix(">> pwd");
     prompt.type_in("\r");
-    prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n>>");
+    prompt.wait_for_suffix(">> pwd\n/image/topics/byName/orders\n/image/topics/byName/orders >>");
 
     // The number of columns depends on the terminal width.
     prompt.type_in("cd\r");
-    prompt.wait_for_suffix(">> cd\n>>");
+    prompt.wait_for_suffix(">> cd\n/ >>");
     prompt.clear();
     prompt.type_in("ls image\r");
     prompt.wait_for_suffix(
         "acls          cluster  delegationToken  producerIds  scram\n\
-                 clientQuotas  configs  features         provenance   topics\n>>",
+                 clientQuotas  configs  features         provenance   topics\n/ >>",
     );
     prompt.resize(30);
     prompt.clear();
     prompt.type_in("ls image\r");
     prompt.wait_until("two columns", |text| {
-        text.contains("acls             features\n") && text.ends_with("\n>>")
+        text.contains("acls             features\n") && text.ends_with("\n/ >>")
     });
 
     prompt.type_in("\x04");
@@ -369,7 +371,7 @@ fn prompt_completes_edits_remembers_and_exits() {
     again.type_in("\x1b[A");
     again.wait_for_suffix(">> ls image");
     again.type_in("\x03");
-    again.wait_for_suffix("\n>>");
+    again.wait_for_suffix("\n/ >>");
     again.type_in("exit\r");
     assert_eq!(again.status(), 0);
 }
@@ -386,12 +388,54 @@ fn compat_opens_kafka_prompt() {
 }
 
 #[test]
+fn prompt_shows_the_time_unless_that_is_the_end() {
+    let state = tempfile::tempdir().unwrap();
+    let mut prompt = Terminal::open(state.path(), &["--at", "151"]);
+    prompt.wait_for_suffix("/ @ 2026-11-30 06:40:51 UTC >>");
+    prompt.type_in("\x04");
+    assert_eq!(prompt.status(), 0);
+}
+
+/// Types lines at the prompt of the demo. Returns the output and the errors.
+fn type_lines(options: &[&str], lines: &str) -> (String, String) {
+    let mut command = kraftlens();
+    command.current_dir(project()).args(["shell", "sample-snapshots/demo"]).args(options);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let mut child = command.spawn().unwrap();
+    child.stdin.take().unwrap().write_all(lines.as_bytes()).unwrap();
+    let (out, err, _) = decode_output(child.wait_with_output().unwrap());
+    (out, err)
+}
+
+#[test]
+fn pipe_gets_one_error_with_a_command_that_prints_the_same() {
+    for command in ["ls", "ls byName/audit", "cat broker:2", "list topics --where 'name ~ a|b'"] {
+        let options = ["--at", "483000"];
+        let (expected, _) = type_lines(&options, &format!("cd /image/topics\n{command}\n"));
+        let (out, err) = type_lines(&options, &format!("cd /image/topics\n{command}|grep x\n"));
+        assert_eq!((out.as_str(), err.matches("error:").count()), ("", 1), "{err}");
+
+        let outside = err.split_once(": kraftlens ").unwrap().1.rsplit_once(" | grep x").unwrap().0;
+        let ran = kraftlens().current_dir(project()).args(shlex::split(outside).unwrap()).output();
+        assert_eq!(decode_output(ran.unwrap()).0, expected, "{outside}");
+    }
+}
+
+#[test]
+fn errors_at_the_prompt_name_its_own_commands() {
+    let (_, err) = type_lines(&[], "ls -l\ncat zzzzzz\nlist nothing\n");
+    assert_eq!(err.matches("error:").count(), 3, "{err}");
+    assert!(!err.contains("kraftlens") && !err.contains("-- -l"), "{err}");
+    assert!(err.contains("`ls --help`") && err.contains("`ls /`"), "{err}");
+}
+
+#[test]
 fn prompt_works_without_state_dir() {
     let state = tempfile::NamedTempFile::new().unwrap();
     let mut prompt = Terminal::open(state.path(), &[]);
     prompt.wait_for_suffix(">>");
     prompt.type_in("pwd\r");
-    prompt.wait_for_suffix("/\n>>");
+    prompt.wait_for_suffix("/\n/ >>");
     prompt.type_in("\x04");
     assert_eq!(prompt.status(), 0);
 }

@@ -1,5 +1,7 @@
 //! The other views (tables, the overview, search results), and the masking of secrets in them.
 
+mod configs;
+
 use super::{
     DEMO, DYNAMIC, breadcrumbs, click_on, keys, line_with, open_overview, open_tree, sample,
     screen, selection, settings,
@@ -121,10 +123,12 @@ fn long_names_lose_their_middle_and_cost_no_column() {
 fn a_tab_shows_one_list_and_names_the_others() {
     let mut model = open_overview(DEMO, (200, 50));
     keys(&mut model, "4j");
-    line_with(&model, &["Brokers: 2/3 · Controllers · Copies", "Broker 1"]);
+    line_with(&model, &["Brokers: 2/3 · Controllers · Copies"]);
+    line_with(&model, &["╭ Broker 1"]);
     assert!(!super::text(&model).contains("decommissioned"));
     keys(&mut model, "<Tab>");
-    line_with(&model, &["Brokers · Controllers: 1/4 · Copies", "Controller 3002"]);
+    line_with(&model, &["Brokers · Controllers: 1/4 · Copies"]);
+    line_with(&model, &["╭ Controller 3002"]);
 
     // The demo has no tokens.
     keys(&mut model, "6<Tab><Tab><Tab>");

@@ -1,0 +1,200 @@
+//! The effective broker configs as a grid, for the browser and the report.
+//!
+//! ```text
+//!   key                 1, 6-50  2  3     5
+//! ! background.threads  10       5  10    ?
+//! ! num.io.threads      8        8  16 d  ?
+//! ```
+
+use crate::base::text::{Thousands, counted};
+use crate::model::effective_configs::{ConfigAgreement, ConfigValue, KeyComparison};
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A longer list of IDs is counted in the heading of its column.
+const MAX_HEADING_WIDTH: usize = 14;
+
+pub(crate) struct ConfigGrid<'a> {
+    /// The IDs of the nodes in each column, ascending. They agree on every key that is not
+    /// specific to a node.
+    pub(crate) columns: Vec<Vec<i32>>,
+    /// Those that differ come first.
+    pub(crate) rows: Vec<ConfigRow<'a>>,
+}
+
+pub(crate) struct ConfigRow<'a> {
+    pub(crate) comparison: &'a KeyComparison,
+    /// One for each column.
+    pub(crate) cells: Vec<ConfigCell<'a>>,
+    /// Whether brokers are known to run with different values.
+    pub(crate) differs: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct ConfigCell<'a> {
+    pub(crate) value: CellValue<'a>,
+    pub(crate) is_dynamic: bool,
+    /// Whether most brokers have another value, or no value is the most common.
+    pub(crate) is_odd: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum CellValue<'a> {
+    Shared(&'a ConfigValue),
+    /// Each node of the column has its own.
+    PerNode,
+    /// The key is not compared on these nodes, which are controllers.
+    NotCompared,
+}
+
+/// A node's effective value for a key, and whether a dynamic config sets it.
+type NodeValue<'a> = (CellValue<'a>, bool);
+
+impl<'a> ConfigGrid<'a> {
+    pub(crate) fn new(keys: &'a [KeyComparison]) -> Self {
+        let values: Vec<_> = keys.iter().map(values_by_node).collect();
+        let nodes: BTreeSet<i32> = values.iter().flat_map(BTreeMap::keys).copied().collect();
+
+        let mut nodes_by_values = BTreeMap::<_, Vec<i32>>::new();
+        for node in nodes {
+            let compared = keys.iter().zip(&values);
+            let shared = compared.filter(|(key, _)| key.agreement != ConfigAgreement::PerNode);
+            let node_values = Vec::from_iter(shared.map(|(_, values)| values.get(&node)));
+            nodes_by_values.entry(node_values).or_default().push(node);
+        }
+        // The largest group comes first, as the one to compare the others with.
+        let mut columns: Vec<Vec<i32>> = nodes_by_values.into_values().collect();
+        columns.sort_by(|a, b| b.len().cmp(&a.len()).then(a.cmp(b)));
+
+        let rows = keys.iter().zip(&values).map(|(key, it)| ConfigRow::new(key, it, &columns));
+        let mut rows: Vec<_> = rows.collect();
+        rows.sort_by_key(|row| !row.differs);
+        Self { columns, rows }
+    }
+
+    /// `1, 6-50`, or `1 and 24 more` if that would be long.
+    pub(crate) fn headings(&self) -> impl Iterator<Item = String> {
+        self.columns.iter().map(|ids| {
+            let ranges = format_id_ranges(ids);
+            if ranges.len() > MAX_HEADING_WIDTH {
+                format!("{} and {} more", ids[0], Thousands(ids.len() as u64 - 1))
+            } else {
+                ranges
+            }
+        })
+    }
+
+    /// `3 of 232 keys differ`.
+    pub(crate) fn summary(&self) -> String {
+        let differing = self.rows.iter().filter(|row| row.differs).count();
+        let verb = if differing == 1 { "differs" } else { "differ" };
+        format!("{differing} of {} {verb}", counted(self.rows.len(), "key", "keys"))
+    }
+}
+
+impl<'a> ConfigRow<'a> {
+    fn new(
+        comparison: &'a KeyComparison,
+        values: &BTreeMap<i32, NodeValue<'a>>,
+        columns: &[Vec<i32>],
+    ) -> Self {
+        // An unknown value proves no difference, and secrets are not compared.
+        let mut known = comparison.effective_groups.iter().filter(|it| is_comparable(&it.value));
+        let first = known.next();
+        let second = known.next();
+        let differs = comparison.agreement == ConfigAgreement::Differs && second.is_some();
+        let usual = match (first, second) {
+            (Some(first), Some(second)) if first.brokers.len() > second.brokers.len() => {
+                Some(&first.value)
+            }
+            _ => None,
+        };
+
+        let mut cells = Vec::new();
+        for ids in columns {
+            let mut of_nodes = ids.iter().map(|id| values.get(id).copied());
+            let (value, is_dynamic) = match of_nodes.all_equal_value() {
+                Ok(Some(shared)) => shared,
+                Ok(None) => (CellValue::NotCompared, false),
+                Err(_) => (CellValue::PerNode, false),
+            };
+            let is_odd = differs
+                && matches!(value, CellValue::Shared(it) if is_comparable(it) && Some(it) != usual);
+            cells.push(ConfigCell { value, is_dynamic, is_odd });
+        }
+        Self { comparison, cells, differs }
+    }
+
+    /// Whether it is listed without being asked for: brokers differ in it, may differ, or would
+    /// without an override.
+    pub(crate) fn is_notable(&self) -> bool {
+        self.comparison.agreement <= ConfigAgreement::DiffersOverridden
+    }
+
+    /// What the values do not show.
+    pub(crate) fn remark(&self) -> String {
+        match self.comparison.overriding_synonym {
+            Some(synonym) => format!("overridden by {synonym}"),
+            None if self.comparison.agreement == ConfigAgreement::DiffersOverridden => {
+                "static values differ".to_owned()
+            }
+            None => String::new(),
+        }
+    }
+}
+
+impl ConfigCell<'_> {
+    /// Not escaped.
+    pub(crate) fn text(&self) -> String {
+        match self.value {
+            CellValue::Shared(ConfigValue::Unknown) => "?".to_owned(),
+            CellValue::Shared(value) => value.to_string(),
+            CellValue::PerNode => "per node".to_owned(),
+            CellValue::NotCompared => "-".to_owned(),
+        }
+    }
+
+    pub(crate) fn is_unknown(&self) -> bool {
+        self.value == CellValue::Shared(&ConfigValue::Unknown)
+    }
+}
+
+/// What the signs in these rows mean.
+pub(crate) fn legend<'r>(
+    rows: impl Iterator<Item = &'r ConfigRow<'r>> + Clone,
+) -> Vec<&'static str> {
+    let mut cells = rows.flat_map(|row| &row.cells);
+    let mut parts = Vec::new();
+    if cells.clone().any(|cell| cell.is_dynamic) {
+        parts.push("d dynamic");
+    }
+    if cells.any(ConfigCell::is_unknown) {
+        parts.push("? static value unknown");
+    }
+    parts
+}
+
+fn is_comparable(value: &ConfigValue) -> bool {
+    !matches!(value, ConfigValue::Unknown | ConfigValue::Secret)
+}
+
+fn values_by_node(key: &KeyComparison) -> BTreeMap<i32, NodeValue<'_>> {
+    let dynamic: BTreeSet<i32> = key.dynamic_overrides.values().flatten().copied().collect();
+    let mut values = BTreeMap::new();
+    for group in &key.effective_groups {
+        for id in &group.brokers {
+            values.insert(*id, (CellValue::Shared(&group.value), dynamic.contains(id)));
+        }
+    }
+    values
+}
+
+/// `1, 2, 6-50`, for ascending IDs.
+pub(crate) fn format_id_ranges(ids: &[i32]) -> String {
+    let runs = ids.chunk_by(|a, b| a.checked_add(1) == Some(*b));
+    let mut texts = runs.map(|run| match run {
+        [first, _, .., last] => format!("{first}-{last}"),
+        _ => run.iter().join(", "),
+    });
+    texts.join(", ")
+}

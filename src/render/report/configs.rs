@@ -1,0 +1,50 @@
+//! The report's grid of the broker configs that differ.
+
+use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
+use crate::model::DerivedState;
+use crate::render::config_grid::{ConfigCell, ConfigGrid, format_id_ranges, legend};
+use maud::{Markup, html};
+
+pub(super) fn to_html(derived: &DerivedState<'_>) -> Markup {
+    let keys = derived.broker_configs().compare_all();
+    let grid = ConfigGrid::new(&keys);
+    let notable = Vec::from_iter(grid.rows.iter().filter(|row| row.is_notable()));
+    if notable.is_empty() {
+        return html! { p.empty { "None found." } };
+    }
+
+    let mut head = vec!["Key".to_owned()];
+    for ids in &grid.columns {
+        let noun = if ids.len() == 1 { "Node" } else { "Nodes" };
+        head.push(format!("{noun} {}", format_id_ranges(ids)));
+    }
+    let has_remarks = notable.iter().any(|row| !row.remark().is_empty());
+    if has_remarks {
+        head.push("Remark".to_owned());
+    }
+
+    let rows = notable.iter().take(MAX_ROWS).map(|row| {
+        html! { tr.(if row.differs { "warning" } else { "plain" }) {
+            td.what.key { (text_to_html(&row.comparison.key)) }
+            @for cell in &row.cells { td { (cell_to_html(cell)) } }
+            @if has_remarks { td.intro { (row.remark()) } }
+        } }
+    });
+    let signs = legend(notable.iter().copied());
+    html! {
+        p.intro {
+            "Effective values. Nodes that agree share a column, and odd values are highlighted."
+            @if !signs.is_empty() { " (" (signs.join("; ")) ")" }
+        }
+        (table(&head, rows))
+        (truncation_note(notable.len(), "kraftlens list PATH config-differences"))
+    }
+}
+
+fn cell_to_html(cell: &ConfigCell<'_>) -> Markup {
+    let value = text_to_html(&cell.text());
+    html! {
+        @if cell.is_odd { mark { (value) } } @else { (value) }
+        @if cell.is_dynamic { " " span.intro { "d" } }
+    }
+}
