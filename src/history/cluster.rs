@@ -1,11 +1,12 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
-use super::events::event::MAX_LISTED_NAMES;
+use super::events::effects::MAX_KEPT_NAMES;
 use super::{ClusterEvent, Coverage, Elapsed, HistoryBounds, PointInTime};
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Selection;
+use crate::image::Broker;
 use crate::log::ServerProperties;
 use crate::model::nodes::EventTime;
 use std::collections::BTreeSet;
@@ -91,27 +92,40 @@ pub enum IntervalKind {
         /// The most partitions at any one time.
         peak_partition_count: u64,
     },
+    /// Partitions whose reassignments began together, and were completed or canceled together.
+    Reassignment(Box<Reassignment>),
     /// Records are missing, or there was no leader for long. Other intervals that span this time
     /// assume no change.
     ClusterStateUnknown,
 }
 
-/// The partitions of an outage.
+/// The partitions and brokers of a reassignment.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Reassignment {
+    /// The partitions that are being moved.
+    pub partitions: AffectedPartitions,
+    /// The brokers that get a replica of any of them.
+    pub adding: BTreeSet<i32>,
+    /// The brokers that lose one.
+    pub removing: BTreeSet<i32>,
+}
+
+/// The partitions of an outage or a reassignment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AffectedPartitions {
     /// How many there are.
     pub count: u64,
-    /// The first few: `orders-3`.
+    /// The first 100: `orders-3`.
     pub first_names: Vec<String>,
     /// The names of all their topics.
     pub topics: BTreeSet<Arc<str>>,
 }
 
 impl AffectedPartitions {
-    pub(super) fn add(&mut self, topic: &Arc<str>, partition: i32) {
+    pub(crate) fn add(&mut self, topic: &Arc<str>, partition: i32) {
         self.count += 1;
         self.topics.insert(Arc::clone(topic));
-        if self.first_names.len() < MAX_LISTED_NAMES {
+        if self.first_names.len() < MAX_KEPT_NAMES {
             self.first_names.push(format!("{topic}-{partition}"));
         }
     }
@@ -129,6 +143,19 @@ named! {
         Down = "broker-down" => "down",
         /// Registered, and not unfenced yet.
         Starting = "broker-starting" => "starting",
+    }
+}
+
+impl BrokerPhase {
+    /// `is_starting` says whether the broker has been fenced ever since it registered.
+    pub(crate) fn new(broker: &Broker, is_starting: bool) -> Self {
+        match (broker.fenced, broker.in_controlled_shutdown) {
+            (true, true) => Self::StoppedCleanly,
+            (false, true) => Self::ShuttingDown,
+            (false, false) => Self::Up,
+            (true, false) if is_starting => Self::Starting,
+            (true, false) => Self::Down,
+        }
     }
 }
 
@@ -156,6 +183,7 @@ impl Interval {
             IntervalKind::PartitionsOffline { .. } => "offline",
             IntervalKind::WritesRefused(_) => "writes-refused",
             IntervalKind::UnderReplicated { .. } => "out-of-sync",
+            IntervalKind::Reassignment(_) => "reassignment",
             IntervalKind::ClusterStateUnknown => "unknown",
         }
     }
@@ -170,7 +198,9 @@ impl Interval {
             | IntervalKind::NoQuorumLeader
             | IntervalKind::UnderReplicated { .. }
             | IntervalKind::ClusterStateUnknown => Some(Severity::Warning),
-            IntervalKind::QuorumLeader { .. } | IntervalKind::Broker { .. } => None,
+            IntervalKind::QuorumLeader { .. }
+            | IntervalKind::Broker { .. }
+            | IntervalKind::Reassignment(_) => None,
         }
     }
 

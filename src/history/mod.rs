@@ -17,15 +17,16 @@ mod object;
 mod object_event;
 pub mod shutdown;
 
-pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind};
+pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use cluster::{BrokerPhase, Interval};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use events::HistoryRecorder;
+pub(crate) use events::effects::PartitionEffects;
 pub use events::event::PointInTime;
 pub(crate) use events::event::{
-    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, PartitionEffects,
-    ReleaseChange, TopicChange,
+    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, ReleaseChange,
+    TopicChange,
 };
 pub use events::index::HistoryIndex;
 pub(crate) use events::subject::EventSubject;

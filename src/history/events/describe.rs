@@ -2,15 +2,18 @@
 
 use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_and};
 use crate::diff::{describe_setting_change, format_ids};
-use crate::history::events::event::MAX_LISTED_NAMES;
+use crate::history::events::effects::{Effect, MAX_KEPT_NAMES};
 use crate::history::events::fold::node_id;
 use crate::history::{
     AffectedPartitions, BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed, Interval,
-    IntervalKind, PartitionEffects, ReleaseChange, TopicChange,
+    IntervalKind, PartitionEffects, Reassignment, ReleaseChange, TopicChange,
 };
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
 use std::fmt;
+
+/// How many names a text lists.
+const MAX_LISTED_NAMES: usize = 3;
 
 /// Durations of a second or more are shown without milliseconds.
 fn rounded_duration(ms: i64) -> HumanDuration {
@@ -41,9 +44,8 @@ fn list_with_more(names: &[String], count: usize) -> String {
     }
 }
 
-/// The names of a few partitions, or the number of many.
-fn format_partition_names_or_count(names: &[String], count: u64) -> String {
-    if count <= MAX_LISTED_NAMES as u64 { join_and(names) } else { format_partition_count(count) }
+fn format_brokers<'a>(ids: impl IntoIterator<Item = &'a i32>) -> String {
+    format_ids("broker", &Vec::from_iter(ids.into_iter().copied().map(i64::from)))
 }
 
 /// `broker 2`, `brokers 1 and 3` or `brokers 1-50`.
@@ -101,16 +103,33 @@ impl ClusterEvent {
             Kind::Reset(reset) => reset.to_string(),
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
-                let restarts = || {
-                    self.children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges)
-                };
-                let are_simultaneous =
-                    restarts().map(|one| one.start).max() < restarts().map(|one| one.end).min();
-                let how = if are_simultaneous { "simultaneous" } else { "rolling" };
-                format!("{how} restart of {}{took}", describe_nodes("broker", restarts()))
+                let how = if self.is_simultaneous_restart() { "simultaneous" } else { "rolling" };
+                format!("{how} restart of {}{took}", describe_nodes("broker", self.restarts()))
             }
             Kind::Group => self.children[0].group_title(self),
         }
+    }
+
+    /// The restarts of single brokers that a rolling restart consists of.
+    fn restarts(&self) -> impl Iterator<Item = &Self> {
+        self.children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges)
+    }
+
+    fn is_simultaneous_restart(&self) -> bool {
+        self.restarts().map(|one| one.start).max() < self.restarts().map(|one| one.end).min()
+    }
+
+    fn describe_overlap(&self) -> Option<String> {
+        let overlap = self.overlap.as_ref()?;
+        if self.is_simultaneous_restart() && overlap.brokers.len() == self.restarts().count() {
+            return None;
+        }
+        Some(format!(
+            "{} were down at the same time, for {} from {}",
+            format_brokers(&overlap.brokers),
+            rounded_duration(overlap.end.millis_since(overlap.start)),
+            HumanTime(overlap.start.time)
+        ))
     }
 
     /// Describes this event's step as that of all `members`.
@@ -214,6 +233,7 @@ impl ClusterEvent {
                 details.push("what happened there is unknown".to_owned())
             }
             Kind::Restart { .. } | Kind::RollingRestart => {
+                details.extend(self.describe_overlap());
                 details.push(self.describe_restart_outage());
                 details.extend(self.effects.describe_unclean_elections());
                 return details;
@@ -238,21 +258,15 @@ impl ClusterEvent {
     }
 
     fn describe_restart_outage(&self) -> String {
-        let PartitionEffects { went_offline, first_offline_names, offline_duration, .. } =
-            &self.effects;
+        let PartitionEffects { went_offline, offline_duration, .. } = &self.effects;
         // A partition may have gone offline with several brokers, and for different times.
         let is_total_of_restarts =
             self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
-        let subject = match first_offline_names.len() {
-            few @ ..MAX_LISTED_NAMES => {
-                format_partition_names_or_count(first_offline_names, few as u64)
-            }
-            _ if is_total_of_restarts && *went_offline > MAX_LISTED_NAMES as u64 => {
-                format!("up to {}", format_partition_count(*went_offline))
-            }
-            _ => format_partition_names_or_count(first_offline_names, *went_offline),
-        };
-        let verb = if first_offline_names.len() == 1 { "was" } else { "were" };
+        let (mut subject, is_one) = self.effects.describe_partitions(Effect::WentOffline);
+        if is_total_of_restarts && *went_offline > MAX_KEPT_NAMES as u64 {
+            subject = format!("up to {subject}");
+        }
+        let verb = if is_one { "was" } else { "were" };
         match offline_duration {
             _ if *went_offline == 0 => "it took no partition offline".to_owned(),
             Some(elapsed) if is_total_of_restarts && !elapsed.is_ongoing => {
@@ -281,31 +295,31 @@ impl ClusterEvent {
 impl PartitionEffects {
     /// One phrase for each effect. If the cause lasted until the log ends, that is not repeated.
     fn describe(&self, elapsed: Option<Elapsed>) -> Vec<String> {
-        let phrase = |subject: String, count: u64, one: &str, many: &str| {
-            (count > 0).then(|| format!("{subject} {}", if count == 1 { one } else { many }))
+        let phrase = |effect: Effect, one: &str, many: &str| {
+            if self.count(effect) == 0 {
+                return None;
+            }
+            let (subject, is_one) = self.describe_partitions(effect);
+            Some(format!("{subject} {}", if is_one { one } else { many }))
         };
-        let count = |count: u64, one, many| phrase(format_partition_count(count), count, one, many);
-        let offline_for = self
-            .offline_duration
-            .filter(|offline| !offline.is_ongoing || Some(*offline) != elapsed);
-        let offline = format_partition_names_or_count(&self.first_offline_names, self.went_offline);
-        let offline = phrase(offline, self.went_offline, "goes offline", "go offline");
+
+        let mut offline = phrase(Effect::WentOffline, "goes offline", "go offline");
+        if let Some(text) = &mut offline
+            && let Some(duration) = self.offline_duration
+            && (!duration.is_ongoing || Some(duration) != elapsed)
+        {
+            text.push_str(&format!(" {duration}"));
+        }
         let phrases = [
-            offline.map(|text| {
-                offline_for.map_or_else(|| text.clone(), |elapsed| format!("{text} {elapsed}"))
-            }),
-            count(self.back_online, "is online again", "are online again"),
-            count(self.leader_changes, "gets a new leader", "get a new leader"),
+            offline,
+            phrase(Effect::BackOnline, "is online again", "are online again"),
+            phrase(Effect::LeaderChange, "gets a new leader", "get a new leader"),
             self.describe_unclean_elections(),
-            count(
-                self.unexplained_isr_shrinks,
-                "loses an in-sync replica",
-                "lose an in-sync replica",
-            ),
-            count(self.reassignments_begun, "begins a reassignment", "begin a reassignment"),
-            count(self.reassignments_ended, "ends a reassignment", "end a reassignment"),
-            count(
-                self.directory_moves,
+            phrase(Effect::IsrShrink, "loses an in-sync replica", "lose an in-sync replica"),
+            phrase(Effect::ReassignmentBegun, "begins a reassignment", "begin a reassignment"),
+            phrase(Effect::ReassignmentEnded, "ends a reassignment", "end a reassignment"),
+            phrase(
+                Effect::DirectoryMove,
                 "moves to another log directory",
                 "move to another log directory",
             ),
@@ -313,17 +327,52 @@ impl PartitionEffects {
         phrases.into_iter().flatten().collect()
     }
 
+    /// The names of a few partitions or the number of many, and whether that is a singular.
+    fn describe_partitions(&self, effect: Effect) -> (String, bool) {
+        let names = self.names(effect);
+        // The parts of an event may count the same partition, which only the names show.
+        let count = match self.count(effect) {
+            count if count <= MAX_KEPT_NAMES as u64 => names.len() as u64,
+            count => count,
+        };
+        let text = match self.only_topic() {
+            _ if count <= MAX_LISTED_NAMES as u64 => join_and(&names),
+            Some(topic) => format!("{} of {topic}", format_partition_count(count)),
+            None => format_partition_count(count),
+        };
+        (text, count == 1)
+    }
+
     fn describe_unclean_elections(&self) -> Option<String> {
-        (self.unclean_elections > 0).then(|| {
-            format!(
-                "unclean election in {}, so records may be lost",
-                format_partition_count(self.unclean_elections)
-            )
-        })
+        if self.unclean_elections == 0 {
+            return None;
+        }
+        let (partitions, _) = self.describe_partitions(Effect::UncleanElection);
+        Some(format!("unclean election in {partitions}, so records may be lost"))
+    }
+}
+
+impl Reassignment {
+    /// ` from broker 1 to brokers 4 and 5`, or as much of that as applies.
+    pub(crate) fn describe_direction(&self) -> String {
+        let mut text = String::new();
+        if !self.removing.is_empty() {
+            text.push_str(&format!(" from {}", format_brokers(&self.removing)));
+        }
+        if !self.adding.is_empty() {
+            text.push_str(&format!(" to {}", format_brokers(&self.adding)));
+        }
+        text
     }
 }
 
 impl AffectedPartitions {
+    /// `orders-0, orders-1, orders-2 and 4 more`.
+    pub(crate) fn list_names(&self) -> String {
+        let first = &self.first_names[..self.first_names.len().min(MAX_LISTED_NAMES)];
+        list_with_more(first, self.count as usize)
+    }
+
     /// `orders-3 offline`, or `40 partitions offline (orders and payments)`.
     fn describe(&self, state: &str) -> String {
         if self.count <= MAX_LISTED_NAMES as u64 {
@@ -355,6 +404,10 @@ impl Interval {
             }
             IntervalKind::UnderReplicated { peak_partition_count } => {
                 format!("up to {} under-replicated", format_partition_count(*peak_partition_count))
+            }
+            IntervalKind::Reassignment(reassignment) => {
+                reassignment.partitions.describe("being reassigned")
+                    + &reassignment.describe_direction()
             }
             IntervalKind::ClusterStateUnknown => "unknown state".to_owned(),
         }

@@ -1,5 +1,6 @@
 //! The events in the history of a cluster.
 
+use super::effects::PartitionEffects;
 use super::subject::EventSubject;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
@@ -56,6 +57,8 @@ pub struct ClusterEvent {
     pub children: Vec<Self>,
     /// Set if a node registered with another release than before.
     pub(crate) release_change: Option<ReleaseChange>,
+    /// Of a rolling restart: the most brokers that were down at once, if there were several.
+    pub(crate) overlap: Option<Box<Overlap>>,
     /// Whether its own object is selected. It may be reported anyway, for its effects or its
     /// children.
     pub(crate) is_object_selected: bool,
@@ -174,6 +177,16 @@ pub(crate) struct ReleaseChange {
     pub after: String,
 }
 
+/// Brokers that were out of service at the same time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Overlap {
+    /// In ascending order.
+    pub brokers: Vec<i32>,
+    pub start: PointInTime,
+    /// When the first of them was up again.
+    pub end: PointInTime,
+}
+
 /// A change to an object that has no event kind of its own.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct ObjectUpdate {
@@ -188,59 +201,6 @@ pub(crate) struct ObjectUpdate {
     pub after: Option<Value>,
 }
 
-/// What an event did to partitions. Each number counts partitions.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct PartitionEffects {
-    /// Got another leader.
-    pub leader_changes: u64,
-    /// Lost their leader.
-    pub went_offline: u64,
-    /// Got a leader after they had been offline.
-    pub back_online: u64,
-    /// Got a leader that was not in sync.
-    pub unclean_elections: u64,
-    /// Lost an in-sync replica. Only counted when no broker event explains it.
-    pub unexplained_isr_shrinks: u64,
-    /// Began a reassignment.
-    pub reassignments_begun: u64,
-    /// Completed or canceled a reassignment.
-    pub reassignments_ended: u64,
-    /// Had a replica moved to another log directory of its broker (KIP-858).
-    pub directory_moves: u64,
-    /// The first few of those that went offline: `orders-3`.
-    pub first_offline_names: Vec<String>,
-    /// How long it took until none of those that went offline was offline any more.
-    pub offline_duration: Option<Elapsed>,
-}
-
-/// How many names an event or an interval keeps.
-pub(crate) const MAX_LISTED_NAMES: usize = 3;
-
-impl PartitionEffects {
-    pub(crate) fn is_empty(&self) -> bool {
-        *self == Self::default()
-    }
-
-    fn add(&mut self, other: &Self) {
-        self.leader_changes += other.leader_changes;
-        self.went_offline += other.went_offline;
-        self.back_online += other.back_online;
-        self.unclean_elections += other.unclean_elections;
-        self.unexplained_isr_shrinks += other.unexplained_isr_shrinks;
-        self.reassignments_begun += other.reassignments_begun;
-        self.reassignments_ended += other.reassignments_ended;
-        self.directory_moves += other.directory_moves;
-        self.offline_duration = self.offline_duration.max(other.offline_duration);
-        for name in &other.first_offline_names {
-            if self.first_offline_names.len() < MAX_LISTED_NAMES
-                && !self.first_offline_names.contains(name)
-            {
-                self.first_offline_names.push(name.clone());
-            }
-        }
-    }
-}
-
 impl ClusterEvent {
     pub(crate) fn new(kind: ClusterEventKind, point: PointInTime) -> Self {
         Self {
@@ -252,6 +212,7 @@ impl ClusterEvent {
             duration: None,
             children: Vec::new(),
             release_change: None,
+            overlap: None,
             is_object_selected: true,
         }
     }
@@ -309,11 +270,8 @@ impl ClusterEvent {
             K::Controller(id, _) => Id::Controller(*id),
             K::Topic { id, name, .. } => return Some(ObjectKey::new(&Id::Topic(*id), Some(name))),
             K::OtherObject(update) => update.id.clone(),
-            K::OtherPartitionChanges
-            | K::MissingOffsets { .. }
-            | K::Reset(_)
-            | K::RollingRestart
-            | K::Group => {
+            K::OtherPartitionChanges => return self.effects.object_key(),
+            K::MissingOffsets { .. } | K::Reset(_) | K::RollingRestart | K::Group => {
                 return None;
             }
         };

@@ -75,11 +75,7 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     for (index, event) in events.iter().enumerate() {
         let is_within =
             |ms| latest.is_some_and(|latest| event.start.millis_since(latest.end) <= ms);
-        let is_rebalance = event.effects
-            == crate::history::PartitionEffects {
-                leader_changes: event.effects.leader_changes,
-                ..Default::default()
-            };
+        let is_rebalance = event.effects.only_moves_leaders();
         match (&event.kind, rolling_restarts.last_mut()) {
             (Kind::Restart { broker }, Some((brokers, members)))
                 if is_within(MAX_RESTART_MS) && !brokers.contains(broker) =>

@@ -9,7 +9,7 @@ use crate::base::ids::Uuid;
 use crate::diff::{Selection, SelectionTerm, for_each_record_diff};
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, ControllerChange, Coverage, HistoryOptions,
-    PartitionEffects,
+    IntervalKind, PartitionEffects,
 };
 use crate::image::{Change, Progress, ReplayPass, Topic};
 use crate::log::Log;
@@ -64,6 +64,7 @@ pub(super) enum StepKind {
     },
     UnderReplicated(bool),
     RefusesWrites(bool),
+    Reassigning(bool),
 }
 
 impl Step {
@@ -78,7 +79,9 @@ impl Step {
         match self.kind {
             StepKind::Created { event, .. } | StepKind::Transition { event, .. } => Some(event),
             StepKind::CreatedOffline { event } => event,
-            StepKind::UnderReplicated(_) | StepKind::RefusesWrites(_) => None,
+            StepKind::UnderReplicated(_)
+            | StepKind::RefusesWrites(_)
+            | StepKind::Reassigning(_) => None,
         }
     }
 }
@@ -188,7 +191,9 @@ impl HistoryIndex {
         let mut recorder = HistoryRecorder::new(&self.log, options);
         recorder.upcoming_offset_gaps.clear();
         recorder.current_batch_end = self.cluster.replayed_range.map(|(_, last)| last);
-        let of_nodes = self.cluster.intervals.iter().filter(|it| !it.is_partition_problem());
+        let of_nodes = self.cluster.intervals.iter().filter(|it| {
+            !it.is_partition_problem() && !matches!(it.kind, IntervalKind::Reassignment(_))
+        });
         recorder.intervals = of_nodes.cloned().collect();
         recorder
     }
@@ -272,6 +277,12 @@ impl HistoryRecorder {
                 }
                 (StepKind::UnderReplicated(is_now), _) => {
                     self.track_under_replicated(!is_now, is_now, record);
+                }
+                (StepKind::Reassigning(true), _) => {
+                    self.begin_reassignment(topic.id(), partition, record)
+                }
+                (StepKind::Reassigning(false), _) => {
+                    self.end_reassignment(topic.id(), partition, record)
                 }
                 (StepKind::RefusesWrites(true), _) => self.begin_refusal(topic, partition, record),
                 (StepKind::RefusesWrites(false), _) => {

@@ -2,12 +2,15 @@
 
 mod copies;
 pub(crate) mod describe;
+pub(super) mod effects;
 pub(crate) mod event;
 pub(crate) mod fold;
 pub(super) mod index;
 pub(super) mod node_changes;
 mod nodes;
+mod overlap;
 mod partitions;
+mod reassignments;
 mod refused_writes;
 pub(super) mod subject;
 
@@ -31,6 +34,7 @@ use crate::source::RecordRef;
 use index::IndexEntries;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
+use reassignments::ReassignmentTracker;
 use refused_writes::RefusalTracker;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -103,6 +107,7 @@ pub(crate) struct HistoryRecorder {
     upcoming_offset_gaps: VecDeque<(Offset, Offset)>,
     nodes: NodeTracker,
     partitions: PartitionTracker,
+    reassignments: ReassignmentTracker,
     refusals: RefusalTracker,
     unread_snapshot_batches: usize,
     /// `None` unless an index is being built.
@@ -132,6 +137,7 @@ impl HistoryRecorder {
                 .collect(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
+            reassignments: ReassignmentTracker::default(),
             refusals,
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
             index_entries: None,
@@ -161,6 +167,7 @@ impl HistoryRecorder {
     /// Returns the number of offline partitions over time.
     fn end_what_is_ongoing(&mut self) -> Vec<(PointInTime, u64)> {
         self.flush_transitions();
+        self.finish_reassignments();
         let end = self.current_batch_end.unwrap_or(self.history_start);
         self.emit_missing_offsets(PointInTime { offset: Offset(i64::MAX), ..end });
         for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
@@ -176,6 +183,7 @@ impl HistoryRecorder {
         coverage: Coverage,
     ) -> ClusterHistory {
         let events = std::mem::take(&mut self.events);
+        let events = self.select_and_fold(events);
         let mut intervals = std::mem::take(&mut self.intervals);
         // Leaders that the snapshot has outlived are not part of this history.
         let ended_before_history = |one: &Interval| {
@@ -187,13 +195,8 @@ impl HistoryRecorder {
             .retain(|interval| !ended_before_history(interval) && self.selects_interval(interval));
         intervals.sort_by_key(|interval| (interval.start.offset, !interval.began_before_log));
         let replayed_range = self.current_batch_end.map(|end| (self.history_start, end));
-        let mut history = ClusterHistory {
-            events: self.select_and_fold(events),
-            intervals,
-            offline_counts,
-            replayed_range,
-            coverage,
-        };
+        let mut history =
+            ClusterHistory { events, intervals, offline_counts, replayed_range, coverage };
         self.add_server_properties_changes(&mut history);
         if self.options.includes_former_logs {
             self.prepend_former_log(&mut history);
@@ -216,6 +219,9 @@ impl HistoryRecorder {
         events.sort_by_key(|event| event.start.offset);
         let mut events = fold(events);
         self.mark_inferred(&mut events);
+        if events.iter().any(|event| event.kind == ClusterEventKind::RollingRestart) {
+            overlap::mark_overlaps(&mut events, &self.intervals);
+        }
         events
     }
 
@@ -246,6 +252,7 @@ impl HistoryRecorder {
             IntervalKind::Broker { id, .. } => self.selects_object(Id::Broker(id)),
             IntervalKind::PartitionsOffline(_)
             | IntervalKind::WritesRefused(_)
+            | IntervalKind::Reassignment(_)
             | IntervalKind::UnderReplicated { .. } => selection.can_select(Kind::Partition),
             IntervalKind::ClusterStateUnknown => true,
         };

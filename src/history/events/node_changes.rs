@@ -38,19 +38,7 @@ impl BrokerLife {
         // A broker registers fenced, so being fenced does not mean that a new process is down.
         let is_starting =
             !is_initial_state && (has_started || old_state == Some(BrokerPhase::Starting));
-        let state = after.map(|broker| {
-            if broker.fenced && broker.in_controlled_shutdown {
-                BrokerPhase::StoppedCleanly
-            } else if broker.in_controlled_shutdown {
-                BrokerPhase::ShuttingDown
-            } else if !broker.fenced {
-                BrokerPhase::Up
-            } else if is_starting {
-                BrokerPhase::Starting
-            } else {
-                BrokerPhase::Down
-            }
-        });
+        let state = after.map(|broker| BrokerPhase::new(broker, is_starting));
 
         // A clean shutdown may be among the records that no copy has.
         let is_inferred = after.is_some_and(|broker| records.is_inferred(broker.registration));

@@ -6,10 +6,10 @@
 //! known.
 
 use super::HistoryRecorder;
+use super::effects::Effect;
 use super::index::StepKind;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
-use crate::history::events::event::MAX_LISTED_NAMES;
 use crate::history::{
     AffectedPartitions, BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime,
     TopicChange,
@@ -22,7 +22,7 @@ use foldhash::HashMap;
 use std::sync::Arc;
 
 /// A cause and its effects are at most this many milliseconds apart.
-const MAX_CAUSE_DELAY_MS: i64 = 2_000;
+pub(super) const MAX_CAUSE_DELAY_MS: i64 = 2_000;
 /// How many of the latest events are searched for a cause.
 const MAX_CANDIDATE_CAUSES: usize = 16;
 
@@ -69,6 +69,11 @@ pub(super) struct RecordedTransition {
 impl PartitionTransition {
     pub(super) fn at(self, topic: Uuid, partition: i32, record: RecordRef) -> RecordedTransition {
         RecordedTransition { record, topic, partition, transition: self }
+    }
+
+    /// Whether people look for it under the name of its topic.
+    fn needs_event_for_topic(&self) -> bool {
+        self.is_unclean || self.reassigning_changed_to.is_some()
     }
 
     /// Whether it shows in an event that explains a smaller ISR.
@@ -121,7 +126,7 @@ impl PartitionTracker {
         self.pending_since.is_some_and(|first| now.millis_since(first) > MAX_CAUSE_DELAY_MS)
     }
 
-    fn topic_name(&self, topic: Uuid) -> Arc<str> {
+    pub(super) fn topic_name(&self, topic: Uuid) -> Arc<str> {
         self.topic_names.get(&topic).cloned().unwrap_or_else(|| topic.to_string().into())
     }
 }
@@ -180,16 +185,19 @@ impl HistoryRecorder {
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
         self.flush_transitions();
         let id = topic.id();
-        self.remove_from_index(id);
         let point = self.log_point_of(record);
         let mut is_selected = self.selects_object(Id::Topic(id));
         for partition in topic.partitions() {
             is_selected = is_selected || self.selects_object(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
+            if partition.is_reassigning() {
+                self.end_reassignment(id, partition.id(), record);
+            }
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
                 self.track_under_replicated(true, false, record);
             }
         }
+        self.remove_from_index(id);
         self.record_offline_count(point);
         if !self.is_loading_initial_state {
             let kind =
@@ -213,15 +221,19 @@ impl HistoryRecorder {
             self.index_step(topic, first.id(), first.creation_record(), step);
         }
 
-        for partition in
-            partitions.iter().filter(|new| new.is_offline() || new.is_under_replicated())
-        {
+        let is_notable = |new: &&Partition| {
+            new.is_offline() || new.is_under_replicated() || new.is_reassigning()
+        };
+        for partition in partitions.iter().filter(is_notable) {
             let selected = self.selected_fields(topic, partition.id());
             let is_under_replicated = selected.isr && partition.is_under_replicated();
             let record = partition.creation_record();
             if is_under_replicated {
                 self.index_step(topic, partition.id(), record, StepKind::UnderReplicated(true));
                 self.track_under_replicated(false, true, record);
+            }
+            if selected.replicas && partition.is_reassigning() {
+                self.begin_reassignment(topic, partition.id(), record);
             }
             if selected.leader && partition.is_offline() {
                 let step = StepKind::CreatedOffline { event: position };
@@ -278,6 +290,13 @@ impl HistoryRecorder {
             reassigning_changed_to: (selected.replicas && !keeps_replicas)
                 .then_some(after.is_reassigning()),
         };
+        if selected.replicas && after.is_reassigning() {
+            if after.last_reassignment_record() == Some(record) || !before.is_reassigning() {
+                self.begin_reassignment(topic, after.id(), record);
+            }
+        } else if before.is_reassigning() {
+            self.end_reassignment(topic, after.id(), record);
+        }
         let is_under_replicated = after.is_under_replicated();
         if selected.isr && is_under_replicated != before.is_under_replicated() {
             let step = StepKind::UnderReplicated(is_under_replicated);
@@ -340,11 +359,16 @@ impl HistoryRecorder {
             Some(cause.event_index)
         };
         let mut transitions = std::mem::take(&mut self.partitions.pending_transitions);
-        let mut without_cause = None;
-        for run in transitions.chunk_by(|a, b| cause_of(a) == cause_of(b)) {
+        let topic_of = |change: &RecordedTransition| {
+            change.transition.needs_event_for_topic().then_some(change.topic)
+        };
+        let mut without_cause = HashMap::default();
+        for run in
+            transitions.chunk_by(|a, b| cause_of(a) == cause_of(b) && topic_of(a) == topic_of(b))
+        {
             let first = &run[0];
             let event = cause_of(first).unwrap_or_else(|| {
-                *without_cause.get_or_insert_with(|| {
+                *without_cause.entry(topic_of(first)).or_insert_with(|| {
                     self.push_event(ClusterEventKind::OtherPartitionChanges, first.record, false)
                 })
             });
@@ -364,21 +388,28 @@ impl HistoryRecorder {
         let event = &mut self.events[index];
         event.extend_to(first, last);
         let has_cause = event.kind != ClusterEventKind::OtherPartitionChanges;
-        let effects = &mut event.effects;
-        for RecordedTransition { transition: change, .. } in transitions {
+        for &RecordedTransition { topic, partition, transition: change, .. } in transitions {
             let was_online = change.old_leader.0 >= 0;
             let is_online = change.new_leader.0 >= 0;
-            if is_online && !was_online {
-                effects.back_online += 1;
-            } else if is_online && change.old_leader != change.new_leader {
-                effects.leader_changes += 1;
+            let effects = [
+                (Effect::BackOnline, is_online && !was_online),
+                (
+                    Effect::LeaderChange,
+                    is_online && was_online && change.old_leader != change.new_leader,
+                ),
+                (Effect::DirectoryMove, change.has_changed_directory),
+                (Effect::UncleanElection, change.is_unclean),
+                (Effect::IsrShrink, change.has_isr_shrunk && !has_cause),
+                (Effect::ReassignmentBegun, change.reassigning_changed_to == Some(true)),
+                (Effect::ReassignmentEnded, change.reassigning_changed_to == Some(false)),
+            ];
+            for (effect, applies) in effects {
+                if applies {
+                    event
+                        .effects
+                        .record(effect, topic, partition, || self.partitions.topic_name(topic));
+                }
             }
-
-            effects.directory_moves += u64::from(change.has_changed_directory);
-            effects.unclean_elections += u64::from(change.is_unclean);
-            effects.unexplained_isr_shrinks += u64::from(change.has_isr_shrunk && !has_cause);
-            effects.reassignments_begun += u64::from(change.reassigning_changed_to == Some(true));
-            effects.reassignments_ended += u64::from(change.reassigning_changed_to == Some(false));
         }
         for &RecordedTransition { record, topic, partition, transition } in transitions {
             if !has_cause || transition.does_more_than_shrink_isr() {
@@ -417,11 +448,8 @@ impl HistoryRecorder {
         if let IntervalKind::PartitionsOffline(affected) = &mut interval.kind {
             affected.add(&name, partition);
         }
-        if let Some(effects) = event_index.map(|index| &mut self.events[index].effects) {
-            effects.went_offline += 1;
-            if effects.first_offline_names.len() < MAX_LISTED_NAMES {
-                effects.first_offline_names.push(format!("{name}-{partition}"));
-            }
+        if let Some(index) = event_index {
+            self.events[index].effects.record(Effect::WentOffline, topic, partition, || name);
         }
     }
 

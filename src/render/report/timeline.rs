@@ -121,6 +121,7 @@ impl Timeline {
                 IntervalKind::UnderReplicated { .. } => {
                     (Lane::UnderReplicated, BarSeverity::Degraded)
                 }
+                IntervalKind::Reassignment(_) => continue,
                 IntervalKind::ClusterStateUnknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
             let cause =

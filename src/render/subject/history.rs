@@ -5,7 +5,7 @@ use super::{PageBuilder, Subject};
 use crate::base::text::Thousands;
 use crate::history::{
     BrokerChange, ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryIndex,
-    HistoryOptions, IntervalKind, PartitionEffects, PointInTime,
+    HistoryOptions, IntervalKind, PointInTime,
 };
 use crate::image::{Progress, State};
 use crate::kafka::codes::AclResourceType;
@@ -170,15 +170,12 @@ impl<'a> PageBuilder<'_, 'a> {
 
 /// Whether it is a controlled shutdown or an election that did nothing but move leaders.
 fn only_moves_leaders(event: &ClusterEvent) -> bool {
-    let leader_changes = event.effects.leader_changes;
     let is_planned = matches!(
         event.kind,
         ClusterEventKind::Broker(_, BrokerChange::ShuttingDown)
             | ClusterEventKind::OtherPartitionChanges
     );
-    is_planned
-        && leader_changes > 0
-        && event.effects == PartitionEffects { leader_changes, ..PartitionEffects::default() }
+    is_planned && event.effects.only_moves_leaders()
 }
 
 /// Marks a lane as up between two times. They default to the ends of the history.

@@ -176,10 +176,10 @@ fn effects_within_one_second_go_to_right_broker() {
 fn unexplained_election_is_separate_event() {
     let unrelated =
         LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(10, &[flag(3, "Fenced", 1)]);
-    assert_eq!(lines(unrelated), ["partitions-changed", "broker-down broker:3"]);
+    assert_eq!(lines(unrelated), ["partitions-changed partition:t-0", "broker-down broker:3"]);
     let too_early =
         LogScript::new().batch_at(10, &[leader(0, 2)]).batch_at(20, &[flag(1, "Fenced", 1)]);
-    assert_eq!(lines(too_early), ["partitions-changed", "broker-down broker:1"]);
+    assert_eq!(lines(too_early), ["partitions-changed partition:t-0", "broker-down broker:1"]);
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn rolling_restart_folds_into_one_event() {
     let history = read(script().write().path());
     let rolling = history.events.last().unwrap();
     assert_eq!(rolling.duration.unwrap().ms, 460_000);
-    assert_eq!(rolling.effects.first_offline_names, ["t-1"]);
+    assert_eq!(rolling.effects.offline_names(), ["t-1"]);
     assert_eq!(rolling.effects.offline_duration.unwrap().ms, 60_000);
     assert_eq!(
         Vec::from_iter(rolling.children.iter().map(|child| child.children.len())),

@@ -83,6 +83,15 @@ pub(crate) struct EventRow<'a> {
     unclean: u64,
     /// Had a replica moved to another log directory.
     directory_moves: u64,
+    /// The first 100 partitions that any of these counts is about, or that were reassigned.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    partition_names: Vec<String>,
+    /// The first 100 partitions that `unclean` counts.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unclean_partitions: Vec<String>,
+    /// Of a rolling restart: the most brokers that were down at the same time, if several were.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    down_at_once: Vec<i32>,
     /// The old value of a config, quota or feature, if it existed.
     #[serde(skip_serializing_if = "Option::is_none")]
     before: Option<&'a Value>,
@@ -106,6 +115,9 @@ impl<'a> EventRow<'a> {
         ("object", T::Text, |row, to| to.put(row.object.as_ref().map(|it| &*it.key.object))),
         ("topic", T::Text, |row, to| {
             to.put(row.object.as_ref().and_then(|it| it.key.topic.as_deref()))
+        }),
+        ("partition", T::Number, |row, to| {
+            to.put(row.object.as_ref().and_then(|it| it.key.partition))
         }),
         ("node", T::Number, |row, to| to.put(row.object.as_ref().and_then(|it| it.key.node))),
         ("resourceType", T::Text, |row, to| {
@@ -150,6 +162,13 @@ impl<'a> EventRow<'a> {
         ("online", T::Number, |row, to| to.put(row.online)),
         ("unclean", T::Number, |row, to| to.put(row.unclean)),
         ("directoryMoves", T::Number, |row, to| to.put(row.directory_moves)),
+        ("partitionNames", T::Texts, |row, to| {
+            to.put_all(row.partition_names.iter().map(String::as_str))
+        }),
+        ("uncleanPartitions", T::Texts, |row, to| {
+            to.put_all(row.unclean_partitions.iter().map(String::as_str))
+        }),
+        ("downAtOnce", T::Numbers, |row, to| to.put_all(row.down_at_once.iter().copied())),
         ("before", T::Text, |row, to| to.put(row.before)),
         ("after", T::Text, |row, to| to.put(row.after)),
         ("id", T::Number, |row, to| to.put(row.id)),
@@ -195,6 +214,13 @@ fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 online: effects.back_online,
                 unclean: effects.unclean_elections,
                 directory_moves: effects.directory_moves,
+                partition_names: effects.partition_names(),
+                unclean_partitions: effects.unclean_names(),
+                down_at_once: event
+                    .overlap
+                    .as_ref()
+                    .map(|it| it.brokers.clone())
+                    .unwrap_or_default(),
                 before: update.and_then(|update| update.before.as_ref()),
                 after: update.and_then(|update| update.after.as_ref()),
                 id: *next_id,
@@ -217,10 +243,17 @@ pub(crate) struct IntervalRow {
     interval: &'static str,
     /// The ID of the broker or of the leader.
     node: Option<i32>,
-    /// How many partitions went offline or refused writes, or were out of sync at most.
+    /// How many partitions went offline, refused writes or were reassigned, or were out of sync at
+    /// most.
     partitions: Option<u64>,
-    /// All topics with partitions that were offline or refused writes.
+    /// The first 100 partitions that were offline, refused writes or were reassigned.
+    partition_names: Vec<String>,
+    /// All topics with such partitions.
     topics: Vec<String>,
+    /// The brokers to which a reassignment adds replicas.
+    adding_replicas: Vec<i32>,
+    /// The brokers from which it removes replicas.
+    removing_replicas: Vec<i32>,
     /// Times, offsets and the duration are null only for the open side of a gap.
     start: Option<Timestamp>,
     start_offset: Option<Offset>,
@@ -249,6 +282,13 @@ impl IntervalRow {
         ("node", T::Number, |row, to| to.put(row.node)),
         ("partitions", T::Number, |row, to| to.put(row.partitions)),
         ("topics", T::Texts, |row, to| to.put_all(row.topics.iter().map(String::as_str))),
+        ("partitionNames", T::Texts, |row, to| {
+            to.put_all(row.partition_names.iter().map(String::as_str))
+        }),
+        ("addingReplicas", T::Numbers, |row, to| to.put_all(row.adding_replicas.iter().copied())),
+        ("removingReplicas", T::Numbers, |row, to| {
+            to.put_all(row.removing_replicas.iter().copied())
+        }),
         ("start", T::Time, |row, to| to.put(row.start)),
         ("startOffset", T::Number, |row, to| to.put(row.start_offset)),
         ("end", T::Time, |row, to| to.put(row.end)),
@@ -282,22 +322,32 @@ impl IntervalRow {
     }
 
     pub(crate) fn new(interval: &Interval, cause: Option<&ClusterEvent>) -> Self {
-        let (node, partitions) = match interval.kind {
-            IntervalKind::QuorumLeader { id, .. } => (id.map(|id| id.0), None),
-            IntervalKind::Broker { id, .. } => (Some(id), None),
-            IntervalKind::PartitionsOffline(ref affected)
-            | IntervalKind::WritesRefused(ref affected) => (None, Some(affected.count)),
+        let mut row = Self::default();
+        let mut affected = interval.affected_partitions();
+        match &interval.kind {
+            IntervalKind::QuorumLeader { id, .. } => row.node = id.map(|id| id.0),
+            IntervalKind::Broker { id, .. } => row.node = Some(*id),
             IntervalKind::UnderReplicated { peak_partition_count } => {
-                (None, Some(peak_partition_count))
+                row.partitions = Some(*peak_partition_count);
             }
-            IntervalKind::NoQuorumLeader | IntervalKind::ClusterStateUnknown => (None, None),
-        };
-        let topics = interval.affected_partitions().into_iter().flat_map(|it| &it.topics);
+            IntervalKind::Reassignment(reassignment) => {
+                affected = Some(&reassignment.partitions);
+                row.adding_replicas = reassignment.adding.iter().copied().collect();
+                row.removing_replicas = reassignment.removing.iter().copied().collect();
+            }
+            IntervalKind::PartitionsOffline(_)
+            | IntervalKind::WritesRefused(_)
+            | IntervalKind::NoQuorumLeader
+            | IntervalKind::ClusterStateUnknown => {}
+        }
+        if let Some(affected) = affected {
+            row.partitions = Some(affected.count);
+            row.partition_names.clone_from(&affected.first_names);
+            row.topics = affected.topics.iter().map(ToString::to_string).collect();
+        }
+
         Self {
             interval: interval.kind_name(),
-            node,
-            partitions,
-            topics: topics.map(ToString::to_string).collect(),
             start: Some(interval.start.time),
             start_offset: Some(interval.start.offset),
             end: Some(interval.end.time),
@@ -309,6 +359,7 @@ impl IntervalRow {
             cause: cause.map(ClusterEvent::kind_name),
             cause_object: cause.and_then(ClusterEvent::selector_text),
             summary: interval.title(),
+            ..row
         }
     }
 }

@@ -1,0 +1,185 @@
+//! What an event did to partitions: how many, and which.
+
+use super::event::Elapsed;
+use crate::base::ids::Uuid;
+use crate::model::{Id, ObjectKey};
+use itertools::Itertools as _;
+use std::fmt;
+use std::sync::Arc;
+
+/// How many partitions an event or an interval can name, for each effect.
+pub(crate) const MAX_KEPT_NAMES: usize = 100;
+
+/// What an event did to partitions. Each number counts partitions.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PartitionEffects {
+    /// Got another leader.
+    pub leader_changes: u64,
+    /// Lost their leader.
+    pub went_offline: u64,
+    /// Got a leader after they had been offline.
+    pub back_online: u64,
+    /// Got a leader that was not in sync.
+    pub unclean_elections: u64,
+    /// Lost an in-sync replica. Only counted when no broker event explains it.
+    pub unexplained_isr_shrinks: u64,
+    /// Began a reassignment.
+    pub reassignments_begun: u64,
+    /// Completed or canceled a reassignment.
+    pub reassignments_ended: u64,
+    /// Had a replica moved to another log directory of its broker (KIP-858).
+    pub directory_moves: u64,
+    /// How long it took until none of those that went offline was offline any more.
+    pub offline_duration: Option<Elapsed>,
+    /// The first partitions of each effect, in log order.
+    pub(super) named: Vec<(Effect, NamedPartition)>,
+    /// Whether a partition that is counted belongs to another topic than the first one.
+    pub(super) spans_topics: bool,
+}
+
+/// One of the counts of [`PartitionEffects`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Effect {
+    LeaderChange,
+    WentOffline,
+    BackOnline,
+    UncleanElection,
+    IsrShrink,
+    ReassignmentBegun,
+    ReassignmentEnded,
+    DirectoryMove,
+}
+
+impl Effect {
+    const ALL: [Self; 8] = [
+        Self::LeaderChange,
+        Self::WentOffline,
+        Self::BackOnline,
+        Self::UncleanElection,
+        Self::IsrShrink,
+        Self::ReassignmentBegun,
+        Self::ReassignmentEnded,
+        Self::DirectoryMove,
+    ];
+}
+
+/// A partition, with the name that its topic had at the time.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) struct NamedPartition {
+    topic: Uuid,
+    topic_name: Arc<str>,
+    index: i32,
+}
+
+impl fmt::Display for NamedPartition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.topic_name, self.index)
+    }
+}
+
+impl PartitionEffects {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.named.is_empty()
+    }
+
+    /// Whether leaders changed, and nothing else.
+    pub(crate) fn only_moves_leaders(&self) -> bool {
+        !self.is_empty() && self.named.iter().all(|(effect, _)| *effect == Effect::LeaderChange)
+    }
+
+    pub(super) fn count(&self, effect: Effect) -> u64 {
+        match effect {
+            Effect::LeaderChange => self.leader_changes,
+            Effect::WentOffline => self.went_offline,
+            Effect::BackOnline => self.back_online,
+            Effect::UncleanElection => self.unclean_elections,
+            Effect::IsrShrink => self.unexplained_isr_shrinks,
+            Effect::ReassignmentBegun => self.reassignments_begun,
+            Effect::ReassignmentEnded => self.reassignments_ended,
+            Effect::DirectoryMove => self.directory_moves,
+        }
+    }
+
+    fn count_mut(&mut self, effect: Effect) -> &mut u64 {
+        match effect {
+            Effect::LeaderChange => &mut self.leader_changes,
+            Effect::WentOffline => &mut self.went_offline,
+            Effect::BackOnline => &mut self.back_online,
+            Effect::UncleanElection => &mut self.unclean_elections,
+            Effect::IsrShrink => &mut self.unexplained_isr_shrinks,
+            Effect::ReassignmentBegun => &mut self.reassignments_begun,
+            Effect::ReassignmentEnded => &mut self.reassignments_ended,
+            Effect::DirectoryMove => &mut self.directory_moves,
+        }
+    }
+
+    /// Counts a partition. `topic_name` is only called for those that are named.
+    pub(super) fn record(
+        &mut self,
+        effect: Effect,
+        topic: Uuid,
+        index: i32,
+        topic_name: impl FnOnce() -> Arc<str>,
+    ) {
+        self.spans_topics |= self.named.first().is_some_and(|(_, first)| first.topic != topic);
+        if self.count(effect) < MAX_KEPT_NAMES as u64 {
+            self.named.push((effect, NamedPartition { topic, topic_name: topic_name(), index }));
+        }
+        *self.count_mut(effect) += 1;
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        if let (Some((_, first)), Some((_, next))) = (self.named.first(), other.named.first()) {
+            self.spans_topics |= first.topic != next.topic;
+        }
+        self.spans_topics |= other.spans_topics;
+        self.offline_duration = self.offline_duration.max(other.offline_duration);
+
+        for effect in Effect::ALL {
+            let room = (MAX_KEPT_NAMES as u64).saturating_sub(self.count(effect));
+            let named = other.named.iter().filter(|(its, _)| *its == effect);
+            self.named.extend(named.take(room as usize).cloned());
+            *self.count_mut(effect) += other.count(effect);
+        }
+    }
+
+    /// The first partitions with this effect, each once: `orders-3`.
+    pub(super) fn names(&self, effect: Effect) -> Vec<String> {
+        let named = self.named.iter().filter(|(its, _)| *its == effect);
+        named.map(|(_, partition)| partition).unique().map(ToString::to_string).collect()
+    }
+
+    /// The first partitions that lost their leader, each once: `orders-3`.
+    pub fn offline_names(&self) -> Vec<String> {
+        self.names(Effect::WentOffline)
+    }
+
+    /// The first partitions with an unclean election, each once.
+    pub(crate) fn unclean_names(&self) -> Vec<String> {
+        self.names(Effect::UncleanElection)
+    }
+
+    /// The first partitions with any effect, each once.
+    pub(crate) fn partition_names(&self) -> Vec<String> {
+        let partitions = self.named.iter().map(|(_, partition)| partition).unique();
+        partitions.take(MAX_KEPT_NAMES).map(ToString::to_string).collect()
+    }
+
+    /// The name of the topic, if all partitions belong to one.
+    pub(super) fn only_topic(&self) -> Option<&str> {
+        let (_, first) = self.named.first()?;
+        (!self.spans_topics).then_some(&*first.topic_name)
+    }
+
+    /// The partition if there is only one, or else the topic if there is only one.
+    pub(super) fn object_key(&self) -> Option<ObjectKey> {
+        let name = self.only_topic()?;
+        let (_, first) = self.named.first()?;
+        let id = if self.named.iter().all(|(_, partition)| partition == first) {
+            Id::Partition(first.topic, first.index)
+        } else {
+            Id::Topic(first.topic)
+        };
+        Some(ObjectKey::new(&id, Some(name)))
+    }
+}
