@@ -13,7 +13,8 @@ use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::is_secret_config;
 use crate::log::ServerProperties;
-use crate::model::{Id, Kind, Object, RecordSubject};
+use crate::model::{Id, Kind, Object, RecordSubject, was_set_again};
+use crate::source::RecordRef;
 use std::collections::BTreeMap;
 
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
@@ -141,7 +142,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The risks that a masked input could hide: both states have a selected secret that cannot
-    /// be compared.
+    /// be compared, and the logs do not show whether it was set again.
     pub(crate) fn risks_hidden_by_masking(&self) -> Vec<RiskCode> {
         let ImagePair { before, after } = self.images;
         let mut risks = Vec::new();
@@ -149,8 +150,18 @@ impl<'a> Comparison<'a> {
             return risks;
         }
 
-        let mut credentials = after.scram().keys().filter(|key| before.scram().contains_key(*key));
-        if credentials.any(|(mechanism, user)| self.selects(Id::Scram(*mechanism, user.clone()))) {
+        let is_unknown = |old: Option<&RecordRef>, new: &RecordRef| {
+            old.is_some_and(|old| {
+                was_set_again((before.log(), *old), (after.log(), *new)).is_none()
+            })
+        };
+
+        let has_credential = after.scram().iter().any(|(key, record)| {
+            let (mechanism, user) = key;
+            is_unknown(before.scram().get(key), record)
+                && self.selects(Id::Scram(*mechanism, user.clone()))
+        });
+        if has_credential {
             risks.push(RiskCode::ScramPasswordChanged);
         }
 
@@ -158,7 +169,7 @@ impl<'a> Comparison<'a> {
             configs.iter().any(|(key, record)| {
                 let value = after.config_value(*record).unwrap_or_default();
                 is_secret_config(ConfigResourceType(resource.kind), key, &value)
-                    && before.configs().get(resource).is_some_and(|it| it.contains_key(key))
+                    && is_unknown(before.configs().get(resource).and_then(|it| it.get(key)), record)
                     && self.selects(Id::Config(resource.clone(), key.clone()))
             })
         });

@@ -10,9 +10,14 @@ use crate::model::availability::{OfflineCause, describe_absence};
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, quota_entity_name};
 use itertools::Itertools as _;
 
-/// The risks of a partition that was removed or recreated. They are shown in the row of its topic.
-pub(super) const PARTITION_LOSS_RISKS: [RiskCode; 3] =
-    [RiskCode::TopicRecreated, RiskCode::TopicRemoved, RiskCode::PartitionRemoved];
+/// The risks of a partition that was added, removed or recreated. They are shown in the row of its
+/// topic.
+pub(super) const TOPIC_ROW_RISKS: [RiskCode; 4] = [
+    RiskCode::TopicRecreated,
+    RiskCode::TopicRemoved,
+    RiskCode::PartitionRemoved,
+    RiskCode::PartitionsAdded,
+];
 
 /// Describes the changes between two images. Equal changes get equal messages, so that they can be
 /// grouped.
@@ -178,8 +183,7 @@ impl Describer<'_> {
         for code in
             risks.iter().map(|risk| risk.code).filter(|code| code.level() == RiskLevel::High)
         {
-            if !PARTITION_LOSS_RISKS.contains(&code)
-                && all.iter().all(|(other, _)| *other != Some(code))
+            if !TOPIC_ROW_RISKS.contains(&code) && all.iter().all(|(other, _)| *other != Some(code))
             {
                 let message = match code {
                     RiskCode::PartitionOffline => "offline",
@@ -219,7 +223,13 @@ impl Describer<'_> {
             is_offline = new.is_none();
             events.push((&[R::PartitionOffline], message));
         }
-        if difference.field("replicas").is_some() {
+        let replica_risks = &[R::ReplicasReduced, R::AllReplicasReplaced, R::IsrShrunk];
+        if difference.field("replicas").is_some()
+            && let Some((old, new)) = self.replication_factor_change(&difference.id)
+        {
+            // The brokers differ from partition to partition, and would take a row each.
+            events.push((replica_risks, format!("replication factor {old} -> {new}")));
+        } else if difference.field("replicas").is_some() {
             let message = match removed_and_added(difference, "replicas") {
                 // Placement is not comparable across clusters.
                 _ if self.is_cross_cluster => {
@@ -234,7 +244,7 @@ impl Describer<'_> {
                     format!("moved from {} to {}", format_brokers(&old), format_brokers(&new))
                 }
             };
-            events.push((&[R::ReplicasReduced, R::AllReplicasReplaced, R::IsrShrunk], message));
+            events.push((replica_risks, message));
         } else {
             let (old, new) = removed_and_added(difference, "isr");
             if !is_offline && !old.is_empty() {
@@ -263,6 +273,16 @@ impl Describer<'_> {
             events.push((&[R::UncleanElection], "unclean election: records are lost".to_owned()));
         }
         events
+    }
+
+    /// The number of replicas in both images, if it differs. A reassignment counts as completed.
+    fn replication_factor_change(self, id: &Id) -> Option<(usize, usize)> {
+        let Id::Partition(topic, number) = id else { return None };
+        let factor = |image: &Image| {
+            let partition = image.topics().by_id(*topic)?.partition(*number)?;
+            Some(image.partition_view(partition).target_replicas().len())
+        };
+        factor(self.before).zip(factor(self.after)).filter(|(old, new)| old != new)
     }
 
     /// Why a broker no longer leads, if the second image shows that.

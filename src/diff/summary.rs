@@ -1,7 +1,7 @@
 //! Groups identical changes into rows.
 
 use super::describe::{
-    Describer, PARTITION_LOSS_RISKS, format_ids, format_subject, kind_nouns, object_name,
+    Describer, TOPIC_ROW_RISKS, format_ids, format_subject, kind_nouns, object_name,
 };
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::sort::sort_by_key;
@@ -190,7 +190,8 @@ impl<'a> SummaryBuilder<'a> {
             return;
         };
         let action = first_change.difference.action;
-        let risk = first_change.worst_risk().filter(|code| PARTITION_LOSS_RISKS.contains(code));
+        let mut risks = first_change.risks.iter().map(|risk| risk.code);
+        let risk = risks.find(|code| TOPIC_ROW_RISKS.contains(code));
         let message = format!(
             "{} {}",
             format_ids("partition", &partition_ids),

@@ -91,6 +91,8 @@ codes! {
     BrokerFenced = "broker-fenced" Medium, "the broker is down, starting or shutting down";
     IsrShrunk = "isr-shrunk" Medium, "fewer replicas are in sync";
     AllReplicasReplaced = "replicas-replaced" Medium, "all replicas moved to different brokers";
+    PartitionsAdded = "partitions-added" Medium,
+        "this cannot be undone, and keys map to other partitions than before";
     DefaultReplicationLowered = "default-replication-lowered" Medium,
         "new topics have fewer replicas";
     AclWidened = "acl-opened" Medium, "new access was granted";
@@ -119,6 +121,26 @@ codes! {
     Decommissioned = "controller-decommissioned" Low,
         "a patched Kafka ignores this controller when it checks an upgrade";
     ControllerRemoved = "controller-removed" Low, "the controller's registration is gone";
+}
+
+impl RiskCode {
+    /// What a comparison of two states cannot show about this risk, and what can.
+    pub(crate) fn limitation(self) -> Option<&'static str> {
+        match self {
+            Self::UncleanElection => Some(
+                "`diff` compares two states, so it misses an election from which the partition \
+                 has since recovered. To find every one, run `kraftlens audit --baseline` or \
+                 `kraftlens history`.",
+            ),
+            Self::PartitionOffline | Self::UnderMinIsr | Self::BrokerFenced | Self::IsrShrunk => {
+                Some(
+                    "`diff` compares two states, so it misses an outage that began and ended between \
+                 them. To list those, run `kraftlens history --intervals`.",
+                )
+            }
+            _ => None,
+        }
+    }
 }
 
 #[cfg(test)]

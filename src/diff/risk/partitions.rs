@@ -55,6 +55,13 @@ impl RiskAssessor<'_> {
             });
         };
         found.add_if(difference.action == Action::Recreated, R::TopicRecreated);
+        if difference.action == Action::Added {
+            let topics = self.before.topics();
+            let has_same_name_topic = topics.by_name(new.topic.name()).is_some();
+            if topics.by_id(topic).is_some() || (has_same_name_topic && self.is_cross_cluster) {
+                found.add(R::PartitionsAdded);
+            }
+        }
         let former_topic = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(topic);
         let old = PartitionState::find(self.before, former_topic, number);
         // For a different topic with the same name, only the replica count is comparable.

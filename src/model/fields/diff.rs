@@ -1,7 +1,9 @@
 //! The fields that differ between two versions of an object.
 
 use crate::kafka::secrets::is_masked_value;
+use crate::log::{Log, Origin};
 use crate::model::{Kind, Object, Value};
+use crate::source::RecordRef;
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
 
@@ -41,7 +43,7 @@ pub(crate) fn diff_fields(
         let old = value(before);
         let new = value(after);
         let is_same = if is_either_masked(&old, &new) {
-            !is_set_again_in_same_log(kind, before, after)
+            !is_secret_set_again(kind, before, after)
         } else {
             old == new
         };
@@ -85,17 +87,51 @@ fn is_masked(value: &Option<Value>) -> bool {
     matches!(value, Some(Value::Secret(text)) if is_masked_value(text))
 }
 
-/// Whether one log sets a credential or a config a second time, which shows a change without the
-/// values.
-fn is_set_again_in_same_log(
+/// Whether a later record set a credential or a config, which shows a change without the values.
+fn is_secret_set_again(
     kind: Kind,
     before: Option<&Object<'_>>,
     after: Option<&Object<'_>>,
 ) -> bool {
-    let is_set_again = |(a, b): (&Object<'_>, &Object<'_>)| {
-        std::ptr::eq(a.log(), b.log()) && a.origin_record() != b.origin_record()
+    let (Some(before), Some(after)) = (before, after) else { return false };
+    let (Some(old), Some(new)) = (before.origin_record(), after.origin_record()) else {
+        return false;
     };
-    matches!(kind, Kind::Scram | Kind::Config) && before.zip(after).is_some_and(is_set_again)
+    matches!(kind, Kind::Scram | Kind::Config)
+        && was_set_again((before.log(), old), (after.log(), new)) == Some(true)
+}
+
+/// Whether different records last set an object in two states, each given with its log. `None` if
+/// a snapshot hides that, or the logs are of different clusters.
+pub(crate) fn was_set_again(
+    (old_log, old): (&Log, RecordRef),
+    (new_log, new): (&Log, RecordRef),
+) -> Option<bool> {
+    if std::ptr::eq(old_log, new_log) {
+        return Some(old != new);
+    }
+    if old_log.side_files().cluster_id()? != new_log.side_files().cluster_id()? {
+        return None;
+    }
+
+    let old = old_log.origin(old)?;
+    let new = new_log.origin(new)?;
+    let is_exact = |origin: &Origin| !origin.in_snapshot && origin.after.is_none();
+    if is_exact(&old) && is_exact(&new) {
+        return Some((old.offset, old.epoch, old.time) != (new.offset, new.epoch, new.time));
+    }
+
+    // A value holds from its origin to the end of its state. If both hold at one offset, they are
+    // the same.
+    let last_offset = |log: &Log| {
+        let last = log.end_offset()?.plus(-1);
+        Some(log.cutoff_offset().map_or(last, |cutoff| cutoff.min(last)))
+    };
+    let later = if old.offset > new.offset { &old } else { &new };
+    if later.offset <= last_offset(old_log)?.min(last_offset(new_log)?) {
+        return Some(false);
+    }
+    is_exact(later).then_some(true)
 }
 
 /// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.

@@ -111,6 +111,7 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             vec![partition_change(0).set("Directories", vec![D1, Uuid::LOST, D1])],
             &[R::ReplicaDirectoryLost],
         ),
+        (vec![partition(T, 2, &[1, 2, 3])], &[R::PartitionsAdded]),
         (vec![set("min.insync.replicas", "1")], &[R::MinIsrLowered]),
         (vec![set("min.insync.replicas", "3")], &[]),
         (vec![set("min.insync.replicas", "4")], &[R::MinIsrAboveReplicas]),

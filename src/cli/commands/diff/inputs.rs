@@ -2,17 +2,21 @@
 
 use super::DiffArgs;
 use crate::base::error::ErrorKind;
+use crate::base::problem::Severity;
 use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::MomentSpec;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters, damage_defects};
+use crate::evidence::snapshots_and_epochs::check_snapshot_content;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
+use crate::log::BaseSnapshot;
 use crate::log::{Moment, ServerProperties};
 use crate::render::formats::caveats::Caveats;
 use std::fmt;
 use std::path::Path;
+use std::sync::Arc;
 
 pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
@@ -86,6 +90,25 @@ impl fmt::Display for DiffInput<'_> {
     }
 }
 
+/// The same state, replayed from the oldest snapshot. Whether a masked secret has changed follows
+/// from the record that set it, which a newer snapshot does not show.
+fn with_earliest_origins(state: State) -> State {
+    let log = state.image().log();
+    let is_damaged = |state: &State| damage_defects(state).next().is_some();
+    if !log.may_have_unread_history() || log.is_in_series() || is_damaged(&state) {
+        return state;
+    }
+    let Ok(earliest) = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest) else {
+        return state;
+    };
+
+    let replayed = State::read(Arc::new(earliest));
+    let is_same = replayed.image().provenance().offset == state.image().provenance().offset
+        && !is_damaged(&replayed)
+        && check_snapshot_content(&replayed, &state).max_severity() <= Some(Severity::Info);
+    if is_same { replayed } else { state }
+}
+
 pub(super) struct DiffInputs<'a> {
     pub(super) before: DiffInput<'a>,
     pub(super) after: DiffInput<'a>,
@@ -150,8 +173,12 @@ impl<'a> DiffInputs<'a> {
             }
             (before, _) => before?,
         };
+        let mut after = after?;
+        if before.image().log().is_masked() || after.image().log().is_masked() {
+            after = with_earliest_origins(after);
+        }
         let before = DiffInput::new(first, before, &from);
-        let after = DiffInput::new(second, after?, &to);
+        let after = DiffInput::new(second, after, &to);
         gaps.extend(before.gap_at_end(from.at, true));
         gaps.extend(after.gap_at_end(to.at, false));
         gaps.dedup();

@@ -21,7 +21,8 @@ pub(super) struct DocumentHeader<'a> {
     /// The states are from different clusters, so IDs, epochs and addresses are ignored.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     by_name: bool,
-    /// A state is from a masked bundle, so secrets were not compared.
+    /// A state is from a masked bundle, so a secret counts as changed only if the log shows that it
+    /// was set again.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     masked: bool,
     /// Why the comparison is incomplete. If there is anything here, the exit status is 2.

@@ -52,7 +52,7 @@ fn introduction(inputs: &DiffInputs<'_>) -> Page {
         page.line("The comparison is incomplete: an input is damaged, or partly unreadable.", None);
     }
     if inputs.is_masked() {
-        page.line("Secrets were not compared: an input is masked.", None);
+        page.line("An input is masked, so a secret counts as changed only if the log shows that it was set again.", None);
     }
     page
 }

@@ -185,8 +185,15 @@ pub(crate) fn run(
             "the comparison is incomplete: an input is damaged, or partly unreadable".to_owned(),
         );
     }
-    if inputs.is_masked() && (is_gate_blind || !global.quiet) {
-        global.queue_note("secrets were not compared: an input is masked".to_owned());
+    if is_gate_blind {
+        let codes: Vec<&str> = hidden_risks.iter().map(|risk| risk.name()).collect();
+        global.queue_note(format!(
+            "an input is masked, and its log does not show whether the secrets changed; compare \
+             unmasked files, or add --ignore {}",
+            codes.join(",")
+        ));
+    } else if !hidden_risks.is_empty() && !global.quiet {
+        global.queue_note("some secrets were not compared: an input is masked".to_owned());
     }
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");

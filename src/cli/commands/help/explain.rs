@@ -2,11 +2,12 @@
 
 use crate::base::error::Error;
 use crate::base::problem::{Code, Command};
-use crate::base::text::distance_if_similar;
+use crate::base::text::{capitalize, distance_if_similar};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::explain::{Explanation, LoggedFailure, ServerLog};
 use crate::diagnosis::rule_runner::{all_codes, find_rule};
+use crate::diff::RiskCode;
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
@@ -59,6 +60,43 @@ impl Explanation {
     }
 }
 
+/// A risk code of `diff`.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct RiskExplanation {
+    id: &'static str,
+    /// high, medium or low.
+    level: &'static str,
+    /// Why such a change matters.
+    reason: &'static str,
+    /// What a comparison of two states cannot show; null if there is nothing to say.
+    limitation: Option<&'static str>,
+}
+
+impl RiskExplanation {
+    fn new(code: RiskCode) -> Self {
+        Self {
+            id: code.name(),
+            level: code.level().name(),
+            reason: code.reason(),
+            limitation: code.limitation(),
+        }
+    }
+
+    fn add_to_page(&self, page: &mut Page) {
+        let Self { id, level, reason, limitation } = self;
+        page.blank_line();
+        page.line(format!("{level} risk in `diff`: {reason}"), Tone::Heading);
+
+        let mut rows = Vec::from_iter(limitation.map(Row::note));
+        let help = format!(
+            "To fail on such a change, add `--fail-on {id}`. To accept it, add `--ignore {id}`."
+        );
+        rows.push(Row::prose("help:", help));
+        page.paragraph(rows);
+    }
+}
+
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct ExplainDocument {
@@ -68,6 +106,7 @@ struct ExplainDocument {
     rules: Vec<Explanation>,
     #[serde(rename = "reading")]
     file_problems: Vec<Explanation>,
+    risks: Vec<RiskExplanation>,
 }
 
 impl ExplainDocument {
@@ -75,7 +114,12 @@ impl ExplainDocument {
         let (rules, file_problems): (Vec<Code>, Vec<Code>) =
             all_codes().filter(is_selected).partition(|code| find_rule(*code).is_some());
         let explain = |codes: Vec<Code>| codes.into_iter().filter_map(Explanation::new).collect();
-        Self { failures: None, rules: explain(rules), file_problems: explain(file_problems) }
+        Self {
+            failures: None,
+            rules: explain(rules),
+            file_problems: explain(file_problems),
+            risks: Vec::new(),
+        }
     }
 
     fn list_page(&self) -> Page {
@@ -92,6 +136,11 @@ impl ExplainDocument {
             };
             page.rows(all.iter().map(row).collect());
         }
+        page.blank_line();
+        page.line("Risks in a diff", Tone::Heading);
+        page.rows(
+            self.risks.iter().map(|risk| Row::new(risk.id, capitalize(risk.reason))).collect(),
+        );
         page
     }
 }
@@ -129,15 +178,23 @@ pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResul
     let subject = subject.trim();
     let code = all_codes().find(|code| code.as_str() == subject);
 
+    let risk = RiskCode::ALL.into_iter().find(|risk| risk.name() == subject);
+
     let mut outcome = Outcome::default();
     let mut document;
-    let page;
+    let mut page;
     if args.subject.is_empty() {
         document = ExplainDocument::new(|_| true);
+        document.risks = RiskCode::ALL.map(RiskExplanation::new).into();
         page = document.list_page();
-    } else if let Some(explanation) = code.and_then(Explanation::new) {
+    } else if code.is_some() || risk.is_some() {
+        // Some names are both a problem and a risk.
         document = ExplainDocument::new(|code| code.as_str() == subject);
-        page = explanation.page();
+        page = code.and_then(Explanation::new).map(|it| it.page()).unwrap_or_default();
+        if let Some(risk) = risk.map(RiskExplanation::new) {
+            risk.add_to_page(&mut page);
+            document.risks.push(risk);
+        }
     } else {
         let is_file = Storage::Disk.size(Path::new(subject)).is_some();
         let failures = require_failures(subject, is_file)?;
@@ -167,7 +224,8 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
         read_server_log(Path::new(subject))?
     } else {
         if subject.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-')) {
-            check_code_exists(subject)?;
+            let risks = RiskCode::ALL.map(RiskCode::name);
+            check_code_is_among(subject, all_codes().map(Code::as_str).chain(risks).collect())?;
         }
         ServerLog::read(subject.as_bytes())?
     };
@@ -211,7 +269,10 @@ fn read_if_text(mut input: impl BufRead) -> io::Result<ServerLog> {
 
 /// Rejects an unknown problem code.
 pub(crate) fn check_code_exists(code: &str) -> Result<(), Failure> {
-    let all: Vec<&str> = all_codes().map(Code::as_str).collect();
+    check_code_is_among(code, all_codes().map(Code::as_str).collect())
+}
+
+fn check_code_is_among(code: &str, all: Vec<&str>) -> Result<(), Failure> {
     if all.contains(&code) {
         return Ok(());
     }
