@@ -1,0 +1,1 @@
+"""A healthy cluster that goes through everyday operations, and the checks of what kraftlens says."""
