@@ -1,5 +1,6 @@
 //! The first line of an answer.
 
+use super::rule_runner::operations::describe_in_one_sentence;
 use super::{Cause, Diagnosis, Scope, Situation};
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
@@ -51,6 +52,15 @@ impl Diagnosis {
         }
         if let Some(caveat) = self.no_problem_caveat() {
             return vec![situation, caveat];
+        }
+
+        if let Some(in_progress) = describe_in_one_sentence(&self.operations_in_progress()) {
+            return match self.situation.time_of_state() {
+                Some(time) if self.running_nodes_summary.is_none() => {
+                    vec![format!("No problems found as of {}. {in_progress}", HumanTime(time))]
+                }
+                _ => vec![format!("No problems found. {in_progress}"), situation],
+            };
         }
 
         match (&self.running_nodes_summary, &self.situation) {

@@ -43,6 +43,7 @@ pub(crate) use headline::{Impact, count_strayed_messages};
 use itertools::Itertools as _;
 use node_files::{denied, liveness, metadata_files};
 pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
+use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions};
 use std::cmp::Reverse;
 
@@ -79,6 +80,8 @@ impl DiagnoseOptions {
 pub struct Diagnosis {
     /// Whether it ran, was stopped, or never started, according to the copy to keep.
     pub situation: Situation,
+    /// The changes that have begun and not ended.
+    pub operations: Operations,
     /// A sentence about the nodes that were seen to run, if there are any.
     pub running_nodes_summary: Option<String>,
     /// What endangers records first, then what stops a node, then the rest by severity. Includes
@@ -150,6 +153,7 @@ pub fn diagnose(
 
     let mut diagnosis = Diagnosis {
         situation,
+        operations: audit.operations.clone(),
         running_nodes_summary: describe_running_nodes(cluster),
         causes,
         disproved: Vec::new(),
@@ -259,6 +263,15 @@ impl Diagnosis {
     /// The causes that need action: warnings and errors.
     pub fn actionable_causes(&self) -> impl Iterator<Item = &Cause> {
         self.causes.iter().filter(|cause| cause.needs_action())
+    }
+
+    /// The operations to mention besides the problems. One that is stuck is a problem or has been
+    /// given up, and the situation covers a stopped cluster.
+    pub(crate) fn operations_in_progress(&self) -> Vec<&Operation> {
+        if !matches!(self.situation, Situation::Running { .. } | Situation::SingleFile { .. }) {
+            return Vec::new();
+        }
+        self.operations.iter().filter(|operation| !operation.is_stuck()).collect()
     }
 
     /// The highest severity among the problems.

@@ -184,10 +184,10 @@ fn are_reformatted_members(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
         }
         let is_registered =
             node.directory_id().is_some_and(|dir| registered_dirs(image, id.0).contains(&dir));
-        // A broker on a new disk shows its cluster only by the controllers that it is configured
-        // with.
+        // A new broker, or one on a new disk, shows its cluster only by the controllers that it is
+        // configured with.
         let is_missing_broker = is_absent
-            && image.cluster().brokers().contains_key(&id.0)
+            && (image.cluster().brokers().contains_key(&id.0) || node.is_blank())
             && cluster.iter().any(|other| have_same_controllers(node, other));
         let is_same_quorum = newest.has_records() || node.voter_ids() == newest.voter_ids();
         node.damage_error_and_warning_counts().0 == 0

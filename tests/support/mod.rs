@@ -177,3 +177,15 @@ pub(crate) fn count_leaders_not_live(image: &kraftlens::internal::image::Image) 
         .filter(|partition| partition.leader().0 != -1 && !is_live(partition.leader().0))
         .count() as u64
 }
+
+/// Unpacks one directory of a .tar.zst, and returns its new path.
+pub(crate) fn unpack(archive: &Path, name: &str, into: &Path) -> PathBuf {
+    let file = std::fs::File::open(archive).unwrap();
+    let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
+    for mut entry in archive.entries().unwrap().map(Result::unwrap) {
+        if entry.path().unwrap().starts_with(name) {
+            entry.unpack_in(into).unwrap();
+        }
+    }
+    into.join(name)
+}

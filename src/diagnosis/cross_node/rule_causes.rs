@@ -4,6 +4,7 @@
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Problem, Severity};
 use crate::diagnosis::all_disks::explain_failed_starts;
+use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
 use crate::diagnosis::rules::quorum::failed_starts;
 use crate::diagnosis::{Cause, DiagnoseOptions, Scope};
@@ -65,6 +66,7 @@ pub(in crate::diagnosis) fn options_for_cluster(
     let files = cluster.nodes.iter().flat_map(|node| &node.log.side_files().quorum_state);
     let newest = files.max_by_key(|file| (file.leader_epoch, file.leader_id));
     audit_options.newest_quorum_state = newest.cloned();
+    audit_options.node_presence = Presence::of_nodes(cluster);
 
     for index in cluster.one_copy_per_node() {
         let node = &cluster.nodes[index];

@@ -1,7 +1,7 @@
 //! What the files say about a logged failure that no problem of the diagnosis explains.
 //!
 //! The log is evidence too: it shows which user Kafka runs as, and that its release rejects a
-//! setting. And a cause that was not found is ruled out only if a check has looked for it.
+//! setting. No cause is ever ruled out: a check that is silent may want more than the cause.
 
 use super::catalog::MessageKind;
 use super::confirmation::{is_about_setting, may_be_node};
@@ -29,9 +29,9 @@ use std::path::Path;
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum CauseAnswer {
     /// The files show it.
-    Shown,
-    /// A check looked for it, and it is not there.
-    RuledOut,
+    Confirmed,
+    /// A check looked for it, and did not find it. It may still be the cause.
+    NotFound,
     /// There is no check for it, or the files that the check needs were not given.
     NotChecked,
 }
@@ -142,8 +142,8 @@ impl<'a> LogWitness<'a> {
     pub(crate) fn answers(&self, shown: &[Code]) -> Vec<CauseAnswer> {
         let Some(message) = self.failure.message else { return Vec::new() };
         let answer = |code| match code {
-            Some(code) if shown.contains(&code) => CauseAnswer::Shown,
-            Some(code) if self.was_checked(code) => CauseAnswer::RuledOut,
+            Some(code) if shown.contains(&code) => CauseAnswer::Confirmed,
+            Some(code) if self.was_checked(code) => CauseAnswer::NotFound,
             _ => CauseAnswer::NotChecked,
         };
         message.causes.iter().map(|cause| answer(cause.code)).collect()

@@ -4,9 +4,7 @@
 use super::partition_scan::waits_for_broker;
 use super::{AuditOptions, find_rule};
 use crate::base::problem::{Code, Problem};
-use crate::diagnosis::rules::brokers::broker_down::is_starting;
 use crate::diagnosis::rules::brokers::shared_endpoint;
-use crate::diagnosis::rules::brokers::stalled_reassignments::is_stalled;
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::partitions::offline_partition::predicted_consequence;
 
@@ -53,7 +51,10 @@ fn is_counted(rule: &Rule, kind: ConsequenceKind, partition: &PartitionContext<'
         ConsequenceKind::UnderMinIsr => has_cause && partition.rejects_acks_all(),
         ConsequenceKind::UnderReplicated => has_cause && partition.state.is_under_replicated(),
         ConsequenceKind::LeaderDown => !is_offline && has_absent_leader(rule, partition),
-        ConsequenceKind::Custom(_) => is_stalled(partition.context, partition.state),
+        ConsequenceKind::Custom(_) => {
+            let context = partition.context;
+            !context.operations.find_blockers(context, partition.state).is_empty()
+        }
         ConsequenceKind::ReplicasBelowMinIsr | ConsequenceKind::ReplicaDown => false,
     }
 }
@@ -70,7 +71,7 @@ fn has_absent_leader(rule: &Rule, partition: &PartitionContext<'_>) -> bool {
     match context.image().cluster().brokers().get(&partition.state.leader().0) {
         None => rule.code() == Code::UNREGISTERED_BROKER,
         Some(broker) => {
-            rule.code() == Code::BROKER_DOWN && broker.fenced && is_starting(context, broker)
+            rule.code() == Code::BROKER_DOWN && context.operations.is_starting(broker.id)
         }
     }
 }

@@ -5,6 +5,7 @@
 
 mod baseline;
 mod counted_partitions;
+pub mod operations;
 mod options;
 mod partition_scan;
 
@@ -27,6 +28,7 @@ use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
 use crate::log::{BaseSnapshot, Log};
 use crate::model::access::AclSet;
 use crate::source::RecordRef;
+use operations::{EarlierRegistrations, Operation, Operations};
 use std::sync::Arc;
 
 /// A state and its problems. Those of the rules are filtered by the baseline.
@@ -41,6 +43,8 @@ pub struct Audit {
     pub read_problems: Problems,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
+    /// The changes that have begun and not ended.
+    pub operations: Operations,
     /// How many rule violations the baseline accepted.
     pub baselined_count: u64,
 }
@@ -125,7 +129,7 @@ pub(crate) fn check_other_copy(
 
 /// Runs the rules on a state without its history, such as one that no log has yet.
 pub(crate) fn check_state(state: &State, options: &AuditOptions) -> Vec<Problem> {
-    run_rules(state, state.image().provenance().time, LogRuleObserver::new(), options).0
+    run_rules(state, state.image().provenance().time, LogRuleObserver::new(), options).problems
 }
 
 /// Runs a rule, if it needs only the final state.
@@ -160,7 +164,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
         Code::UNDER_REPLICATED_PARTITION,
     ];
     let log = audit.state.image().log();
-    let Some(found) = Shutdown::detect(log).filter(|found| found.began_before_snapshot(log)) else {
+    let Some(found) = detect_shutdown(log).filter(|found| found.began_before_snapshot(log)) else {
         return audit;
     };
     let earlier =
@@ -172,6 +176,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
         let earlier = audit_in_one_pass(&Arc::new(earlier), options);
         if earlier.shutdown_and_prior_state.is_some() {
             audit.rule_problems = earlier.rule_problems;
+            audit.operations = earlier.operations;
             audit.baselined_count = earlier.baselined_count;
             audit.shutdown_and_prior_state = earlier.shutdown_and_prior_state;
         }
@@ -194,9 +199,16 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
             audit.rule_problems.insert(0, down);
             state = earliest;
         }
+        audit.operations.add_shutdown(&found);
         audit.shutdown_and_prior_state = Some((found, state));
     }
     audit
+}
+
+/// The shutdown at the end of a log. Once the start after it is stuck, it no longer explains why
+/// partitions are offline.
+fn detect_shutdown(log: &Log) -> Option<Shutdown> {
+    Shutdown::detect(log).filter(|found| !Operation::from_shutdown(found).is_stuck())
 }
 
 /// Brokers that are down in the earliest known state and took no part in the shutdown, which had
@@ -235,7 +247,7 @@ fn replay_and_run_rules(
     let mut pass = ReplayPass::new(log, LogRuleObserver::new());
     let mut batch_index = 0;
     let mut shutdown = None;
-    if let Some(found) = Shutdown::detect(log).filter(|found| !found.began_before_snapshot(log)) {
+    if let Some(found) = detect_shutdown(log).filter(|found| !found.began_before_snapshot(log)) {
         batch_index = found.first_batch_index;
         if !pass.read_unless_canceled(0..batch_index, progress) {
             return None;
@@ -256,24 +268,34 @@ fn replay_and_run_rules(
         Some((shutdown, before)) => (before, shutdown.last_event.time),
         None => (&state, state.image().provenance().time),
     };
-    let (rule_problems, baselined_count) = run_rules(audited_state, last_time, watchers, options);
+    let mut results = run_rules(audited_state, last_time, watchers, options);
+    if let Some((shutdown, _)) = &shutdown {
+        results.operations.add_shutdown(shutdown);
+    }
     let read_problems = state.defects().clone().into_problems();
     Some(Audit {
         state,
         shutdown_and_prior_state: shutdown,
         read_problems,
-        rule_problems,
-        baselined_count,
+        rule_problems: results.problems,
+        operations: results.operations,
+        baselined_count: results.baselined_count,
     })
 }
 
-/// Runs the rules on a state. Returns the problems and the number of objects the baseline accepted.
+struct RuleResults {
+    problems: Vec<Problem>,
+    operations: Operations,
+    /// How many objects the baseline accepted.
+    baselined_count: u64,
+}
+
 fn run_rules(
     state: &State,
     now: Timestamp,
     observer: LogRuleObserver,
     options: &AuditOptions,
-) -> (Vec<Problem>, u64) {
+) -> RuleResults {
     let mut context = options.new_context(state, now);
     let scan = partition_scan::scan(&context, options);
     context.partition_counts_by_broker = scan.partition_counts_by_broker;
@@ -282,6 +304,7 @@ fn run_rules(
     context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = observer.decommissions;
     context.acls = AclSet::from_image(state.image());
+    context.operations = Operations::find(&context, &observer.earlier_registrations);
     let mut all = scan.violations;
     for violations in &mut all {
         if let Check::Partitions { add_fixes: Some(add_fixes), .. } = violations.rule.check {
@@ -315,7 +338,11 @@ fn run_rules(
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
     sort_by_key(&mut rule_problems, |problem| rank(problem.code));
-    (demote_rule_symptoms(rule_problems, state.defects()), accepted)
+    RuleResults {
+        problems: demote_rule_symptoms(rule_problems, state.defects()),
+        operations: context.operations,
+        baselined_count: accepted,
+    }
 }
 
 /// Downgrades a problem about an absent object to info, because the object may be in the missing
@@ -334,13 +361,18 @@ fn downgrade_absence_problem(problem: &mut Problem, missing: &Defect) {
 struct LogRuleObserver {
     by_rule: Vec<(&'static Rule, CollectedChanges)>,
     decommissions: DecommissionHistory,
+    earlier_registrations: EarlierRegistrations,
 }
 
 impl LogRuleObserver {
     fn new() -> Self {
         let rules = RULES.iter().filter(|rule| matches!(rule.check, Check::Log { .. }));
         let by_rule = rules.map(|&rule| (rule, CollectedChanges::default())).collect();
-        Self { by_rule, decommissions: DecommissionHistory::default() }
+        Self {
+            by_rule,
+            decommissions: DecommissionHistory::default(),
+            earlier_registrations: EarlierRegistrations::default(),
+        }
     }
 }
 
@@ -351,6 +383,7 @@ impl Observer for LogRuleObserver {
 
     fn on_change(&mut self, record: RecordRef, change: &Change) {
         self.decommissions.on_change(record, change);
+        self.earlier_registrations.on_change(change);
         for (rule, kept) in &mut self.by_rule {
             match rule.check {
                 Check::Log { should_keep, .. } if !should_keep(change) => {}

@@ -2,10 +2,12 @@
 
 use crate::base::ids::{NodeId, Timestamp};
 use crate::diagnosis::rule_runner::Baseline;
+use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rules::framework::{Context, Rule, Violations};
 use crate::image::{Image, State};
 use crate::log::{QuorumState, ServerProperties};
 use crate::predict::upgrade::{ClusterOverrides, VoterSource};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// Audit options, and input that the log does not contain.
@@ -21,6 +23,8 @@ pub struct AuditOptions {
     pub newest_quorum_state: Option<QuorumState>,
     /// The other nodes whose own files show that they were shut down.
     pub stopped_nodes: Vec<NodeId>,
+    /// What the files of each node that was passed show about its process.
+    pub node_presence: BTreeMap<NodeId, Presence>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
     /// Previously accepted problems.
@@ -39,6 +43,7 @@ impl Default for AuditOptions {
             node_configs: Vec::new(),
             newest_quorum_state: None,
             stopped_nodes: Vec::new(),
+            node_presence: BTreeMap::new(),
             now: None,
             baseline: Baseline::default(),
             max_listed_objects: 100,
@@ -77,6 +82,7 @@ impl AuditOptions {
         );
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
         context.stopped_nodes = &self.stopped_nodes;
+        context.node_presence = Some(&self.node_presence);
         context
     }
 

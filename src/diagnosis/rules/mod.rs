@@ -54,7 +54,7 @@ impl Code {
     pub(crate) const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();
     pub(crate) const STATIC_VOTERS: Self = voters::static_voters::RULE.code();
     pub(crate) const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
-    pub(crate) const STUCK_SHUTDOWN: Self = brokers::stuck_shutdown::RULE.code();
+    pub(crate) const STOPPING_BROKER: Self = brokers::stopping_broker::RULE.code();
     pub(crate) const UNAVAILABLE_PARTITION: Self = partitions::unavailable_partition::RULE.code();
     /// Partitions refuse writes with acks=all.
     pub const UNDER_MIN_ISR: Self = partitions::under_min_isr::RULE.code();
@@ -99,7 +99,7 @@ pub const RULES: &[&Rule] = &[
     &partitions::under_replicated_partition::RULE,
     &brokers::stale_broker::RULE,
     &brokers::flapping_node::RULE,
-    &brokers::stuck_shutdown::RULE,
+    &brokers::stopping_broker::RULE,
     &voters::no_voters::RULE,
     &voters::voter_kraft_version::RULE,
     &voters::unregistered_voter::RULE,
@@ -167,9 +167,9 @@ pub const RULES: &[&Rule] = &[
     &partitions::single_rack::RULE,
     &configs::leftover_throttle::RULE,
     &partitions::at_min_isr::RULE,
-    &brokers::stopping_broker::RULE,
+    &controllers::joining_controller::RULE,
+    &voters::stopped_voter::RULE,
     &security::unenforced_acls::RULE,
-    &brokers::drained_broker::RULE,
     &directory_assignment::ineffective_cordon::RULE,
     &features::other_distribution::RULE,
     &metadata_log::aborted_transaction::RULE,
@@ -211,7 +211,7 @@ pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
     &configs::orphan_broker_config::RULE,
     &security::dangling_acl::RULE,
     &security::missing_inter_broker_user::RULE,
-    &brokers::drained_broker::RULE,
+    &brokers::stale_broker::RULE,
     &topics::no_offsets_topic::RULE,
 ];
 

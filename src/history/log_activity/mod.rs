@@ -5,6 +5,7 @@
 
 mod buckets;
 mod registrations;
+mod stalls;
 
 pub use buckets::{RecordType, TimeBucket};
 pub use registrations::NodeRole;
@@ -18,7 +19,8 @@ use crate::log::{Batch, FileKind, Log};
 use crate::record::{self, ControlRecord, NoOpRecord};
 use buckets::{add_tallies, empty_buckets, tally_batch};
 use registrations::RegistrationCollector;
-use std::collections::BTreeMap;
+use stalls::StallDetector;
+use std::collections::{BTreeMap, VecDeque};
 
 /// Statistics over time for the valid batches of all segments.
 ///
@@ -39,6 +41,9 @@ pub struct LogActivity {
     pub buckets: Vec<TimeBucket>,
     /// Periods without writes, see [`ControllerGap`].
     pub controller_gaps: Vec<ControllerGap>,
+    /// Shorter pauses of a controller that stayed active, and wrote at its usual pace before
+    /// each. Only the last 100 are kept.
+    pub stalls: VecDeque<ControllerGap>,
     /// Elections, in the order of the log.
     pub elections: Vec<LeaderElection>,
     /// The directory's snapshots by end offset, excluding the one from `format`.
@@ -125,6 +130,7 @@ impl LogActivity {
         let mut activity =
             Self { span, bucket_ms, buckets, snapshots: snapshots(log), ..Self::default() };
         let mut collector = RegistrationCollector::default();
+        let mut stall_detector = StallDetector::default();
         let mut before: Option<(Offset, Timestamp)> = None;
         for batch in valid_batches() {
             let header = &batch.header;
@@ -148,6 +154,7 @@ impl LogActivity {
             activity.buckets[index].batch_count += 1;
             add_tallies(&mut activity.buckets[index].tallies_by_type, &shares);
             activity.collect_node_records(&batch, &mut collector);
+            stall_detector.add(header);
         }
         let elapsed_ms = span.map_or(0, |span| span.to.millis_since(span.from));
         let unusual_gap = (elapsed_ms / activity.batch_count.max(1) as i64)
@@ -158,6 +165,9 @@ impl LogActivity {
         let has_no_ops = activity.no_op_tally().records > 0;
         activity.controller_gaps.retain(|gap| has_no_ops && is_long(gap));
 
+        if has_no_ops {
+            activity.stalls = stall_detector.stalls;
+        }
         activity.registrations = collector.finish();
         activity
     }

@@ -200,6 +200,26 @@ impl ServerProperties {
         pairs.find(|(name, _)| name.eq_ignore_ascii_case(listener)).map(|(_, protocol)| protocol)
     }
 
+    /// Whether a broker has only PLAINTEXT listeners, on which all clients are User:ANONYMOUS, and
+    /// that is a super user.
+    pub(crate) fn makes_every_client_a_super_user(&self) -> bool {
+        let mut super_users = self.get("super.users").unwrap_or_default().split(';');
+        let has_custom_principals =
+            self.entries().any(|(key, _)| key.ends_with("principal.builder.class"));
+        if !self.is_broker()
+            || has_custom_principals
+            || !super_users.any(|user| user.trim() == "User:ANONYMOUS")
+        {
+            return false;
+        }
+
+        let controller_names = self.get_list("controller.listener.names").unwrap_or_default();
+        let names = self.addresses("listeners").filter_map(|(name, ..)| name);
+        let mut for_clients = names.filter(|name| !controller_names.contains(name)).peekable();
+        for_clients.peek().is_some()
+            && for_clients.all(|name| self.listener_protocol(name).unwrap_or(name) == "PLAINTEXT")
+    }
+
     /// Its keys and values, in order.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (&str, &str)> {
         self.properties.iter().map(|(key, (_, value))| (key.as_str(), value.as_str()))

@@ -89,6 +89,13 @@ impl Authorizer {
                 self.settings.authorizer
             ));
         }
+        if self.settings.has_authorizer() && self.settings.is_every_client_super_user {
+            doubts.push(
+                "In practice, every client may do everything: no listener authenticates, so all \
+                 clients are User:ANONYMOUS, which is a super user."
+                    .to_owned(),
+            );
+        }
         if self.settings.has_authorizer()
             && let Some((acl, original)) = self.acls.duplicates().next()
         {

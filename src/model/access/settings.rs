@@ -31,6 +31,9 @@ pub struct AuthorizerSettings {
     pub(super) hidden_super_users: BTreeSet<String>,
     /// `allow.everyone.if.no.acl.found`.
     pub allow_everyone_if_no_acl_found: bool,
+    /// Whether a broker authenticates nobody, and User:ANONYMOUS is a super user.
+    #[serde(skip)]
+    pub(super) is_every_client_super_user: bool,
     /// The keys that no node shows, and whose values are assumed.
     pub assumed: Vec<&'static str>,
     /// The keys that only controllers show. Brokers are assumed to have the same values.
@@ -58,6 +61,9 @@ impl AuthorizerSettings {
                 settings.super_users.insert(user);
             }
         }
+
+        settings.is_every_client_super_user =
+            files.iter().any(ServerProperties::makes_every_client_a_super_user);
 
         let flags = settings.read(image, files, DEFAULT_KEY, |it| it.eq_ignore_ascii_case("true"));
         settings.allow_everyone_if_no_acl_found = flags.contains(&true);

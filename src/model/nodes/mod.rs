@@ -1,10 +1,12 @@
 //! The lifecycle of brokers and controllers, and where they can be reached.
 
 mod admin_endpoints;
+mod config_route;
 mod controllers;
 mod node_history;
 
 pub(crate) use admin_endpoints::admin_endpoints;
+pub(crate) use config_route::ConfigRoute;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
 pub use node_history::{ControllerEvent, NodeHistory};
 pub(crate) use node_history::{EventTime, max_metadata_version};

@@ -6,8 +6,9 @@ use super::problem::evidence_rows;
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanDuration, Thousands, counted, join_and, join_with_noun, to_sentence};
-use crate::diagnosis::{Cause, Scope, Situation};
+use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{IdCollision, Node, NodeProfile};
+use crate::history::BrokerPhase;
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
 use crate::plan::{Assessment, InstructionOptions};
@@ -381,7 +382,6 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
     ];
     if best.has_records() {
         let audited = diagnosis.audited_state.image();
-        let situation = &diagnosis.situation;
         rows.push((Priority::Low, Row::new("Voters", describe_voters(image, audited))));
         // Where they can be unregistered, a warning names them.
         let is_reported = diagnosis.has_code(Code::REMOVABLE_CONTROLLER);
@@ -394,13 +394,32 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
             );
             rows.push((Priority::Medium, Row::new("Controllers", text)));
         }
-        rows.push((Priority::Medium, Row::new("Brokers", describe_brokers(audited, situation))));
+        rows.push((Priority::Medium, Row::new("Brokers", describe_brokers(audited, diagnosis))));
         rows.push((Priority::Low, Row::new("Topics", describe_topics(audited))));
+        rows.extend(operation_rows(diagnosis).into_iter().map(|row| (Priority::Medium, row)));
     }
 
     // An error stands whatever else was not checked, but an all-clear does not.
     if diagnosis.worst_severity() < Some(Severity::Error) && !diagnosis.not_checked.is_empty() {
         rows.push((Priority::High, Row::new("Not checked", diagnosis.not_checked.join(", "))));
+    }
+    rows
+}
+
+/// The first few operations in progress, of which the last row counts the rest.
+fn operation_rows(diagnosis: &Diagnosis) -> Vec<Row> {
+    const MAX_OPERATIONS: usize = 3;
+    let operations = diagnosis.operations_in_progress();
+
+    let mut rows = Vec::new();
+    for operation in operations.iter().take(MAX_OPERATIONS) {
+        let label = if rows.is_empty() { "In progress" } else { "" };
+        rows.push(Row::new(label, operation.describe()));
+    }
+    if let more @ 1.. = operations.len().saturating_sub(MAX_OPERATIONS)
+        && let Some(last) = rows.last_mut()
+    {
+        last.text += &format!(" (and {} more)", Thousands(more as u64));
     }
     rows
 }
@@ -474,9 +493,13 @@ fn is_stopped_and_all_fenced(image: &Image, situation: &Situation) -> bool {
         && image.cluster().brokers().values().all(|broker| broker.fenced)
 }
 
-fn describe_brokers(image: &Image, situation: &Situation) -> String {
+fn describe_brokers(image: &Image, diagnosis: &Diagnosis) -> String {
+    let situation = &diagnosis.situation;
     let brokers = image.cluster().brokers();
     let down = brokers.values().filter(|broker| broker.fenced).count();
+    let is_starting =
+        |id: &&i32| diagnosis.operations.broker_in_phase(**id, BrokerPhase::Starting).is_some();
+    let starting = brokers.keys().filter(is_starting).count();
     let until = match situation {
         Situation::Stopped { .. } => " until the shutdown",
         Situation::Starting { .. } => " before the restart",
@@ -485,8 +508,10 @@ fn describe_brokers(image: &Image, situation: &Situation) -> String {
     match (brokers.len(), brokers.len() - down) {
         (0, _) => "none registered".to_owned(),
         (all, _) if is_stopped_and_all_fenced(image, situation) => format!("{all} stopped"),
+        (all, 0) if starting == all => format!("{all} starting"),
         (all, 0) => format!("{all} down"),
         (all, _) if down == 0 => format!("{all} up{until}"),
+        (_, up) if starting == down => format!("{up} up{until}, {starting} starting"),
         (_, up) => format!("{up} up{until}, {down} down"),
     }
 }

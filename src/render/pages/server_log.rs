@@ -34,8 +34,8 @@ impl Page {
         for (index, cause) in message.causes.iter().enumerate() {
             let label = if rows.is_empty() { "Likely cause" } else { "Other cause" };
             let answer = answers.get(index).map(|answer| match answer {
-                CauseAnswer::Shown => "shown by the files",
-                CauseAnswer::RuledOut => "ruled out",
+                CauseAnswer::Confirmed => "confirmed by the files",
+                CauseAnswer::NotFound => "not found in the files",
                 CauseAnswer::NotChecked => "not checked",
             });
             let remarks: Vec<&str> =

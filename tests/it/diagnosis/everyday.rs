@@ -222,7 +222,7 @@ fn scale_down_needs_a_reassignment_first() {
     let answer = assess(CASE, "moved-first", &[]);
     assert_silent(&answer);
     assert!(find(&answer, "broker-down").is_none());
-    let drained = affected(find(&answer, "drained-broker").unwrap());
+    let drained = affected(find(&answer, "stale-broker").unwrap());
     assert_eq!(drained, ["broker 100", "broker 101", "broker 102"]);
 }
 

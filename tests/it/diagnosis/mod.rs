@@ -6,6 +6,8 @@ pub(crate) mod expected_answers;
 pub(crate) mod invariants;
 #[cfg(feature = "cli")]
 mod node_files;
+#[cfg(feature = "cli")]
+mod ordinary_day;
 pub(crate) mod rules;
 #[cfg(feature = "cli")]
 pub(crate) mod server_log;

@@ -217,7 +217,7 @@ fn all_mistakes_are_listed_with_their_lines_and_the_log_names_one() {
     assert!(headline.starts_with(objects[0]["what"].as_str().unwrap()), "{headline}");
 
     let corrected = audit_with_log("no-controller-listener", "three-listeners");
-    assert_eq!(corrected["serverLog"]["answers"], json!(["ruled-out"]));
+    assert_eq!(corrected["serverLog"]["answers"], json!(["not-found"]));
     assert_eq!(codes(&corrected["clusters"][0]), [""; 0]);
 }
 
@@ -234,13 +234,13 @@ fn a_cause_is_not_checked_without_its_file_and_not_shown_by_another_setting() {
     let answer =
         run_json(&["audit", &data, "--server-log", &log, "--server-properties", arg(&file)]);
     assert_eq!(codes(&answer["clusters"][0]), ["server-properties"]);
-    assert_eq!(answer["serverLog"]["answers"], json!(["ruled-out"]));
+    assert_eq!(answer["serverLog"]["answers"], json!(["not-found"]));
 }
 
 #[test]
 fn the_earliest_error_of_a_failed_start_comes_first() {
     let answer = audit_with_log("kerberos-by-default", "without-it");
-    assert_eq!(answer["serverLog"]["answers"][0], "shown");
+    assert_eq!(answer["serverLog"]["answers"][0], "confirmed");
     assert_eq!(answer["serverLog"]["cause"]["problem"]["severity"], "error");
     assert!(codes_with_file("kerberos-by-default", "with-it").is_empty());
 
@@ -258,7 +258,8 @@ fn the_earliest_error_of_a_failed_start_comes_first() {
 fn a_file_that_only_the_next_release_refuses() {
     let case = "rejected-by-next-release";
     assert!(!codes_with_file(case, "any-address").contains(&"server-properties".to_owned()));
-    for (file, status, answer) in [("any-address", 1, "shown"), ("no-address", 0, "ruled-out")] {
+    for (file, status, answer) in [("any-address", 1, "confirmed"), ("no-address", 0, "not-found")]
+    {
         assert_eq!(audit_with_log(case, file)["serverLog"]["answers"], json!([answer]));
 
         let data = path(&format!("{case}/data"));
@@ -299,7 +300,10 @@ fn the_log_shows_that_an_empty_volume_has_the_wrong_owner() {
 fn no_consumer_group_can_form_with_too_few_brokers() {
     assert_eq!(codes_with_file("too-few-brokers", "defaults"), ["no-offsets-topic"]);
     assert!(codes_with_file("too-few-brokers", "for-one").is_empty());
-    assert_eq!(audit_with_log("too-few-brokers", "defaults")["serverLog"]["answers"][0], "shown");
+    assert_eq!(
+        audit_with_log("too-few-brokers", "defaults")["serverLog"]["answers"][0],
+        "confirmed"
+    );
     assert!(codes(&only_cluster(&["audit", &path("too-few-brokers/data")])).is_empty());
 }
 

@@ -3,20 +3,13 @@
 use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::{arg, items, kraftlens, only_cluster, problems};
-use crate::support::{project, walk};
+use crate::support::{self, project, walk};
 use serde_json::Value;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 fn unpack(name: &str, into: &Path) -> PathBuf {
-    let file = File::open(project().join("tests/running/moments.tar.zst")).unwrap();
-    let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
-    for mut entry in archive.entries().unwrap().map(Result::unwrap) {
-        if entry.path().unwrap().starts_with(name) {
-            entry.unpack_in(into).unwrap();
-        }
-    }
-    into.join(name)
+    support::unpack(&project().join("tests/running/moments.tar.zst"), name, into)
 }
 
 /// It raises nothing in any form, but `code` once its nodes are marked as shut down.

@@ -4,6 +4,7 @@ use super::{CheckReport, ServerLogAnswer};
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Problem, Severity};
 use crate::diagnosis::config_files::ConfigFilesAudit;
+use crate::diagnosis::rule_runner::operations::{Operation, OperationEntry};
 use crate::diagnosis::{BackupStatus, Cause, Disproved, Situation};
 use crate::evidence::RunState;
 use crate::evidence::inventory::Presence;
@@ -47,6 +48,8 @@ struct ClusterEntry<'a> {
     severity: Option<Severity>,
     #[serde(flatten)]
     situation: &'a Situation,
+    /// The changes that have begun and not ended.
+    operations: Vec<OperationEntry<'a>>,
     /// What the command selects, worst first, including info-level notes.
     problems: Vec<&'a Cause>,
     /// From `audit -v` and `verify -v`: what a node only seems to have when it is checked alone.
@@ -177,6 +180,7 @@ impl<'a> ClusterEntry<'a> {
                 .map(|cause| cause.problem.severity)
                 .max(),
             situation: &diagnosis.situation,
+            operations: diagnosis.operations.iter().map(Operation::to_entry).collect(),
             hidden: diagnosis.actionable_causes().count()
                 - causes.clone().filter(|cause| cause.needs_action()).count(),
             accepted: report.baseline_accepted_count(assessment),

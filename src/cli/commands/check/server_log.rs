@@ -64,7 +64,7 @@ impl ServerLogAnswer {
         };
 
         for position in 0..answer.failures.len() {
-            if answer.try_to_confirm(position, clusters) || !answer.is_next_as_good(position) {
+            if answer.may_lead(position) && answer.try_to_confirm(position, clusters) {
                 break;
             }
         }
@@ -108,9 +108,10 @@ impl ServerLogAnswer {
         self.answers = witness.answers(&shown.collect::<Vec<_>>());
         if self.cause.is_none()
             && !self.answers.is_empty()
-            && self.answers.iter().all(|answer| *answer == CauseAnswer::RuledOut)
+            && self.answers.iter().all(|answer| *answer == CauseAnswer::NotFound)
         {
-            self.headline = "The files do not explain the error in the server log.".to_owned();
+            self.headline =
+                "The cause of the error in the server log was not found in the files.".to_owned();
         }
     }
 
@@ -134,13 +135,28 @@ impl ServerLogAnswer {
         false
     }
 
-    /// A node says in several ways that it is waiting. But what explains a consequence does not
-    /// explain the failure before it.
-    fn is_next_as_good(&self, position: usize) -> bool {
-        self.failures.iter().skip(position).take(2).all(|failure| {
-            failure.timing == Timing::Latest
-                && failure.message.is_some_and(|known| known.kind == MessageKind::Waiting)
-        })
+    /// Whether a failure comes first if the files confirm it. One that the node got past does not,
+    /// and what explains a consequence does not explain the failure before it.
+    fn may_lead(&self, position: usize) -> bool {
+        use MessageKind::{Failure, General, Notice, Peer, Refusal, Waiting, Wrapper};
+        if position == 0 {
+            return true;
+        }
+        let failure = &self.failures[position];
+        if failure.timing != Timing::Latest {
+            return false;
+        }
+
+        let kind = |failure: &LoggedFailure| failure.message.map(|known| known.kind);
+        let mut earlier = self.failures[..position].iter().map(kind);
+        match kind(failure) {
+            Some(Failure) => true,
+            Some(General | Peer) => earlier.all(|it| it != Some(Failure)),
+            Some(Notice | Refusal) => earlier.all(|it| matches!(it, Some(Notice | Refusal))),
+            // A node says in several ways that it is waiting.
+            Some(Waiting) => earlier.all(|it| matches!(it, Some(Notice | Refusal | Waiting))),
+            Some(Wrapper) | None => false,
+        }
     }
 
     pub(super) fn add_to_page(&self, clusters: &[Assessment], page: &mut Page) {

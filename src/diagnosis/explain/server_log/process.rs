@@ -30,6 +30,7 @@ static LAUNCHED: LazyLock<Regex> = LazyLock::new(|| {
 static FAILED_BEFORE_STARTUP: LazyLock<Regex> =
     LazyLock::new(|| compile(r"Exiting Kafka due to fatal exception(?: \(|\n)"));
 const STARTED: &str = "Kafka Server started";
+const REGISTERED: &str = "Successfully registered broker";
 const CAUGHT_UP: &str = "The loader finished catching up";
 static TERMINATED: LazyLock<Regex> = LazyLock::new(|| {
     compile("Terminating process due to signal|Transition from STARTED to SHUTTING_DOWN")
@@ -176,6 +177,8 @@ impl Process {
             self.mark_started(entry);
         } else if self.phase == Phase::Running && text.contains(CAUGHT_UP) {
             self.forget_up_to_this_launch(&[MessageKind::Waiting]);
+        } else if self.phase == Phase::Running && text.contains(REGISTERED) {
+            self.set_aside_retries();
         } else if self.phase == Phase::Running && TERMINATED.is_match(text) {
             self.phase = Phase::Terminating;
         }
@@ -210,6 +213,15 @@ impl Process {
         self.is_started = true;
         self.forget_up_to_this_launch(&RETRIED);
         self.last_successful_launch = self.last_successful_launch.max(self.launch);
+    }
+
+    /// A broker that has registered got past whatever kept it from reaching the controller.
+    fn set_aside_retries(&mut self) {
+        for tracked in &mut self.failures {
+            if tracked.launch <= self.launch && tracked.is_kind(&RETRIED) {
+                tracked.failure.timing = tracked.failure.timing.max(Timing::Earlier);
+            }
+        }
     }
 
     fn forget_up_to_this_launch(&mut self, kinds: &[MessageKind]) {

@@ -1,15 +1,15 @@
 use super::stale_broker::is_stale_broker;
-use super::stalled_reassignments::find_stalled_reassignments;
+use super::stalled_reassignments::{add_stalled_reassignments, find_stalled};
 use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, will_stay_offline};
-use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::timing::{DEFAULT_SESSION_TIMEOUT_MS, MAX_RESTART_MS};
+use crate::kafka::timing::MAX_RESTART_MS;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
     title: "Brokers that are down",
     summary: SummaryTemplate::WithNames("broker", "{is|are} down"),
     meaning:
-        "The controllers have fenced the broker, because it stopped or cannot reach them. A \
+        "The controllers have fenced the broker, because it stopped, cannot reach them, or is \
+         still starting. A restart is only a note, unless it takes too long. A \
          partition goes offline if all of its in-sync replicas are on brokers that are down. The \
          others become under-replicated, and reject writes with acks=all once the ISR is smaller \
          than min.insync.replicas.",
@@ -21,31 +21,26 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
 });
 
-/// How long a broker may take to come up: 10 minutes, in milliseconds.
-const MAX_STARTUP_MS: i64 = 600_000;
-
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let brokers = context.registered_brokers();
-    // Restarts are routine only as long as they leave a quorum.
-    let has_quorum = stopped_voters_if_no_quorum(context.image()).is_none();
-    let longest_up = longest_up_by_quorum_epoch(context);
+    let operations = &context.operations;
     let mut is_expected = true;
     let mut down = Vec::new();
     for broker in brokers.clone().filter(|broker| broker.fenced) {
         let placement = context.broker_partition_counts(broker.id);
-        if is_stale_broker(context, broker, &placement) || context.is_drained(broker) {
+        if is_stale_broker(context, broker, &placement) || operations.is_leaving(broker.id) {
             continue;
         }
-        let starting = is_starting(context, broker);
-        is_expected =
-            is_expected && (starting || is_restarting(context, broker, has_quorum, &longest_up));
-        down.push((broker, placement, Downtime::new(context, broker, starting)));
+        is_expected &= operations.is_coming_back(broker.id);
+        down.push((broker, placement, Downtime::new(context, broker)));
     }
-    let is_moving = down.iter().any(|(_, placement, _)| placement.reassigning > 0);
-    let stalled = if is_moving { find_stalled_reassignments(context) } else { Vec::new() };
-    let waits = stalled
-        .first()
-        .map(|first| format!(", blocking the reassignment of {}", first.partition_name));
+    if down.is_empty() {
+        return;
+    }
+
+    let waits = find_stalled(context).map(|(moved, _)| {
+        format!(", blocking the reassignment of {}", moved.partitions.list_names())
+    });
     let waits = waits.unwrap_or_default();
     for (broker, placement, downtime) in &down {
         let state = downtime.describe("down");
@@ -67,13 +62,23 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     );
     violations.add_isr_consequences(all);
     // Kafka 3.x lets a broker register again while it still leads.
-    let starting = down.iter().filter(|(broker, ..)| is_starting(context, broker));
+    let starting = down.iter().filter(|(broker, ..)| operations.is_starting(broker.id));
     violations.add_consequence(
         ConsequenceKind::LeaderDown,
         starting.map(|(_, counts, _)| counts.leaderships).sum(),
         None,
     );
-    if all.offline > 0
+    let ids: Vec<i32> = down.iter().map(|(broker, ..)| broker.id).collect();
+    if ids.iter().all(|id| operations.broker_in_phase(*id, BrokerPhase::Starting).is_some()) {
+        let phrase = if is_expected {
+            "{is|are} starting"
+        } else if brokers.clone().all(|broker| broker.fenced) {
+            "{has|have} not finished starting, so no broker is serving clients"
+        } else {
+            "{has|have} not finished starting"
+        };
+        violations.set_summary_template(SummaryTemplate::WithNames("broker", phrase));
+    } else if all.offline > 0
         && !is_expected
         && brokers.clone().all(|broker| broker.fenced && !broker.in_controlled_shutdown)
     {
@@ -101,18 +106,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
     }
-    let ids: Vec<i32> = down.iter().map(|(broker, ..)| broker.id).collect();
     if all.offline > 0 {
         add_consumer_groups_fact(context, violations);
     }
     add_fixes(context, &ids, offline, violations);
-    if let Some(first) = stalled.first() {
-        let kind = ConsequenceKind::Custom("with a stalled reassignment");
-        violations.add_consequence(kind, stalled.len() as u64, Some(first.partition_name.clone()));
-        // A cancel covers all partitions of a file, so one that is refused matters most.
-        violations
-            .add_fix(stalled.iter().find(|stalled| !stalled.can_cancel).unwrap_or(first).fix());
-    }
+    add_stalled_reassignments(context, violations);
 }
 
 /// Whether a partition has been offline for a while, during all of which another broker served
@@ -138,20 +136,19 @@ enum Downtime {
 }
 
 impl Downtime {
-    fn new(context: &Context<'_>, broker: &Broker, starting: bool) -> Self {
+    fn new(context: &Context<'_>, broker: &Broker) -> Self {
         let fenced_by = broker.fenced_change_record;
-        // A newly registered broker is fenced until it has caught up.
-        let has_registered = context.image().records().broker_record(fenced_by).is_some()
-            && context.log().origin(fenced_by).is_some_and(|origin| !origin.in_snapshot);
+        let Some(start) = context.operations.broker_in_phase(broker.id, BrokerPhase::Starting)
+        else {
+            return Self::Down { since: context.format_since(fenced_by) };
+        };
 
-        if starting && fenced_by != broker.registration {
-            Self::Restarting { down_since: context.format_since(fenced_by) }
-        } else if starting {
+        if start.is_stuck() {
+            Self::NeverUnfenced { registered_at: context.format_at(broker.registration) }
+        } else if fenced_by == broker.registration {
             Self::Starting { since: context.format_since(fenced_by) }
-        } else if has_registered {
-            Self::NeverUnfenced { registered_at: context.format_at(fenced_by) }
         } else {
-            Self::Down { since: context.format_since(fenced_by) }
+            Self::Restarting { down_since: context.format_since(fenced_by) }
         }
     }
 
@@ -177,7 +174,6 @@ fn add_fixes(
     offline: Option<PartitionName<'_>>,
     violations: &mut Violations<'_>,
 ) {
-    let data = if ids.len() == 1 { "its existing data" } else { "their existing data" };
     let behind: Vec<i32> = ids
         .iter()
         .copied()
@@ -199,38 +195,44 @@ fn add_fixes(
         violations
             .add_fix(format!("first back up {which} on {}", join_all_with_noun("broker", &behind)));
     }
-    let brokers = join_all_with_noun("broker", ids);
-    let retired = find_possibly_retired(context, ids);
-    let replacements = find_possible_replacements(context, ids);
-    let mut start = format!("start {brokers} with {data}");
-    let is_reassigning = ids.iter().any(|id| context.broker_partition_counts(*id).reassigning > 0);
-    if retired.is_empty() && replacements.is_empty() && !is_reassigning {
-        start.push_str(". No reassignment is needed");
-    }
-    violations.add_fix(Fix::new(start).with_nodes_to_start(ids.iter().map(|id| NodeId(*id))));
 
-    // The quorum outlived the brokers of most of its nodes, so their controllers still run.
-    let voters = context.image().quorum().voter_ids();
-    let has_lost_role =
-        voters.iter().filter(|voter| ids.contains(&voter.0)).count() > voters.len() / 2;
-    if has_lost_role
-        && voters.len() > 1
-        && offline.is_none()
-        && stopped_voters_if_no_quorum(context.image()).is_none()
-    {
-        let action = "reassign their replicas to other brokers before you unregister them";
-        violations.add_fix_when("if they are only controllers now", action);
-    } else if !retired.is_empty() {
-        add_scale_down_fix(context, &retired, violations);
-    } else if !replacements.is_empty() && offline.is_none() {
-        let action = format!(
-            "reassign the replicas to {} with kafka-reassign-partitions.sh, then unregister \
-             {brokers}",
-            join_with_noun("broker", &replacements)
-        );
-        violations.add_fix_when("if you are replacing a broker", action);
+    // Each broker gets the advice that meets what it is waiting for.
+    let mut starting = Vec::new();
+    let mut running = Vec::new();
+    let mut converted = Vec::new();
+    let mut stopped = Vec::new();
+    for &id in ids {
+        if context.operations.broker_in_phase(id, BrokerPhase::Starting).is_some() {
+            starting.push(id);
+        } else if context.is_only_controller_now(id) {
+            converted.push(id);
+        } else if matches!(context.presence(id), Some(Presence::Running { .. })) {
+            running.push(id);
+        } else {
+            stopped.push(id);
+        }
+    }
+    add_fixes_for_stopped(context, &stopped, offline.is_some(), violations);
+    add_fixes_for_starting(context, &starting, violations);
+    if !running.is_empty() {
+        violations.add_fix(format!(
+            "look in the server log of {}. The process is running, but is not sending \
+             heartbeats: it may be stopping or starting, or unable to reach the controllers",
+            join_all_with_noun("broker", &running)
+        ));
+    }
+    if !converted.is_empty() {
+        let brokers = join_all_with_noun("broker", &converted);
+        violations.add_fix(format!(
+            "add the broker role to process.roles again for {brokers}, at least until the \
+             replicas have been reassigned to other brokers"
+        ));
     }
 
+    // A broker that is alive has not lost its data.
+    if stopped.is_empty() && converted.is_empty() {
+        return;
+    }
     let Some(name @ PartitionName(topic, id)) = offline else { return };
     let Some(partition) = topic.partition(id) else { return };
 
@@ -262,6 +264,114 @@ fn add_fixes(
         Fix { note: Some(format!("{holder} holds the only replica of {name}")), ..fix }
     };
     violations.add_fix(fix.when(when));
+}
+
+fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
+    let (on_time, stuck): (Vec<i32>, Vec<i32>) =
+        ids.iter().partition(|id| context.operations.is_starting(**id));
+    if !on_time.is_empty() {
+        violations.add_fix(format!(
+            "wait for {} to finish starting",
+            join_all_with_noun("broker", &on_time)
+        ));
+    }
+    if stuck.is_empty() {
+        return;
+    }
+
+    // Kafka: a broker registers before it loads its logs, and is unfenced afterwards. The metadata
+    // log does not show whether the process is still alive.
+    let wait = Fix::new(format!(
+        "let {} finish loading the partitions, because a restart would begin that again. Give \
+         any health probes more time, and check the latency of the disks",
+        join_all_with_noun("broker", &stuck)
+    ));
+    let mut unseen = stuck;
+    unseen.retain(|id| !context.presence(*id).is_some_and(Presence::is_alive));
+    if unseen.is_empty() {
+        return violations.add_fix(wait);
+    }
+
+    let brokers = join_all_with_noun("broker", &unseen);
+    violations.add_fix(format!("look in the server log of {brokers} for how far the startup got"));
+    violations.add_fix_when("if the process is still running", wait);
+    let start = Fix::new(format!("fix the error in that log, and start {brokers} again"));
+    violations.add_fix_when(
+        "if it has exited",
+        start.with_nodes_to_start(unseen.into_iter().map(NodeId)),
+    );
+}
+
+fn add_fixes_for_stopped(
+    context: &Context<'_>,
+    ids: &[i32],
+    has_offline: bool,
+    violations: &mut Violations<'_>,
+) {
+    if ids.is_empty() {
+        return;
+    }
+    let nodes = ids.iter().map(|id| NodeId(*id));
+    let voters = context.image().quorum().voter_ids();
+    let is_empty_voter =
+        |id: NodeId| voters.contains(&id) && context.broker_partition_counts(id.0).replicas == 0;
+    if nodes.clone().all(is_empty_voter) && !context.partition_counts_by_broker.is_empty() {
+        return add_fixes_for_empty_voters(context, ids, violations);
+    }
+
+    let brokers = join_all_with_noun("broker", ids);
+    let retired = find_possibly_retired(context, ids);
+    let replacements = find_possible_replacements(context, ids);
+    let is_reassigning = ids.iter().any(|id| context.broker_partition_counts(*id).reassigning > 0);
+    // Without the controllers of most of its nodes, the quorum could not have fenced their brokers.
+    let fenced_voters = nodes.clone().filter(|id| voters.contains(id) && !retired.contains(&id.0));
+    let may_have_lost_role =
+        voters.len() > 1 && fenced_voters.count() > voters.len() / 2 && !has_offline;
+
+    let data = if ids.len() == 1 { "its existing data" } else { "their existing data" };
+    let mut start = format!("start {brokers} with {data}");
+    if retired.is_empty() && replacements.is_empty() && !is_reassigning && !may_have_lost_role {
+        start.push_str(". No reassignment is needed");
+    }
+    violations.add_fix(Fix::new(start).with_nodes_to_start(nodes));
+
+    if may_have_lost_role {
+        let action = "reassign their replicas to other brokers before you unregister them";
+        violations.add_fix_when("if they are only controllers now", action);
+    } else if !retired.is_empty() {
+        add_scale_down_fix(context, &retired, violations);
+    } else if !replacements.is_empty() && !has_offline {
+        let action = format!(
+            "reassign the replicas to {} with kafka-reassign-partitions.sh, then unregister \
+             {brokers}",
+            join_with_noun("broker", &replacements)
+        );
+        violations.add_fix_when("if you are replacing a broker", action);
+    }
+}
+
+/// Combined nodes that were drained and stopped. Told only to start them, people remove them again.
+fn add_fixes_for_empty_voters(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
+    let nodes = join_all_with_noun("node", ids);
+    let (is, it) = if ids.len() == 1 {
+        ("is down, but is still a voter", "it")
+    } else {
+        ("are down, but are still voters", "them")
+    };
+    let summary = format!("{nodes} {is}");
+    violations.set_summary(summary.clone());
+    violations.set_summary_if_one(summary.clone());
+    violations.set_standalone_summary(summary);
+
+    let margin = describe_quorum_margin(context, ids);
+    violations.add_fact(
+        "quorum",
+        format!("{margin} Draining a broker does not remove it from the quorum."),
+    );
+    let start = Fix::new(format!(
+        "start {nodes} again, and keep {it} running for as long as the quorum includes {it}"
+    ));
+    violations.add_fix(start.with_nodes_to_start(ids.iter().map(|id| NodeId(*id))));
 }
 
 /// The brokers that were shut down cleanly with their replicas, while others stayed up. That is
@@ -338,69 +448,6 @@ fn add_consumer_groups_fact(context: &Context<'_>, violations: &mut Violations<'
         }
     };
     violations.add_fact("consumers", text);
-}
-
-/// Whether the broker registered recently and has not been unfenced yet.
-pub(crate) fn is_starting(context: &Context<'_>, broker: &Broker) -> bool {
-    let Some(registered) = context.log().origin(broker.registration) else { return false };
-    let is_still_fenced = context
-        .log()
-        .origin(broker.fenced_change_record)
-        .is_none_or(|fenced| fenced.offset <= registered.offset);
-    !registered.in_snapshot
-        && context.cluster_uptime_ms_since(broker.registration) < MAX_STARTUP_MS
-        && is_still_fenced
-}
-
-/// For each leader epoch in which running brokers registered, the one that has been up longest. If
-/// that one has just restarted, so have the others, and a cluster with many brokers is not searched
-/// once for each.
-fn longest_up_by_quorum_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
-    let origin = |record| context.log().origin(record);
-    let up = sorted_by_key(
-        context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker),
-        |broker| {
-            (
-                context.is_recent(broker.fenced_change_record),
-                origin(broker.fenced_change_record).map(|o| o.offset),
-            )
-        },
-    );
-    let mut first = BTreeMap::new();
-    for broker in up {
-        first.entry(origin(broker.registration).map(|o| o.epoch)).or_insert(broker);
-    }
-    first
-}
-
-/// Whether it was fenced a moment ago as part of a restart, of itself or of the whole cluster.
-fn is_restarting(
-    context: &Context<'_>,
-    broker: &Broker,
-    has_quorum: bool,
-    longest_up: &BTreeMap<Option<Epoch>, &Broker>,
-) -> bool {
-    let cluster = context.image().cluster();
-    // A combined node registers as a controller first, and as a broker when its old session has
-    // expired.
-    let time = |record| context.log().origin(record).map_or(0, |origin| origin.time.0);
-    let is_back = cluster.controllers().get(&broker.id).is_some_and(|controller| {
-        context.is_recent(controller.registration)
-            && time(controller.registration).saturating_sub(time(broker.registration))
-                > DEFAULT_SESSION_TIMEOUT_MS
-    });
-
-    // After a cold start its old session may expire when the others are already back.
-    let epoch = context.log().origin(broker.registration).map(|origin| origin.epoch);
-    let cause = |other_epoch| {
-        if other_epoch > epoch { broker.registration } else { broker.fenced_change_record }
-    };
-    let all_restarted = !longest_up.is_empty()
-        && longest_up
-            .iter()
-            .all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)));
-    context.cluster_uptime_ms_since(broker.fenced_change_record) < MAX_RESTART_MS
-        && (broker.in_controlled_shutdown && has_quorum || is_back || all_restarted)
 }
 
 fn describe_impact(placement: &BrokerPartitionCounts<'_>) -> String {

@@ -1,5 +1,6 @@
 use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
+use crate::log::ServerProperties;
 
 pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check::State(check), {
     title: "Nodes that share an address",
@@ -43,7 +44,47 @@ impl AddressOwners {
     }
 }
 
+/// A broker listener that is advertised at the address of the node's own controller: its name, and
+/// the port that it listens on.
+pub(crate) fn find_advertised_controller_port(file: &ServerProperties) -> Option<(&str, u16)> {
+    let controller_names = file.get_list("controller.listener.names")?;
+    let is_controller =
+        |name: &str| controller_names.iter().any(|it| it.eq_ignore_ascii_case(name));
+    let id = file.node_id()?.to_string();
+    let (_, host, port) =
+        file.addresses("controller.quorum.voters").find(|(voter, ..)| *voter == Some(&id))?;
+
+    let mut listeners = file.addresses("listeners");
+    listeners.find(|(name, _, its_port)| *its_port == port && name.is_some_and(is_controller))?;
+    let (name, ..) =
+        file.addresses("advertised.listeners").find(|(name, its_host, its_port)| {
+            (*its_host, *its_port) == (host, port) && name.is_some_and(|name| !is_controller(name))
+        })?;
+    let (.., listening_port) = file.addresses("listeners").find(|(other, ..)| *other == name)?;
+    Some((name?, listening_port))
+}
+
+fn check_advertised_controller_ports(context: &Context<'_>, violations: &mut Violations<'_>) {
+    for (id, file) in context.configs_by_node() {
+        let Some((listener, port)) = find_advertised_controller_port(file) else { continue };
+        violations.set_severity(Severity::Error);
+        violations.set_summary_if_one(format!(
+            "broker {id} sends its clients to the port of its controller"
+        ));
+        let detail = format!("advertised.listeners has the controller's port for {listener}");
+        violations.add(Id::Broker(id), context.broker_registration(id), detail);
+        violations.add_fix(format!(
+            "change the port of {listener} in advertised.listeners to {port}, and restart node {id}"
+        ));
+    }
+}
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    check_advertised_controller_ports(context, violations);
+    if !violations.first_ids().is_empty() {
+        return;
+    }
+
     let image = context.image();
     violations.add_isr_consequences(context.shared_address_impact);
     if context.shared_address_impact.under_replicated > 0 {

@@ -1,3 +1,4 @@
+use crate::diagnosis::rule_runner::operations::MAX_LEAVE_MS;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::State(check), {
@@ -6,24 +7,25 @@ pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::St
         "broker", "{is|are} still registered but {appears|appear} to be gone",
     ),
     meaning:
-        "The broker has been down for at least a day while the cluster kept running, and no \
-         partition depends on it. It stays registered, so it still limits which upgrades Kafka \
-         accepts.",
+        "The broker is down, and no partition depends on it. It stays registered, so Kafka can \
+         assign new replicas to it, and it still limits which upgrades Kafka accepts. A broker \
+         without replicas is the normal result of scaling down, and only a note at first. After \
+         a day of downtime, any broker that no partition depends on is a warning.",
     advice:
         "If the broker is not coming back, reassign its replicas with \
          kafka-reassign-partitions.sh, then unregister it.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
 });
 
-/// How long a broker must be down to be called gone: a day, in milliseconds.
-const MIN_DOWNTIME_MS: i64 = 86_400_000;
-
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut with_replicas = Vec::new();
     let mut is_any_down = false;
+    let mut is_any_stale = false;
     for broker in context.registered_brokers() {
         let placement = context.broker_partition_counts(broker.id);
-        if is_stale_broker(context, broker, &placement) {
+        let is_stale = is_stale_broker(context, broker, &placement);
+        is_any_stale |= is_stale;
+        if is_stale || context.operations.is_leaving(broker.id) {
             let detail = format!(
                 "{}; fenced {}",
                 describe_replicas(&placement),
@@ -34,11 +36,18 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 with_replicas.push(broker.id);
             }
         } else {
-            is_any_down |= broker.fenced && !context.is_drained(broker);
+            is_any_down |= broker.fenced;
         }
     }
-    // Otherwise broker-down counts these partitions.
-    if !is_any_down {
+
+    if !is_any_stale {
+        violations.set_severity(Severity::Info);
+        violations.set_summary_template(SummaryTemplate::WithNames(
+            "broker",
+            "{is|are} down and {has|have} no replicas",
+        ));
+    } else if !is_any_down {
+        // Otherwise broker-down counts these partitions.
         violations.add_isr_consequences(context.down_broker_impact);
         if context.down_broker_impact.under_min_isr > 0 && !with_replicas.is_empty() {
             violations.set_severity(Severity::Error);
@@ -51,7 +60,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         );
         violations.add_fix_when(IF_NODE_GONE, action);
     }
-    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
+    violations.add_fix_per_object(IF_NODE_GONE, |object| {
+        // A running broker would register again. A former combined node runs as a controller.
+        let Id::Broker(id) = object else { return None };
+        let is_running = matches!(context.presence(*id), Some(Presence::Running { .. }));
+        if is_running && !context.is_only_controller_now(*id) {
+            return None;
+        }
+        unregister_broker_fix(object)
+    });
 }
 
 /// Whether a broker has been down for a long time and no partition depends on it.
@@ -61,7 +78,7 @@ pub(super) fn is_stale_broker(
     placement: &BrokerPartitionCounts<'_>,
 ) -> bool {
     let downtime = || context.cluster_uptime_ms_since(broker.fenced_change_record);
-    broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MIN_DOWNTIME_MS
+    broker.fenced && !placement.is_in_isr_or_elr() && downtime() >= MAX_LEAVE_MS
 }
 
 fn describe_replicas(placement: &BrokerPartitionCounts<'_>) -> String {

@@ -1,62 +1,75 @@
-//! Reassignments that wait for a broker that is down. `broker-down` reports them.
+//! The advice for reassignments that wait for a broker that is down. `broker-down` reports them.
 
 use crate::diagnosis::rules::framework::*;
+use crate::history::{AffectedPartitions, Reassignment};
 
-/// A reassignment that adds a replica on a fenced broker.
-pub(super) struct StalledReassignment {
-    pub(super) partition_name: String,
-    /// Whether one of the old replicas is in sync.
+/// Adds what the reassignments wait for, and how to end them without that broker.
+pub(super) fn add_stalled_reassignments(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let Some((moved, blocked_by)) = find_stalled(context) else { return };
+    let kind = ConsequenceKind::Custom("with a stalled reassignment");
+    violations.add_consequence(
+        kind,
+        moved.partitions.count,
+        moved.partitions.first_names.first().cloned(),
+    );
+
+    // With a single broker, the summary says it.
+    if violations.first_ids().len() > 1 {
+        let subject = if moved.partitions.count == 1 {
+            "The reassignment is"
+        } else {
+            "The reassignments are"
+        };
+        let brokers = join_with_noun("broker", blocked_by);
+        violations.add_fact("reassignment", format!("{subject} waiting for {brokers}."));
+    }
+
     // Kafka: ReplicationControlManager.cancelPartitionReassignment refuses what needs an unclean
     // election.
-    pub(super) can_cancel: bool,
-    in_sync: Vec<i32>,
-}
-
-impl StalledReassignment {
-    /// What to do if the broker does not come back.
-    pub(super) fn fix(&self) -> Fix {
-        let action = if self.can_cancel {
-            format!(
-                "cancel the reassignment of {} with kafka-reassign-partitions.sh",
-                self.partition_name
-            )
-        } else {
-            let name = &self.partition_name;
-            let in_sync = join_and(&self.in_sync);
-            format!(
-                "reassign {name} to a replica set that includes broker {in_sync}. It cannot go \
-                 back to its original replicas, because none of them is in the ISR"
-            )
-        };
-        Fix::new(action).when("if it stays down")
-    }
-}
-
-/// The stalled reassignments of partitions that have a leader, by topic name.
-pub(super) fn find_stalled_reassignments(context: &Context<'_>) -> Vec<StalledReassignment> {
-    let mut stalled = Vec::new();
+    let mut can_cancel = AffectedPartitions::default();
+    let mut cannot_cancel = AffectedPartitions::default();
+    let mut in_sync = BTreeSet::new();
     for topic in context.image().topics().sorted_by_name() {
-        for partition in topic.partitions().iter().filter(|it| is_stalled(context, it)) {
+        for partition in topic.partitions() {
+            if context.operations.find_blockers(context, partition).is_empty() {
+                continue;
+            }
             let view = context.image().partition_view(partition);
             let adding = ReplicaSet::new(view.adding);
-            stalled.push(StalledReassignment {
-                partition_name: format!("{}-{}", topic.name(), partition.id()),
-                can_cancel: view.isr.iter().any(|id| !adding.contains(id)),
-                in_sync: view.isr.iter().collect(),
-            });
+            if view.isr.iter().any(|id| !adding.contains(id)) {
+                can_cancel.add(topic.name(), partition.id());
+            } else {
+                cannot_cancel.add(topic.name(), partition.id());
+                in_sync.extend(view.isr.iter());
+            }
         }
     }
-    stalled
+
+    let when = "if that broker stays down";
+    if can_cancel.count > 0 {
+        let names = can_cancel.list_names();
+        violations.add_fix_when(
+            when,
+            format!("cancel the reassignment of {names} with kafka-reassign-partitions.sh"),
+        );
+    }
+    if cannot_cancel.count > 0 {
+        let names = cannot_cancel.list_names();
+        let in_sync = join_with_noun("broker", &Vec::from_iter(in_sync));
+        let action = format!(
+            "reassign {names} to running brokers, including {in_sync}. Going back to the original \
+             replicas would be refused, because none of them is in the ISR"
+        );
+        violations.add_fix_when(when, action);
+    }
 }
 
-/// Whether a partition with a leader is being moved to a broker that is down.
-pub(crate) fn is_stalled(context: &Context<'_>, partition: &Partition) -> bool {
-    if !partition.is_reassigning() || partition.is_offline() {
-        return false;
-    }
-
-    let view = context.image().partition_view(partition);
-    let in_sync = ReplicaSet::new(view.isr);
-    let mut lagging = view.adding.iter().filter(|id| !in_sync.contains(*id));
-    lagging.any(|id| context.brokers.state(id) == BrokerState::Fenced)
+/// The reassignments that are stuck, and the brokers that they wait for.
+pub(super) fn find_stalled<'a>(context: &'a Context<'_>) -> Option<(&'a Reassignment, &'a [i32])> {
+    context.operations.iter().find_map(|operation| match &operation.kind {
+        OperationKind::Reassignment { moved, blocked_by } if operation.is_stuck() => {
+            Some((moved, &blocked_by[..]))
+        }
+        _ => None,
+    })
 }

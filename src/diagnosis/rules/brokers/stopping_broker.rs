@@ -1,31 +1,26 @@
 use crate::diagnosis::rules::framework::*;
 use crate::history::shutdown::keeps_running_unchanged;
 
-pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Info, Check::State(check), {
+pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Warning, Check::State(check), {
     title: "Brokers in controlled shutdown",
     summary: SummaryTemplate::WithNames("broker", "{is|are} in controlled shutdown"),
     meaning:
         "The broker has asked to shut down, and the controller is moving leadership of its \
-         partitions to other brokers. It is fenced once that is done. A shutdown that takes ten \
-         minutes or more is reported as stuck-shutdown.",
+         partitions to other brokers. It is fenced once that is done. This is a note for the first \
+         ten minutes. After that, the broker is either hung but still sending heartbeats, or it \
+         stopped and cannot re-register.",
     advice:
-        "If the broker is being restarted, no action is needed. Any partitions it still leads have \
-         no other in-sync replica, and will go offline when it stops.",
-    kafka_references: "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager",
+        "Check whether the process is still running, and if so, look in its server log for why it \
+         is stuck. Any partitions it still leads have no other in-sync replica. If it leads none, \
+         it is safe to kill. If it was restarted and does not register, see KAFKA-19047.",
+    kafka_references:
+        "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
 });
 
 /// For less than a minute, offline partitions may be the beginning of an orderly stop.
 pub(super) const MIN_OUTAGE_MS: i64 = 60_000;
-/// After this many milliseconds a shutdown counts as stuck: 10 minutes.
-pub(super) const STUCK_AFTER_MS: i64 = 600_000;
 
-/// Milliseconds that the broker has been in controlled shutdown; `None` if it is not shutting down.
-pub(super) fn ms_in_shutdown(context: &Context<'_>, broker: &Broker) -> Option<i64> {
-    (broker.in_controlled_shutdown && !broker.fenced)
-        .then(|| context.cluster_uptime_ms_since(broker.shutdown_change_record))
-}
-
-pub(super) fn describe_leaderships(placement: &BrokerPartitionCounts<'_>) -> String {
+fn describe_leaderships(placement: &BrokerPartitionCounts<'_>) -> String {
     match placement.leaderships {
         0 => "no longer leads any partitions".to_owned(),
         count => format!("still leads {}", counted(Thousands(count), "partition", "partitions")),
@@ -49,14 +44,41 @@ pub(super) fn will_stay_offline(context: &Context<'_>) -> bool {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let mut stuck = Vec::new();
     for broker in context.registered_brokers() {
-        if ms_in_shutdown(context, broker)
-            .is_some_and(|ms_in_shutdown| ms_in_shutdown < STUCK_AFTER_MS)
-        {
-            let detail = describe_leaderships(&context.broker_partition_counts(broker.id));
-            violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
+        let Some(stop) = context.operations.broker_in_phase(broker.id, BrokerPhase::ShuttingDown)
+        else {
+            continue;
+        };
+        let placement = context.broker_partition_counts(broker.id);
+        let mut detail = describe_leaderships(&placement);
+        if stop.is_stuck() {
+            stuck.push(broker.id);
+            let since = context.format_since(broker.shutdown_change_record);
+            detail =
+                format!("shutting down {since} ({}); {detail}", HumanDuration(stop.elapsed_ms));
+            if placement.in_sync > 0 {
+                let partitions = counted(Thousands(placement.in_sync), "partition", "partitions");
+                detail.push_str(&format!("; in the ISR of {partitions}"));
+            }
         }
+        violations.add(Id::Broker(broker.id), broker.shutdown_change_record, detail);
     }
+
+    if stuck.is_empty() {
+        violations.set_severity(Severity::Info);
+        violations.add_fix(
+            "wait for it to stop. Any partitions that it still leads have no other in-sync replica, \
+             and will then go offline",
+        );
+    } else {
+        let is = if stuck.len() == 1 { "is" } else { "are" };
+        violations.set_summary(format!(
+            "{} {is} stuck in controlled shutdown",
+            join_with_noun("broker", &stuck)
+        ));
+    }
+
     if !context.has_fenced_broker() {
         violations.add_consequence(
             ConsequenceKind::Offline,

@@ -10,7 +10,9 @@ pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::
          to the active controller to fetch the metadata log, and another for heartbeats. Existing \
          connections may keep the cluster running, but after a restart no broker can register, and \
          Kafka's tools cannot connect to undo the change.",
-    advice: "Delete the config before you restart any node.",
+    advice:
+        "Do not restart single nodes, and do not reformat. Stop all nodes, and remove the config \
+         with `kraftlens recover --drop-config KEY`.",
     kafka_references: "ConnectionQuotas, DynamicListenerConfig",
 });
 
@@ -64,9 +66,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             }
         }
     }
-    violations.add_fix_per_object("if the nodes are still running", delete_config_fix);
-    // Checked with Kafka 4.4.0: kafka-configs.sh times out, also with --bootstrap-controller.
-    let offline =
-        "remove the config from the metadata files, because no tool can connect. Do not reformat";
-    violations.add_fix_when("if they have already been restarted", offline);
+    // Checked with Kafka 4.4.0: kafka-configs.sh times out even before a restart, and also with
+    // --bootstrap-controller.
+    violations.add_fix(
+        "remove the config from the metadata files with `kraftlens recover --drop-config`, because \
+         Kafka's tools cannot connect. Until then, do not restart any node, and do not reformat",
+    );
 }

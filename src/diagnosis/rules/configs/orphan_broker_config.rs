@@ -8,7 +8,9 @@ pub(crate) const RULE: Rule = rule!("orphan-broker-config", Severity::Info, Chec
     meaning:
         "Unregistering a broker does not remove its dynamic configs. A new broker with the same ID \
          would inherit them, including any passwords and throttles.",
-    advice: "If the ID will not be reused, delete the configs.",
+    advice:
+        "They do no harm until the ID is reused. Kafka only deletes the configs of a registered \
+         broker, so delete them as soon as a broker with that ID is running.",
     kafka_references: "ConfigurationControlManager, UnregisterBrokerRecord",
 });
 
@@ -34,5 +36,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add(Id::Config(resource.clone(), key.clone()), *record, detail);
         }
     }
-    violations.add_fix_per_object("if the ID will not be reused", delete_config_fix);
+    violations.add_fix_per_object("if you want to reuse the ID", delete_config_fix);
 }

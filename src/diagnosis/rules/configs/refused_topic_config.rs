@@ -70,9 +70,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             ..ConfigChange::default()
         };
         let action = format!("delete {} from topic {topic}", join_all(keys));
-        violations.add_fix(
-            Fix::new(action).command(context.admin_command(AdminCommand::AlterConfigs(change))),
-        );
+        for fix in config_change_fixes(image, action, change) {
+            violations.add_fix(fix);
+        }
     }
     if let more @ 1.. = topics.len().saturating_sub(MAX_TOPICS_WITH_FIX) {
         violations

@@ -38,6 +38,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if voters.contains(&NodeId(controller.id)) || controller.decommission_record.is_some() {
             continue;
         }
+        if context.operations.is_joining(controller.id) {
+            continue;
+        }
         let highest_level = nodes
             .controllers
             .get(&controller.id)

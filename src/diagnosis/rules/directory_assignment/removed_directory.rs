@@ -35,6 +35,19 @@ const CHECK: Check = Check::Partitions {
 };
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let awaits_refill = |partition: &PartitionContext<'_>| {
+        let mut brokers = partition.replicas_with_dir_status(DirectoryStatus::Removed);
+        // Once it is up, the broker reports where it has created the replica.
+        brokers.all(|id| {
+            context.operations.awaits_refill(context, partition.state, id)
+                && (context.operations.is_starting(id)
+                    || context.was_just_unfenced_after(id, partition.topic.record()))
+        })
+    };
+    if explain_by_refill(context, violations, awaits_refill) {
+        return;
+    }
+
     // Kafka: ReplicationControlManager.handleDirectoriesOffline is the only writer of a change to
     // the directories of a registration.
     let failed: Vec<_> = context

@@ -9,6 +9,7 @@ use crate::base::broker_map::BrokerMap;
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::HumanTime;
+use crate::diagnosis::rule_runner::operations::{Operations, Presence};
 use crate::evidence::NodeProfile;
 use crate::history::log_activity::LogActivity;
 use crate::history::shutdown::has_broker_files;
@@ -80,6 +81,9 @@ pub struct Context<'a> {
     pub(crate) broker_reported_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: AclSet,
+    /// The changes that have begun and not ended. Empty during the partition pass.
+    pub operations: Operations,
+    pub(crate) node_presence: Option<&'a BTreeMap<NodeId, Presence>>,
     nodes: BrokerMap<NodeProfile>,
     features: OnceLock<ClusterFeatures>,
     activity: OnceLock<LogActivity>,
@@ -129,6 +133,8 @@ impl<'a> Context<'a> {
             decommissions: DecommissionHistory::default(),
             broker_reported_configs: BrokerConfigs::new(state.image(), &[]),
             acls: AclSet::default(),
+            operations: Operations::default(),
+            node_presence: None,
             nodes: find_profiles(state.image(), server_properties.into_iter().chain(node_configs)),
             features: OnceLock::new(),
             activity: OnceLock::new(),
@@ -248,17 +254,18 @@ impl<'a> Context<'a> {
     /// Whether any broker is fenced, other than drained ones. If so, the rule that reports it also
     /// counts the partitions in [`Self::down_broker_impact`].
     pub(crate) fn has_fenced_broker(&self) -> bool {
-        self.registered_brokers().any(|broker| broker.fenced && !self.is_drained(broker))
+        self.registered_brokers()
+            .any(|broker| broker.fenced && !self.operations.is_leaving(broker.id))
     }
 
-    /// Whether a broker was shut down cleanly, and others have all partitions. A voter is missed
-    /// even without replicas.
-    pub(crate) fn is_drained(&self, broker: &Broker) -> bool {
-        broker.fenced
-            && broker.in_controlled_shutdown
-            && !self.partition_counts_by_broker.is_empty()
-            && !self.partition_counts_by_broker.contains_key(&broker.id)
-            && !self.image().quorum().voter_ids().contains(&NodeId(broker.id))
+    /// What a node's own files show about its process; `None` if they were not passed.
+    pub(crate) fn presence(&self, id: i32) -> Option<Presence> {
+        self.node_presence?.get(&NodeId(id)).copied()
+    }
+
+    /// Whether the `server.properties` of a node that was once a broker no longer has that role.
+    pub(crate) fn is_only_controller_now(&self, id: i32) -> bool {
+        self.configs_by_node().any(|(node, file)| node == id && !file.is_broker())
     }
 
     /// The brokers that are up, and have no replicas.

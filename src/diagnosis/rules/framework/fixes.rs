@@ -1,13 +1,17 @@
 //! Actions with their commands, for the fixes that several rules share. Each fits
 //! [`Violations::add_fix_per_object`].
 
-use super::{Context, Violations};
+use super::{Check, Context, PartitionContext, Severity, Violations};
 use crate::base::ids::NodeId;
+use crate::base::problem::Fix;
 use crate::base::text::join_with_noun;
-use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
+use crate::image::{BrokerState, Image};
+use crate::kafka::admin_commands::{AdminCommand, ConfigChange, UpgradeType};
 use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 use crate::model::Id;
+use crate::model::nodes::{ConfigRoute, admin_endpoints};
 
 /// The condition for removing a node.
 pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
@@ -84,6 +88,45 @@ pub(crate) fn add_remove_voter_fixes(
     });
 }
 
+/// The steps that make a config change in this state: its command if Kafka would accept that, or
+/// else what has to happen first.
+pub(crate) fn config_change_fixes(
+    image: &Image,
+    action: String,
+    mut change: ConfigChange,
+) -> Vec<Fix> {
+    let endpoints = admin_endpoints(image);
+    let route = ConfigRoute::find(&change, image);
+    change.is_sent_to_controllers |= route == ConfigRoute::Controllers;
+    let command = AdminCommand::AlterConfigs(change).command(&endpoints);
+
+    let text = match route {
+        ConfigRoute::Brokers | ConfigRoute::Controllers => {
+            return vec![Fix::new(action).command(command)];
+        }
+        ConfigRoute::NeedsElrDisabled => {
+            let disable = vec![(ELR_VERSION.to_owned(), 0)];
+            let disable = AdminCommand::UpdateFeatures(UpgradeType::SafeDowngrade, disable);
+            let first = "disable eligible leader replicas, which forbid any change to this config";
+            return vec![
+                Fix::new(first).command(disable.command(&endpoints)),
+                Fix::new(format!("then {action}")).command(command),
+            ];
+        }
+        ConfigRoute::NeedsRunningBroker(id) => format!(
+            "{action} with kafka-configs.sh once node {id} is up as a broker. Until then, the tool times out"
+        ),
+        ConfigRoute::NeedsRegistration(id) => format!(
+            "{action} with kafka-configs.sh while a broker with ID {id} is running, for example an \
+             empty, temporary one. Kafka rejects changes to the configs of an unregistered node"
+        ),
+        ConfigRoute::InvalidNodeId => {
+            format!("ignore it. No command can {action}, because the name is not a node ID")
+        }
+    };
+    vec![Fix::new(text)]
+}
+
 pub(crate) fn delete_config_fix(object: &Id) -> Option<(String, AdminCommand)> {
     let Id::Config(resource, key) = object else { return None };
     let entity_type = match ConfigResourceType(resource.kind) {
@@ -99,4 +142,58 @@ pub(crate) fn delete_config_fix(object: &Id) -> Option<(String, AdminCommand)> {
     let change = (name.is_some() || entity_type == "brokers")
         .then(|| ConfigChange::delete(entity_type, name, key))?;
     Some((format!("delete {}", object.describe(None)), AdminCommand::AlterConfigs(change)))
+}
+
+/// Says how many more voters may fail while these are down, as a sentence.
+pub(crate) fn describe_quorum_margin(context: &Context<'_>, down: &[i32]) -> String {
+    let voters = context.image().quorum().voter_ids();
+    let is_down = |id: &NodeId| {
+        down.contains(&id.0)
+            || (context.brokers.state(id.0) == BrokerState::Fenced
+                && !context.is_only_controller_now(id.0))
+    };
+    let left = voters.iter().filter(|id| !is_down(id)).count();
+    let needed = voters.len() / 2 + 1;
+
+    let counts =
+        format!("The quorum needs {needed} of its {} voters, and has {left} left", voters.len());
+    if left == needed {
+        format!("{counts}, so losing one more would stop it.")
+    } else {
+        format!("{counts}.")
+    }
+}
+
+/// Makes the problem of a partition rule a note, if every partition that violates the rule
+/// `awaits_refill`. Returns whether it did.
+pub(crate) fn explain_by_refill(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+    awaits_refill: impl Fn(&PartitionContext<'_>) -> bool,
+) -> bool {
+    let Check::Partitions { is_violated, .. } = violations.rule.check else { return false };
+    let brokers = context.registered_brokers().map(|broker| broker.id);
+    let refilling: Vec<i32> = brokers.filter(|id| context.operations.is_refilling(*id)).collect();
+    if refilling.is_empty() || violations.first_ids().is_empty() {
+        return false;
+    }
+
+    for topic in context.image().topics().iter() {
+        let min_isr = context.min_isr.topic_override(topic);
+        for state in topic.partitions() {
+            let partition = PartitionContext::new(context, topic, state, min_isr);
+            if is_violated(&partition) && !awaits_refill(&partition) {
+                return false;
+            }
+        }
+    }
+
+    let brokers = join_with_noun("broker", &refilling);
+    violations.set_severity(Severity::Info);
+    violations
+        .set_summary(format!("replicas are being copied to a new log directory on {brokers}"));
+    violations.add_fix(format!(
+        "do not stop another broker until the replicas on {brokers} are back in the ISR"
+    ));
+    true
 }

@@ -16,8 +16,8 @@ pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{
     IF_NODE_GONE, IF_OFFLINE, RESTORE_DISK_FIX, add_empty_brokers_fact, add_remove_voter_fixes,
-    can_unregister_controllers, delete_config_fix, may_be_static_voter, retire_controller_fix,
-    unregister_broker_fix,
+    can_unregister_controllers, config_change_fixes, delete_config_fix, describe_quorum_margin,
+    explain_by_refill, may_be_static_voter, retire_controller_fix, unregister_broker_fix,
 };
 pub(crate) use partition_context::{DegradationCause, PartitionContext};
 pub(crate) use placement::{BrokerPartitionCounts, PartitionImpact, PartitionName};
@@ -30,6 +30,8 @@ pub(crate) use crate::base::text::{
     ByteSize, HumanDuration, HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and,
     join_with_noun,
 };
+pub(crate) use crate::diagnosis::rule_runner::operations::{OperationKind, Presence};
+pub(crate) use crate::history::BrokerPhase;
 pub(crate) use crate::history::log_activity::{LeaderElection, NodeRole};
 pub(crate) use crate::history::shutdown::{Shutdown, stopped_voters_if_no_quorum};
 pub(crate) use crate::image::{Broker, BrokerState, Change, ConfigResource, Partition, Topic};

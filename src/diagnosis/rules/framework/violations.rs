@@ -1,6 +1,6 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
-use super::{PartitionImpact, Rule};
+use super::{PartitionImpact, Rule, config_change_fixes};
 use crate::base::problem::{
     AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity,
 };
@@ -251,6 +251,16 @@ impl<'a> Violations<'a> {
         let when = when.into();
         let before = self.fixes.len();
         for (action, command) in self.first_ids.iter().filter_map(fix) {
+            if let AdminCommand::AlterConfigs(change) = command {
+                for fix in config_change_fixes(self.image, action, change) {
+                    // Several changes may need the same first step.
+                    let fix = fix.when(when);
+                    if !self.fixes.contains(&fix) {
+                        self.fixes.push(fix);
+                    }
+                }
+                continue;
+            }
             let mut fix = Fix::new(action).when(when);
             if self.affected.count == 1 {
                 fix.short_action = match command {

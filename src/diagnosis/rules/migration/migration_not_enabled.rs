@@ -2,9 +2,9 @@ use super::migration_pending::MAX_LEVEL_WITH_ZK_MIGRATION;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
-    title: "ZooKeeper-mode brokers whose migration cannot start",
+    title: "A ZooKeeper migration that cannot start",
     summary: SummaryTemplate::WithNames(
-        "broker", "{is|are} waiting for a ZooKeeper migration that cannot start",
+        "node", "{is|are} waiting for a ZooKeeper migration that cannot start",
     ),
     meaning:
         "The controllers were first started without zookeeper.metadata.migration.enable, and Kafka \
@@ -18,6 +18,8 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
          zookeeper.connect before you start them again.",
     kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
 });
+
+const ENABLE_KEY: &str = "zookeeper.metadata.migration.enable";
 
 /// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
 pub(super) fn migration_never_began(context: &Context<'_>) -> bool {
@@ -48,5 +50,47 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let registered = context.format_at(broker.registration);
         let detail = format!("registered in ZooKeeper mode {registered}; {state}; {topics}");
         violations.add(Id::Broker(broker.id), broker.registration, detail);
+    }
+    if violations.first_ids().is_empty() {
+        check_controllers(context, &format!("{state}; {topics}"), violations);
+    }
+}
+
+/// A controller with the setting exits as soon as it becomes active, before any broker can register.
+// Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog. Kafka 4.0 has no such setting.
+fn check_controllers(context: &Context<'_>, detail: &str, violations: &mut Violations<'_>) {
+    let image = context.image();
+    let Some((_, record)) = image.zk_migration() else { return };
+    if context.metadata_version() > MAX_LEVEL_WITH_ZK_MIGRATION {
+        return;
+    }
+
+    for (id, file) in context.configs_by_node() {
+        let is_enabled =
+            file.get(ENABLE_KEY).is_some_and(|value| value.trim().eq_ignore_ascii_case("true"));
+        let can_migrate = context.node(id).release.max_level <= MAX_LEVEL_WITH_ZK_MIGRATION;
+        if file.is_controller() && is_enabled && can_migrate {
+            violations.add(
+                Id::Controller(id),
+                record,
+                format!("{ENABLE_KEY} is true, but {detail}"),
+            );
+        }
+    }
+    if violations.first_ids().is_empty() {
+        return;
+    }
+
+    violations.set_summary_template(SummaryTemplate::WithNames(
+        "controller",
+        "cannot migrate from ZooKeeper, because {it was|they were} first started without that setting",
+    ));
+    violations.set_kafka_behavior("The controller would exit as soon as it became active.");
+    // Emptying the directories is only safe while they hold nothing.
+    if !image.topics().is_empty() {
+        violations.add_fix(format!(
+            "remove {ENABLE_KEY}, because this KRaft cluster already has topics. To migrate \
+             another cluster, set up new controllers"
+        ));
     }
 }

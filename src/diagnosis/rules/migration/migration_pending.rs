@@ -53,6 +53,12 @@ pub(crate) fn report_migration_state(
             context.format_at(copy.begin_record)
         ));
     }
+    if wanted == ZkMigrationState::PRE_MIGRATION
+        && let Some(id) = find_combined_node(context)
+    {
+        violations.add(Id::ZkMigration, record_ref, detail);
+        return report_combined_node(id, violations);
+    }
     const ENABLE_MIGRATION: &str =
         "set zookeeper.metadata.migration.enable=true and zookeeper.connect on";
     let mut reasons = Vec::new();
@@ -97,4 +103,26 @@ pub(crate) fn report_migration_state(
         detail.push_str("; if Kafka 3.4 wrote this, PRE_MIGRATION and MIGRATION are swapped");
     }
     violations.add(Id::ZkMigration, record_ref, detail);
+}
+
+fn find_combined_node(context: &Context<'_>) -> Option<i32> {
+    let mut files = context.configs_by_node();
+    files.find(|(_, file)| file.is_broker() && file.is_controller()).map(|(id, _)| id)
+}
+
+// Checked with Kafka 3.6.1: the broker never registers, and renames its partitions to *-delete.
+fn report_combined_node(id: i32, violations: &mut Violations<'_>) {
+    violations.set_severity(Severity::Error);
+    violations.set_summary_if_one(format!(
+        "the ZooKeeper migration cannot start, because node {id} has both roles"
+    ));
+    violations.set_kafka_behavior(
+        "With this server.properties, the node would delete its partitions on startup, because \
+         only ZooKeeper knows about them.",
+    );
+    violations.add_fix(format!("back up the partition directories of node {id}"));
+    violations.add_fix(format!(
+        "put node {id} back into ZooKeeper mode, and set up a controller with its own ID and log \
+         directory. It can run on the same machine"
+    ));
 }

@@ -31,8 +31,16 @@ const CHECK: Check = Check::Partitions {
     add_fixes: Some(add_fixes),
 };
 
-/// If no follower at all is in sync, they do not reach their leaders, and no disk is to blame.
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let awaits_refill = |partition: &PartitionContext<'_>| {
+        let mut lagging = partition.out_of_sync_replicas();
+        lagging.all(|id| context.operations.awaits_refill(context, partition.state, id))
+    };
+    if explain_by_refill(context, violations, awaits_refill) {
+        return;
+    }
+
+    // If no follower at all is in sync, they do not reach their leaders, and no disk is to blame.
     let image = context.image();
     let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
     if violations.first_ids().len() < 2 || partitions.any(|partition| partition.isr_count() > 1) {

@@ -1,11 +1,12 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("unenforced-acls", Severity::Info, Check::State(check), {
-    title: "Brokers without an authorizer in a cluster that has ACLs",
-    summary: SummaryTemplate::WithNames("broker", "{has|have} no authorizer to enforce the ACLs"),
+    title: "Brokers that do not enforce the ACLs",
+    summary: SummaryTemplate::WithNames("broker", "{does|do} not enforce the ACLs"),
     meaning:
         "ACLs stay in the metadata when the authorizer is disabled, but they are not enforced, so \
-         any client can do anything. This is only checked if a broker's server.properties is \
+         any client can do anything. The same is true if no listener authenticates clients and \
+         User:ANONYMOUS is a super user. This is only checked if a broker's server.properties is \
          available.",
     advice:
         "If this is not intended, set authorizer.class.name and super.users on all brokers and \
@@ -21,6 +22,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let authorizer = file.get("authorizer.class.name").unwrap_or_default();
         if file.is_broker() && file.is_complete() && authorizer.trim().is_empty() {
             violations.add(Id::Broker(id), None, "authorizer.class.name is not set");
+        } else if file.makes_every_client_a_super_user() {
+            violations.set_severity(Severity::Warning);
+            violations.add(
+                Id::Broker(id),
+                None,
+                "every client is User:ANONYMOUS, which is a super user",
+            );
+            violations.add_fix(format!(
+                "require SASL or client certificates on the listeners of broker {id}"
+            ));
         }
     }
 }

@@ -1,4 +1,5 @@
 use super::setting_path;
+use crate::diagnosis::rules::brokers::shared_endpoint::find_advertised_controller_port;
 use crate::diagnosis::rules::framework::*;
 use crate::image::BrokerList;
 use crate::image::Image;
@@ -503,7 +504,14 @@ fn check_quorum_addresses(
                 return None;
             }
 
+            // The voter is right, and its broker is wrong: see shared-endpoint.
             let (_, role, id) = at_address.next()?;
+            if wanted == Some(*id)
+                && file.node_id() == wanted
+                && find_advertised_controller_port(file).is_some()
+            {
+                return None;
+            }
             Some(Misconfiguration {
                 key: key.to_owned(),
                 is_refused: false,

@@ -1,5 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::definition;
+use crate::model::nodes::ConfigRoute;
 use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
@@ -72,6 +73,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let Id::StaticConfig(broker, key) = id else { return None };
         let name = per_broker.contains(&(*broker, key.clone())).then(|| broker.to_string());
         let change = ConfigChange::delete("brokers", name.as_deref(), key);
+
+        // The default that eligible leader replicas need can be changed, but not deleted.
+        if name.is_none()
+            && ConfigRoute::find(&change, context.image()) == ConfigRoute::NeedsElrDisabled
+        {
+            let reported = configs.reported_static_configs(*broker)?;
+            let value = reported.get(key)?.value.as_deref()?.trim().parse::<u16>().ok()?;
+            let change = ConfigChange::set("brokers", None, key, &value.to_string());
+            let action = format!(
+                "set the cluster-wide default of {key} to {value}, which changes it for all brokers"
+            );
+            return Some((action, AdminCommand::AlterConfigs(change)));
+        }
         Some((format!("delete the dynamic config {key}"), AdminCommand::AlterConfigs(change)))
     });
 }

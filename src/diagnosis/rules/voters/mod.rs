@@ -5,6 +5,7 @@ pub(crate) mod removed_controller;
 pub(crate) mod replaced_voter_directory;
 pub(crate) mod replaced_voters;
 pub(crate) mod static_voters;
+pub(crate) mod stopped_voter;
 pub(crate) mod two_voters;
 pub(crate) mod unregistered_voter;
 pub(crate) mod voter_kraft_version;

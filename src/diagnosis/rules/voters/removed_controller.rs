@@ -21,6 +21,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if quorum.voter_ids().contains(&node) || context.node(node.0).is_broker {
         return;
     }
+    if context.operations.is_joining(node.0) {
+        return;
+    }
     let is_dynamic = quorum.voters().is_some();
     let sets: Vec<_> = if is_dynamic {
         let sets = quorum.voter_history().iter();
@@ -38,6 +41,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations
         .set_full_summary_if_one(format!("controller {node} was removed from the voters {time}"));
     violations.add(Id::Voter(node.0), *record, format!("removed {time}"));
+    if is_dynamic && matches!(context.presence(node.0), Some(Presence::Running { .. })) {
+        violations.add_fix(format!("shut down node {node}, which is only an observer now"));
+        let add = Fix::new("run this command on it")
+            .command(context.admin_command(AdminCommand::AddController));
+        return violations.add_fix_when("if you want it to be a voter again", add);
+    }
     let (if_started, rejoin) = if is_dynamic {
         let add = Fix::new("start it, then run this command on it")
             .with_nodes_to_start([node])

@@ -46,6 +46,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             );
             return violations.add_fix(action);
         }
+        // The voter set has the disk that replaced this one, so removing that voter would be wrong.
+        let mut earlier = image.quorum().voter_history().iter().flat_map(|set| &set.voters);
+        if earlier.any(|old| old.id == node && Some(old.directory_id) == directory) {
+            violations.set_summary_if_one(format!(
+                "node {node} cannot vote because this is its former metadata directory"
+            ));
+            return violations.add_fix(format!(
+                "use the directory that replaced it, which has directory.id {}",
+                voter.directory_id
+            ));
+        }
         if directory.is_none() {
             violations.set_summary_if_one(format!(
                 "node {node} cannot vote because it has no directory.id"

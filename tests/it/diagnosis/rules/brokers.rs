@@ -226,10 +226,8 @@ fn shutdown_is_stuck_after_ten_minutes() {
         records.push((100 + after, crate::support::builder::feature("group.version", 1)));
         reported_objects(rule, &audit_records(&records, &AuditOptions::default()))
     };
-    assert_eq!(found("stuck-shutdown", 599), [""; 0]);
     assert_eq!(found("stopping-broker", 599), ["broker 1: 1"]);
-    assert_eq!(found("stuck-shutdown", 600), ["broker 1: 2023-11-14 22:15:00 10m 1 2"]);
-    assert_eq!(found("stopping-broker", 600), [""; 0]);
+    assert_eq!(found("stopping-broker", 600), ["broker 1: 2023-11-14 22:15:00 10m 1 2"]);
 }
 
 /// The fixes of a rule's problem: the command if there is one, otherwise the description.

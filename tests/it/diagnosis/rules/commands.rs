@@ -23,12 +23,39 @@ fn assert_advises(more: &[RecordBuilder], expected: &str) {
 #[test]
 fn names_are_quoted() {
     let offline = |isr: &[i32]| partition(U, 0, &[1, 2]).set("Leader", -1).set("Isr", isr.to_vec());
-    let down = broker(1, 3, 33, "a", &[]).set("Fenced", true);
+    let down = super::brokers::fence(1);
     let later = record("NoOpRecord", 0);
     assert_advises(&[topic("a;id", U), offline(&[1]), down, later], "--topic 'a;id' ");
     assert_advises(&[topic("a;id", U), offline(&[])], "--topic 'a;id' ");
-    let own = config(4, "1;id", "min.insync.replicas", Some("2"));
-    assert_advises(&[feature("eligible.leader.replicas.version", 1), own], "--entity-name '1;id' ");
+    assert_advises(&[config(2, "a;id", "retention.ms", Some("2"))], "--entity-name 'a;id' ");
+}
+
+/// Each outcome was checked with Kafka 4.4.0.
+#[test]
+fn config_commands_are_ones_that_kafka_accepts() {
+    let commands = |code: &str, more: &[RecordBuilder]| {
+        let records: Vec<_> =
+            (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
+        let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
+        let problem = problems.iter().find(|problem| problem.code.as_str() == code).unwrap();
+        let commands = problem.fixes.iter().filter_map(|fix| fix.command.as_ref());
+        // The base cluster has mistakes of its own.
+        let commands = commands.filter(|command| !command.to_string().contains(" ssl."));
+        commands
+            .map(|command| format!("{} {}", command.argv[1], command.argv[3]))
+            .collect::<Vec<_>>()
+    };
+    let invalid = |broker| config(4, broker, "num.io.threads", Some("many"));
+
+    assert_eq!(commands("ignored-broker-config", &[invalid("1")]), ["--bootstrap-server --alter"]);
+    let while_down = [invalid("1"), super::brokers::fence(1)];
+    assert_eq!(commands("ignored-broker-config", &while_down), ["--bootstrap-controller --alter"]);
+    assert_eq!(commands("orphan-broker-config", &[invalid("9")]), [""; 0]);
+
+    let min_isr = |broker| config(4, broker, "min.insync.replicas", Some("2"));
+    let under_elr = [feature("eligible.leader.replicas.version", 1), min_isr(""), min_isr("1")];
+    let steps = commands("elr-min-isr", &under_elr);
+    assert_eq!(steps[..2], ["--bootstrap-server downgrade", "--bootstrap-server --alter"]);
 }
 
 #[test]
@@ -76,7 +103,7 @@ fn quoted_names_round_trip_through_bash() {
 
 #[test]
 fn start_fix_lists_brokers() {
-    let down = broker(2, 3, 33, "a", &[]).set("Fenced", true);
+    let down = super::brokers::fence(2);
     let later = record("NoOpRecord", 0);
     let records: Vec<_> =
         (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();

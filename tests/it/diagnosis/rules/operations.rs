@@ -94,18 +94,24 @@ fn throttle_is_a_warning_only_well_after_its_reassignment() {
 }
 
 #[test]
-fn only_an_empty_broker_that_was_shut_down_is_drained() {
-    for (id, was_shut_down, expected) in [(4, true, true), (4, false, false), (3, true, false)] {
-        let down = broker(id, 3, 33, "c", &[]).set("Fenced", true);
-        let audit = audit_with(&[down.set("InControlledShutdown", was_shut_down)], &[]);
-        assert_eq!(severity(&audit, "drained-broker").is_some(), expected);
+fn only_an_empty_broker_is_leaving() {
+    // Real Kafka skips the controlled shutdown of a broker that leads nothing.
+    for (id, was_shut_down, expected) in [(4, true, true), (4, false, true), (3, true, false)] {
+        let up = broker(id, 3, 33, "c", &[]);
+        let down = up.clone().set("Fenced", true).set("InControlledShutdown", was_shut_down);
+        let audit = if was_shut_down {
+            audit_with(&[down], &[])
+        } else {
+            audit_with(&[up, super::brokers::fence(id)], &[])
+        };
+        assert_eq!(severity(&audit, "stale-broker"), expected.then_some(Info));
         assert_eq!(severity(&audit, "broker-down").is_none(), expected);
     }
 }
 
 #[test]
 fn broker_that_came_after_a_crash_may_be_a_replacement() {
-    let crash = broker(3, 3, 33, "c", &[]).set("Fenced", true);
+    let crash = super::brokers::fence(3);
     let arrival = broker(4, 3, 33, "c", &[]);
     for (records, expected) in [([crash.clone(), arrival.clone()], true), ([arrival, crash], false)]
     {

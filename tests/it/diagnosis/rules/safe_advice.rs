@@ -130,8 +130,8 @@ fn connection_limit_must_leave_room_for_nodes() {
         .zip(cluster().into_iter().chain([config(4, "", "max.connections", Some("1"))]))
         .collect();
     let found = audit_records(&records, &AuditOptions::default());
-    let delete = problem(&found, "connection-limit").fixes[0].command.as_ref().unwrap();
-    assert!(delete.argv.iter().any(|arg| arg == "--entity-default"), "{delete}");
+    // Real Kafka times out on any command, even before a restart.
+    assert!(problem(&found, "connection-limit").fixes.iter().all(|fix| fix.command.is_none()));
 }
 
 #[test]

@@ -213,8 +213,9 @@ fn never_unfenced_broker_is_not_called_down() {
     let (severity, never) = first_problem(&[registers(100), later(1000)]).unwrap();
     assert_eq!(severity, Warning);
     assert!(has_facts(&never, &["broker 4", "registered"]) && !never.contains("down"), "{never}");
-    let (_, down) = first_problem(&[(0, up(4)), (100, fenced(4)), later(1000)]).unwrap();
-    assert!(has_facts(&down, &["broker 4", "down"]), "{down}");
+    let crash = audit_after(&[(100, fenced(3)), later(1000)]);
+    let down = &super::problem(&crash, "broker-down").summary;
+    assert!(has_facts(down, &["broker 3", "down"]), "{down}");
     // A broker that registered recently may still be starting.
     assert_eq!(first_problem(&[registers(900), later(1000)]), None);
 }

@@ -1,0 +1,112 @@
+//! Brokers that are stopping, restarting, starting or leaving.
+
+use super::Operation;
+use crate::base::sort::sorted_by_key;
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::timing::DEFAULT_SESSION_TIMEOUT_MS;
+
+pub(super) fn find(context: &Context<'_>) -> BTreeMap<i32, Operation> {
+    // Restarts are routine only as long as they leave a quorum.
+    let has_quorum = stopped_voters_if_no_quorum(context.image()).is_none();
+    let is_alone = context.registered_brokers().all(|broker| broker.fenced);
+    let mut longest_up = None;
+
+    let mut operations = BTreeMap::new();
+    for broker in context.registered_brokers() {
+        let id = broker.id;
+        let phase = BrokerPhase::new(broker, awaits_first_unfencing(context, broker));
+        let in_phase = OperationKind::Broker { id, phase, is_alone };
+
+        let (kind, record) = match phase {
+            BrokerPhase::Up => continue,
+            BrokerPhase::ShuttingDown => (in_phase, broker.shutdown_change_record),
+            BrokerPhase::Starting => (in_phase, broker.registration),
+            _ if is_drained(context, broker) => {
+                (OperationKind::BrokerLeaving(id), broker.fenced_change_record)
+            }
+            BrokerPhase::StoppedCleanly if has_quorum => (in_phase, broker.fenced_change_record),
+            BrokerPhase::StoppedCleanly | BrokerPhase::Down => {
+                let longest_up =
+                    longest_up.get_or_insert_with(|| longest_up_by_quorum_epoch(context));
+                if !is_controller_back(context, broker)
+                    && !are_others_back(context, broker, longest_up)
+                {
+                    continue;
+                }
+                (in_phase, broker.fenced_change_record)
+            }
+        };
+        if let Some(operation) = Operation::new(kind, record, context) {
+            operations.insert(id, operation);
+        }
+    }
+    operations
+}
+
+/// Whether the broker has been fenced ever since it registered. A snapshot does not show that.
+pub(super) fn awaits_first_unfencing(context: &Context<'_>, broker: &Broker) -> bool {
+    let log = context.log();
+    let Some(registered) = log.origin(broker.registration) else { return false };
+    let fenced = log.origin(broker.fenced_change_record);
+    !registered.in_snapshot && fenced.is_none_or(|fenced| fenced.offset <= registered.offset)
+}
+
+/// Whether other brokers have all partitions. A voter is missed even without replicas.
+// Kafka: BrokerHeartbeatManager.calculateNextBrokerState skips the controlled shutdown of a broker
+// that leads nothing, so its records are the same whether it was stopped or killed.
+fn is_drained(context: &Context<'_>, broker: &Broker) -> bool {
+    let counts = &context.partition_counts_by_broker;
+    let is_voter = context.image().quorum().voter_ids().contains(&NodeId(broker.id));
+    !counts.is_empty()
+        && !counts.contains_key(&broker.id)
+        && (!is_voter || context.is_only_controller_now(broker.id))
+}
+
+/// A combined node registers as a controller first, and as a broker when its old session has
+/// expired.
+fn is_controller_back(context: &Context<'_>, broker: &Broker) -> bool {
+    let Some(controller) = context.image().cluster().controllers().get(&broker.id) else {
+        return false;
+    };
+    let time = |record| context.log().origin(record).map_or(0, |origin| origin.time.0);
+    context.is_recent(controller.registration)
+        && time(controller.registration).saturating_sub(time(broker.registration))
+            > DEFAULT_SESSION_TIMEOUT_MS
+}
+
+/// After a cold start, a broker's old session may expire when the others are already back.
+fn are_others_back(
+    context: &Context<'_>,
+    broker: &Broker,
+    longest_up: &BTreeMap<Option<Epoch>, &Broker>,
+) -> bool {
+    let epoch = context.log().origin(broker.registration).map(|origin| origin.epoch);
+    let cause = |other_epoch| {
+        if other_epoch > epoch { broker.registration } else { broker.fenced_change_record }
+    };
+    !longest_up.is_empty()
+        && longest_up
+            .iter()
+            .all(|(epoch, other)| context.was_just_unfenced_after(other.id, cause(*epoch)))
+}
+
+/// For each leader epoch in which running brokers registered, the one that has been up longest. If
+/// that one has just restarted, so have the others, and a cluster with many brokers is not searched
+/// once for each.
+fn longest_up_by_quorum_epoch<'a>(context: &Context<'a>) -> BTreeMap<Option<Epoch>, &'a Broker> {
+    let origin = |record| context.log().origin(record);
+    let up = sorted_by_key(
+        context.registered_brokers().filter(|broker| !broker.fenced).map(|broker| &**broker),
+        |broker| {
+            (
+                context.is_recent(broker.fenced_change_record),
+                origin(broker.fenced_change_record).map(|o| o.offset),
+            )
+        },
+    );
+    let mut first = BTreeMap::new();
+    for broker in up {
+        first.entry(origin(broker.registration).map(|o| o.epoch)).or_insert(broker);
+    }
+    first
+}

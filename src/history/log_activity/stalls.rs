@@ -1,0 +1,46 @@
+//! Finds the pauses of an active controller that is short of disk or CPU.
+
+use super::{ControllerGap, LogActivity};
+use crate::base::ids::{Epoch, Offset, Timestamp};
+use crate::log::BatchHeader;
+use std::collections::VecDeque;
+use std::ops::RangeInclusive;
+
+/// Longer than a broker's session, so that clients notice it.
+const MIN_STALL_MS: i64 = 10_000;
+/// Around the default of `metadata.max.idle.interval.ms`.
+const USUAL_PAUSE_MS: RangeInclusive<i64> = 400..=600;
+/// So many of them show that the controller is not configured to write less often.
+const MIN_USUAL_PAUSES: u32 = 3;
+const MAX_STALLS: usize = 100;
+
+#[derive(Default)]
+pub(super) struct StallDetector {
+    pub(super) stalls: VecDeque<ControllerGap>,
+    previous: Option<(Epoch, Offset, Timestamp)>,
+    /// How many batches came at the pace of an idle controller, since the last long pause.
+    usual_pauses: u32,
+}
+
+impl StallDetector {
+    pub(super) fn add(&mut self, header: &BatchHeader) {
+        let to = header.max_timestamp;
+        let previous = self.previous.replace((header.epoch, header.last_offset(), to));
+        let Some((epoch, after, from)) = previous else { return };
+
+        let pause_ms = to.millis_since(from);
+        let is_long = (MIN_STALL_MS..LogActivity::MIN_CONTROLLER_GAP_MS).contains(&pause_ms);
+        if is_long && epoch == header.epoch && self.usual_pauses >= MIN_USUAL_PAUSES {
+            if self.stalls.len() == MAX_STALLS {
+                self.stalls.pop_front();
+            }
+            self.stalls.push_back(ControllerGap { after, from, to });
+        }
+
+        if USUAL_PAUSE_MS.contains(&pause_ms) {
+            self.usual_pauses = self.usual_pauses.saturating_add(1);
+        } else if pause_ms >= MIN_STALL_MS {
+            self.usual_pauses = 0;
+        }
+    }
+}
