@@ -12,6 +12,7 @@ mod in_process;
 mod json_schemas;
 pub(crate) mod output;
 mod signal;
+mod threads;
 mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
@@ -137,6 +138,9 @@ fn run(
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
     cli.global.exits_after_command = exits_after_command;
+    if exits_after_command {
+        threads::start_pool();
+    }
     console.set_color(cli.global.color);
     // The browser handles signals itself, because it has to restore the terminal.
     if cli.command.is_some() {

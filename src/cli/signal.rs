@@ -4,8 +4,9 @@
 
 use crate::tui::{exit_by_signal, is_init_process};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
-use std::sync::Arc;
+use signal_hook::iterator::Signals;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
 
 /// Whether Ctrl-C belongs to the prompt or the pager, and so must not end the process.
 static SURVIVES_SIGINT: AtomicBool = AtomicBool::new(false);
@@ -23,9 +24,10 @@ pub(super) fn remove_partial_files_on_signal() -> std::io::Result<()> {
         return Ok(());
     }
 
-    let caught = [SIGINT, SIGTERM, SIGHUP].into_iter().filter(|signal| !is_ignored(*signal));
-    let mut signals = signal_hook::iterator::Signals::new(caught)?;
-    std::thread::Builder::new().spawn(move || {
+    // Without a thread, the signals must keep their default action.
+    let (sender, receiver) = mpsc::channel::<Signals>();
+    let thread = std::thread::Builder::new().spawn(move || {
+        let Ok(mut signals) = receiver.recv() else { return };
         for signal in &mut signals {
             crate::export::remove_partial_files(|| {
                 if signal != SIGINT || !SURVIVES_SIGINT.load(Ordering::Relaxed) {
@@ -33,7 +35,11 @@ pub(super) fn remove_partial_files_on_signal() -> std::io::Result<()> {
                 }
             });
         }
-    })?;
+    });
+    if thread.is_ok() {
+        let caught = [SIGINT, SIGTERM, SIGHUP].into_iter().filter(|signal| !is_ignored(*signal));
+        drop(sender.send(Signals::new(caught)?));
+    }
     Ok(())
 }
 
@@ -70,14 +76,22 @@ const FILE_TRUNCATED_MESSAGE: &[u8] =
     b"error: a file was truncated while it was being read\nhelp: try again with --no-mmap, \
      or on a copy\n";
 
+const NO_DESCRIPTORS_MESSAGE: &[u8] =
+    b"error: too many open files, so the input could not be read\nhelp: raise the limit with \
+     `ulimit -n`, and try again\n";
+
+const NO_MEMORY_MESSAGE: &[u8] =
+    b"error: out of memory, so the input could not be read\nhelp: raise the memory limit, or try \
+     again on another machine\n";
+
 const ABORTED_MESSAGE: &[u8] = b"error: aborted, probably out of memory\n";
 
-/// Installs both handlers. SIGBUS exits with status 2.
+/// Installs both handlers. SIGBUS exits with status 2, and so does a lack of descriptors or memory.
 #[expect(unsafe_code, reason = "a signal handler cannot be installed otherwise")]
 pub(super) fn install_crash_handlers() {
     use signal_hook::consts::{SIGABRT, SIGBUS};
     use signal_hook::low_level::register;
-    // SAFETY: the handlers call dup(2), write(2), close(2), sigaction(2), nanosleep(2), _exit(2)
+    // SAFETY: the handlers call dup(2), write(2), close(2), unlinkat(2), sigaction(2), nanosleep(2), _exit(2)
     // and, when the browser runs, tcsetattr(3), which are safe in a signal handler: no allocation,
     // no return into the code whose bytes are gone. Before tcsetattr crossterm takes a lock that is
     // otherwise held only while the screen is taken or given back. What may be lost is output that
@@ -87,9 +101,20 @@ pub(super) fn install_crash_handlers() {
     };
     // If this fails, only the message is lost.
     drop(installed);
+    crate::source::set_exhaustion_handler(exit_on_exhaustion);
 }
 
 fn exit_on_truncated_input() {
+    exit_with_error(FILE_TRUNCATED_MESSAGE);
+}
+
+fn exit_on_exhaustion(error: &std::io::Error) -> ! {
+    let is_memory = error.kind() == std::io::ErrorKind::OutOfMemory;
+    exit_with_error(if is_memory { NO_MEMORY_MESSAGE } else { NO_DESCRIPTORS_MESSAGE })
+}
+
+/// Ends the process from any thread or from a signal handler, and drops buffered output.
+fn exit_with_error(message: &[u8]) -> ! {
     static IS_EXITING: AtomicBool = AtomicBool::new(false);
     if IS_EXITING.swap(true, Ordering::SeqCst) {
         // Another thread hit the same fault, and exits once it has restored the terminal.
@@ -100,8 +125,9 @@ fn exit_on_truncated_input() {
     park_threads_on_sigbus();
     crate::tui::stop_drawing();
     crate::tui::restore_terminal();
-    write_stderr(FILE_TRUNCATED_MESSAGE);
-    signal_hook::low_level::exit(i32::from(super::exit_status::EXIT_ERROR));
+    crate::export::try_remove_partial_files();
+    write_stderr(message);
+    signal_hook::low_level::exit(i32::from(super::exit_status::EXIT_ERROR))
 }
 
 /// Parks other threads that hit the same fault. Rust's own handler has restored the default action,
@@ -123,6 +149,7 @@ fn park_threads_on_sigbus() {
 
 /// Anything printed before the abort vanishes with the alternate screen.
 fn restore_terminal_on_abort() {
+    crate::export::try_remove_partial_files();
     if crate::tui::restore_terminal() {
         write_stderr(ABORTED_MESSAGE);
     }

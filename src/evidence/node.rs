@@ -3,6 +3,7 @@
 use super::Sighting;
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
+use crate::base::lazy::get_or_init_racing;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
 use crate::evidence::snapshots_and_epochs::{check_epochs, check_startup_files};
@@ -268,7 +269,7 @@ impl Node {
 
     /// The state that its newest complete snapshot and its log give. It is read on first use.
     pub fn state(&self) -> &State {
-        self.state.get_or_init(|| {
+        get_or_init_racing(&self.state, || {
             let mut state = State::read(Arc::clone(&self.log));
             state.add_defects(check_epochs(&state));
             state
@@ -283,7 +284,7 @@ impl Node {
 
     /// What is wrong with the files that Kafka loads at a start.
     pub fn defects(&self) -> &Defects {
-        self.defects.get_or_init(|| {
+        get_or_init_racing(&self.defects, || {
             let mut defects = self.state().defects().clone();
             defects.extend(check_startup_files(&self.log));
             self.bundle_defect.iter().for_each(|defect| defects.push(defect.clone()));

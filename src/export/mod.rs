@@ -5,6 +5,6 @@ mod output_file;
 mod output_guard;
 pub(crate) mod tables;
 
-pub(crate) use output_file::remove_partial_files;
 pub use output_file::{OutputFile, OutputOptions};
+pub(crate) use output_file::{remove_partial_files, try_remove_partial_files};
 pub(crate) use output_guard::OutputGuard;

@@ -26,19 +26,31 @@ const DIR_FLAGS: OFlags = DIR_ACCESS.union(OFlags::DIRECTORY).union(OFlags::CLOE
 /// The directory of each file that is being written, by its temporary name.
 type PartialFiles = BTreeMap<String, Arc<OwnedFd>>;
 
+static PARTIAL_FILES: Mutex<PartialFiles> = Mutex::new(BTreeMap::new());
+
 fn partial_files() -> MutexGuard<'static, PartialFiles> {
-    static FILES: Mutex<PartialFiles> = Mutex::new(BTreeMap::new());
-    FILES.lock().unwrap_or_else(PoisonError::into_inner)
+    PARTIAL_FILES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Removes all files that are not committed yet. No new one is created until `then` has returned,
 /// so that it can end the process.
 pub(crate) fn remove_partial_files(then: impl FnOnce()) {
     let files = partial_files();
-    for (name, dir) in files.iter() {
+    unlink_all(&files);
+    then();
+}
+
+/// The same for a signal handler, which must neither wait nor allocate.
+pub(crate) fn try_remove_partial_files() {
+    if let Ok(files) = PARTIAL_FILES.try_lock() {
+        unlink_all(&files);
+    }
+}
+
+fn unlink_all(files: &PartialFiles) {
+    for (name, dir) in files {
         let _ = fs::unlinkat(dir, name, AtFlags::empty());
     }
-    then();
 }
 
 /// How an [`OutputFile`] is created.

@@ -76,7 +76,7 @@ impl GrowingBuffer {
         let memory = loop {
             match memmap2::MmapOptions::new().len(bytes).no_reserve_swap().map_anon() {
                 Ok(memory) => break memory,
-                Err(error) if bytes <= min_size => return Err(error),
+                Err(error) if bytes <= min_size => return super::checked(Err(error)),
                 Err(_) => bytes = (bytes / 2).max(min_size),
             }
         };

@@ -3,7 +3,7 @@
 //!
 //! Every decision is about a file that is already open, so replacing a path does not get past it.
 
-use super::default_to_current_dir;
+use super::{checked, default_to_current_dir};
 use rustix::fs::{self as sys, AtFlags, FileType, Mode, OFlags, Stat};
 use rustix::io::Errno;
 use std::ffi::OsStr;
@@ -52,24 +52,56 @@ impl LinkError {
 /// Opens a regular file for reading, and returns it with its size in bytes.
 ///
 /// Links on the way to a log directory are the operator's choice, and are followed. A hard link,
-/// or a link in place of a partition directory, must be permitted whatever `links` says.
+/// a link in place of a partition directory, and any on the way to a server.properties must be
+/// permitted whatever `links` says.
 pub(super) fn open_regular(path: &Path, links: Links) -> io::Result<(File, u64)> {
+    let (file, stat) = checked(open_permitted(path, links, Expected::RegularFile))?;
+    Ok((file, u64::try_from(stat.st_size).unwrap_or(0)))
+}
+
+/// Opens a file that may be a pipe, such as a server log, and waits for its writer. Every link on
+/// the way must be permitted.
+pub(crate) fn open_stream(path: &Path) -> io::Result<File> {
+    Ok(checked(open_permitted(path, Links::FollowIfPermitted, Expected::Stream))?.0)
+}
+
+/// Whether only root and this user can change where a path leads, so that it is safe to write to.
+pub(crate) fn is_controlled_by_trusted_users(path: &Path) -> bool {
+    let existing = path.ancestors().find_map(|part| part.canonicalize().ok()).unwrap_or_default();
+    let mut parts = path.ancestors().chain(existing.ancestors());
+    parts.all(|part| sys::lstat(part).ok().and_then(|stat| User::untrusted_owner(&stat)).is_none())
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Expected {
+    Dir,
+    RegularFile,
+    /// Anything that can be read, unless another user's link leads to it.
+    Stream,
+}
+
+fn open_permitted(path: &Path, links: Links, expected: Expected) -> io::Result<(File, Stat)> {
     let Some((parent, name)) = path.parent().zip(path.file_name()) else {
         return Err(not_regular(FileType::Directory));
     };
     let parent = default_to_current_dir(parent);
 
     let mut linkers = Vec::new();
+    let is_outside_log_dirs =
+        expected == Expected::Stream || name.as_encoded_bytes().ends_with(b"server.properties");
     let dir = match parent.parent().zip(parent.file_name()) {
+        _ if is_outside_log_dirs => open_each_dir(parent, &mut linkers)?,
         Some((log_dir, partition)) if is_partition_file(name) => {
             let log_dir = sys::open(default_to_current_dir(log_dir), SEARCH, Mode::empty())?;
-            open_entry(&log_dir, partition, SEARCH, Links::FollowIfPermitted, &mut linkers)?
+            open_entry(&log_dir, partition, Expected::Dir, Links::FollowIfPermitted, &mut linkers)?
         }
         _ => sys::open(parent, SEARCH, Mode::empty())?,
     };
-    let file = open_entry(&dir, name, READ, links, &mut linkers)?;
+    let file = open_entry(&dir, name, expected, links, &mut linkers)?;
     let stat = sys::fstat(&file)?;
-    check_regular(&stat)?;
+    if expected == Expected::RegularFile {
+        check_regular(&stat)?;
+    }
 
     for user in linkers {
         if user.uid != stat.st_uid && !user.can_reach(path, &stat)? {
@@ -83,7 +115,16 @@ pub(super) fn open_regular(path: &Path, links: Links) -> io::Result<(File, u64)>
     {
         return Err(io::Error::other(LinkError::NotPermitted(user.uid)));
     }
-    Ok((file.into(), u64::try_from(stat.st_size).unwrap_or(0)))
+    Ok((file.into(), stat))
+}
+
+/// Opens a directory name by name, so that `linkers` learns of every link on the way.
+fn open_each_dir(path: &Path, linkers: &mut Vec<User>) -> io::Result<OwnedFd> {
+    let mut dir = sys::open(if path.is_absolute() { "/" } else { "." }, SEARCH, Mode::empty())?;
+    for name in path.strip_prefix("/").unwrap_or(path) {
+        dir = open_entry(&dir, name, Expected::Dir, Links::FollowIfPermitted, linkers)?;
+    }
+    Ok(dir)
 }
 
 /// Whether Kafka keeps such a file in a partition directory, and not directly in a log directory.
@@ -98,10 +139,15 @@ fn is_partition_file(name: &OsStr) -> bool {
 fn open_entry(
     dir: &OwnedFd,
     name: &OsStr,
-    flags: OFlags,
+    expected: Expected,
     links: Links,
     linkers: &mut Vec<User>,
 ) -> io::Result<OwnedFd> {
+    let flags = match expected {
+        Expected::Dir => SEARCH,
+        Expected::RegularFile => READ,
+        Expected::Stream => READ.difference(OFlags::NONBLOCK),
+    };
     let error = match sys::openat(dir, name, flags | OFlags::NOFOLLOW, Mode::empty()) {
         Err(error @ (Errno::LOOP | Errno::NOTDIR)) => error,
         opened => return Ok(opened?),
@@ -117,7 +163,7 @@ fn open_entry(
     linkers.extend(User::untrusted_owner(&link));
     linkers.extend(User::untrusted_owner(&sys::fstat(dir)?));
     // Merely opening a device can have an effect.
-    if !flags.contains(OFlags::DIRECTORY) {
+    if expected == Expected::RegularFile || (expected == Expected::Stream && !linkers.is_empty()) {
         check_regular(&sys::statat(dir, name, AtFlags::empty())?)?;
     }
     Ok(sys::openat(dir, name, flags, Mode::empty())?)

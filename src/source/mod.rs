@@ -9,6 +9,7 @@
 
 mod archive;
 mod budget;
+mod exhaustion;
 mod growing;
 mod links;
 mod live_files;
@@ -23,8 +24,12 @@ pub(crate) use archive::{
 pub(crate) use budget::{
     BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget,
 };
+use exhaustion::checked;
+pub(crate) use exhaustion::set_exhaustion_handler;
 pub(crate) use growing::GrowingFile;
-pub(crate) use links::{LinkError, Links, SYMLINK_REASON};
+pub(crate) use links::{
+    LinkError, Links, SYMLINK_REASON, is_controlled_by_trusted_users, open_stream,
+};
 pub use live_files::Volume;
 pub use live_probe::{LiveProbe, SystemProbe};
 pub use storage::{ArchiveCache, Overlay};
@@ -153,7 +158,7 @@ fn read_or_map(path: &Path, mmap: bool) -> io::Result<Bytes> {
 
 /// Fails for a file of more than `limit` bytes.
 fn read_or_map_open(file: File, mmap: bool, limit: u64) -> io::Result<Bytes> {
-    let metadata = file.metadata()?;
+    let metadata = checked(file.metadata())?;
     if metadata.is_dir() {
         return Err(io::ErrorKind::IsADirectory.into());
     }
@@ -163,12 +168,12 @@ fn read_or_map_open(file: File, mmap: bool, limit: u64) -> io::Result<Bytes> {
     let length = metadata.len();
     check_size(length, limit)?;
     if mmap && metadata.is_file() && length >= MIN_MAPPED_SIZE {
-        return map(&file).map(Bytes::Mapped);
+        return checked(map(&file)).map(Bytes::Mapped);
     }
     let mut bytes = Vec::with_capacity(usize::try_from(length).map_err(io::Error::other)?);
     // A file that grows meanwhile is read up to the length it had; a pipe up to its end.
-    file.take(if metadata.is_file() { length } else { MAX_SEGMENT_SIZE as u64 })
-        .read_to_end(&mut bytes)?;
+    let limit = if metadata.is_file() { length } else { MAX_SEGMENT_SIZE as u64 };
+    checked(file.take(limit).read_to_end(&mut bytes))?;
     Ok(Bytes::Owned(bytes.into()))
 }
 
@@ -190,7 +195,7 @@ fn fill(stream: &mut impl Read, out: &mut [u8]) -> io::Result<usize> {
 fn fill_until_error(stream: &mut impl Read, out: &mut [u8]) -> (usize, Option<io::Error>) {
     let mut filled = 0;
     while filled < out.len() {
-        match stream.read(&mut out[filled..]) {
+        match checked(stream.read(&mut out[filled..])) {
             Ok(0) => break,
             Ok(read) => filled += read,
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -210,15 +215,15 @@ const PIPE_OPEN_TIMEOUT: Duration = Duration::from_secs(2);
 fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     if path == Path::new(STDIN) {
         let stdin = std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned();
-        return stdin.map(File::from);
+        return checked(stdin).map(File::from);
     }
-    if !is_pipe(&path.metadata()?) {
+    if !is_pipe(&checked(path.metadata())?) {
         return Ok(links::open_regular(path, Links::FollowIfPermitted)?.0);
     }
     let (sender, receiver) = mpsc::channel();
     let path = path.to_owned();
     // If no writer appears, the thread blocks until the process exits.
-    std::thread::spawn(move || sender.send(File::open(path)));
+    std::thread::Builder::new().spawn(move || sender.send(checked(File::open(path))))?;
     let message = "nothing is writing to this pipe";
     receiver
         .recv_timeout(PIPE_OPEN_TIMEOUT)

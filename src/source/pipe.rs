@@ -30,10 +30,10 @@ impl PipeReader {
         }
         let (sender, chunks) = mpsc::sync_channel(4);
         // If the writer stalls, the thread blocks until the process exits.
-        std::thread::spawn(move || {
+        std::thread::Builder::new().spawn(move || {
             loop {
                 let mut chunk = vec![0; CHUNK_SIZE];
-                let read = match file.read(&mut chunk) {
+                let read = match super::checked(file.read(&mut chunk)) {
                     Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                     read => read,
                 };
@@ -46,7 +46,7 @@ impl PipeReader {
                     break;
                 }
             }
-        });
+        })?;
         Ok(Self {
             chunks,
             chunk: Vec::new(),

@@ -4,7 +4,7 @@ use super::archive::{Archive, ArchiveOptions, Excerpt, FilePermissions, is_archi
 use super::links::{Links, open_regular};
 use super::{
     BudgetLease, BufferId, Bytes, MAX_SEGMENT_SIZE, MemoryBudget, STDIN, SourceBuffers, check_size,
-    is_pipe, read_or_map_open,
+    checked, is_pipe, read_or_map_open,
 };
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Defect, Defects};
@@ -48,9 +48,9 @@ impl Storage {
         options: ArchiveOptions,
     ) -> Result<Self> {
         let is_container = |path: &Path| {
-            path.metadata().is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)))
+            checked(path.metadata()).is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)))
         };
-        let container = match path.metadata() {
+        let container = match checked(path.metadata()) {
             _ if path.starts_with(STDIN) => Path::new(STDIN),
             Ok(_) if is_container(path) => path,
             Ok(_) => return Ok(Self::Disk),
@@ -107,6 +107,11 @@ impl Storage {
     /// Whether the file is a compressed archive member.
     pub(crate) fn is_compressed(&self, path: &Path) -> bool {
         self.archive().is_some_and(|archive| archive.is_compressed(path))
+    }
+
+    /// Whether only an [`Excerpt`] of the file was kept.
+    pub(crate) fn is_excerpt(&self, path: &Path) -> bool {
+        self.archive().is_some_and(|archive| archive.excerpt(path).is_some())
     }
 
     /// The checksums of a file, if they are known without reading it.
@@ -229,7 +234,7 @@ impl Storage {
     fn stat(&self, path: &Path) -> Option<(EntryKind, u64)> {
         match self.resolve(path) {
             ResolvedPath::Disk(path) => {
-                path.metadata().ok().map(|m| (EntryKind::new(m.file_type()), m.len()))
+                checked(path.metadata()).ok().map(|m| (EntryKind::new(m.file_type()), m.len()))
             }
             ResolvedPath::ArchiveMember(archive, path) => match archive.size(&path) {
                 Some(size) => Some((EntryKind::File, size)),
@@ -263,7 +268,7 @@ impl Storage {
 
     /// Whether the path is a symlink on disk. Those in an archive are resolved when it is opened.
     pub(crate) fn is_link(&self, path: &Path) -> bool {
-        matches!(self.resolve(path), ResolvedPath::Disk(path) if path.is_symlink())
+        matches!(self.resolve(path), ResolvedPath::Disk(path) if is_symlink(&path))
     }
 
     /// Whether the path is a symlink that leads nowhere, or out of its archive. A target that this
@@ -272,8 +277,9 @@ impl Storage {
         match self.resolve(path) {
             // In this order, a link that is deleted meanwhile does not count.
             ResolvedPath::Disk(path) => {
-                path.metadata().is_err_and(|error| error.kind() != io::ErrorKind::PermissionDenied)
-                    && path.is_symlink()
+                checked(path.metadata())
+                    .is_err_and(|error| error.kind() != io::ErrorKind::PermissionDenied)
+                    && is_symlink(&path)
             }
             ResolvedPath::ArchiveMember(archive, path) => archive.is_broken_link(&path),
             _ => false,
@@ -288,7 +294,7 @@ impl Storage {
     /// The same path for all that lead to one place.
     pub(crate) fn canonical(&self, path: &Path) -> PathBuf {
         matches!(self, Self::Disk)
-            .then(|| path.canonicalize().ok())
+            .then(|| checked(path.canonicalize()).ok())
             .flatten()
             .unwrap_or_else(|| path.into())
     }
@@ -296,7 +302,7 @@ impl Storage {
     /// The owner and mode of a file or directory, on Unix or in a tar archive.
     pub(crate) fn permissions(&self, path: &Path) -> Option<FilePermissions> {
         match self.resolve(path) {
-            ResolvedPath::Disk(path) => path.metadata().ok().map(|m| FilePermissions {
+            ResolvedPath::Disk(path) => checked(path.metadata()).ok().map(|m| FilePermissions {
                 uid: m.uid(),
                 gid: m.gid(),
                 mode: m.mode() & 0o7777,
@@ -329,10 +335,13 @@ impl Storage {
     pub(crate) fn entries(&self, dir: &Path) -> io::Result<Vec<DirEntry>> {
         let entry = |path: PathBuf| Some(DirEntry { kind: self.stat(&path)?.0, path });
         match self {
-            Self::Disk => std::fs::read_dir(dir)?
+            Self::Disk => checked(std::fs::read_dir(dir))?
                 .map(|entry| {
-                    entry.and_then(|e| {
-                        Ok(DirEntry { kind: EntryKind::new(e.file_type()?), path: e.path() })
+                    checked(entry).and_then(|e| {
+                        Ok(DirEntry {
+                            kind: EntryKind::new(checked(e.file_type())?),
+                            path: e.path(),
+                        })
                     })
                 })
                 .collect(),
@@ -420,6 +429,10 @@ impl EntryKind {
     }
 }
 
+fn is_symlink(path: &Path) -> bool {
+    checked(path.symlink_metadata()).is_ok_and(|metadata| metadata.is_symlink())
+}
+
 /// An open file. It stays readable if it is renamed or deleted.
 pub(crate) enum FileReader {
     /// With its size when it was opened.
@@ -462,7 +475,7 @@ impl FileReader {
                 let mut bytes = vec![0; length];
                 let mut filled = 0;
                 while filled < length {
-                    match file.read_at(&mut bytes[filled..], position + filled as u64) {
+                    match checked(file.read_at(&mut bytes[filled..], position + filled as u64)) {
                         Ok(0) => break,
                         Ok(read) => filled += read,
                         Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -579,7 +592,9 @@ impl ArchiveCache {
     }
 
     fn load(&self, path: &Path, options: ArchiveOptions) -> io::Result<Arc<Archive>> {
-        if path == Path::new(STDIN) || path.metadata().is_ok_and(|metadata| is_pipe(&metadata)) {
+        if path == Path::new(STDIN)
+            || checked(path.metadata()).is_ok_and(|metadata| is_pipe(&metadata))
+        {
             let mut piped = PIPE_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
             if let Some(archive) = piped.iter().find(|archive| **archive.path() == *path) {
                 return Ok(Arc::clone(archive));
@@ -588,7 +603,7 @@ impl ArchiveCache {
             piped.push(Arc::clone(&archive));
             return Ok(archive);
         }
-        let metadata = path.metadata()?;
+        let metadata = checked(path.metadata())?;
         let version = ArchiveVersion {
             size: metadata.len(),
             modified: metadata.modified().ok(),

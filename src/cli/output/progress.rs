@@ -71,7 +71,10 @@ impl crate::image::Progress for TerminalProgress<'_> {
 /// Shows on a terminal that work of unknown length is under way, until it is dropped.
 pub(crate) fn start_spinner(message: &'static str) -> ProgressBar {
     let bar = ProgressBar::new_spinner().with_message(message);
-    if !bar.is_hidden() {
+    // indicatif panics if it cannot start the thread that turns the spinner.
+    let has_spare_thread =
+        || std::thread::Builder::new().spawn(|| ()).is_ok_and(|it| it.join().is_ok());
+    if !bar.is_hidden() && has_spare_thread() {
         bar.enable_steady_tick(SHOW_BAR_AFTER / 4);
     }
     bar

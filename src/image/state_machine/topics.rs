@@ -3,6 +3,7 @@
 use super::partition::Partition;
 use super::partition_counts::PartitionCounts;
 use crate::base::ids::Uuid;
+use crate::base::lazy::get_or_init_parallel;
 use crate::base::problem::Code;
 use crate::base::text::{Quoted, counted, java_cmp};
 use crate::image::change::Change;
@@ -220,7 +221,7 @@ impl Topics {
     /// All topics sorted by name as in Kafka's shell, then by id. The order is computed on first
     /// use and shared by all clones until a topic is created or removed.
     pub fn sorted_by_name(&self) -> impl Iterator<Item = &Arc<Topic>> {
-        let slots_in_name_order = self.slots_in_name_order.get_or_init(|| {
+        let slots_in_name_order = get_or_init_parallel(&self.slots_in_name_order, || {
             let slots = (0..).zip(&self.topics.slots);
             let named = slots.filter_map(|(slot, topic)| {
                 topic.as_ref().map(|topic| (&*topic.name, topic.id, slot))

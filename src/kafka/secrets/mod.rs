@@ -36,6 +36,10 @@ pub(crate) fn redact_log_message(text: &str) -> String {
     {
         return format!("{before}{REDACTED}");
     }
+    // Java: so does ConfigFile, about a JAAS file: "Line 4: expected [=], found [TOKEN]".
+    if let Some((before, _)) = text.split_once("], found [") {
+        return format!("{before}], found [{REDACTED}]");
+    }
     let text = server_properties::redact_quoted_values(text);
     if !values::has_secret(&text) {
         return text;

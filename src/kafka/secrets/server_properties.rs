@@ -111,7 +111,7 @@ fn mask_list(list: &str, is_harmless: &dyn Fn(&str) -> bool) -> String {
 
 /// The messages of Kafka that quote a value: the text before it, the text after it, and its key.
 /// An empty key stands for the word that follows.
-const QUOTING_MESSAGES: [(&str, &str, &str); 9] = [
+const QUOTING_MESSAGES: [(&str, &str, &str); 10] = [
     ("Invalid value ", " for configuration ", ""),
     ("Failed to parse host name from entry ", " for the configuration ", ""),
     ("Failed to parse host name from ", " for the configuration ", ""),
@@ -120,6 +120,7 @@ const QUOTING_MESSAGES: [(&str, &str, &str); 9] = [
     ("Unable to parse a listener name from ", "\n", "listeners"),
     ("Unable to parse ", " to a broker endpoint", "listeners"),
     ("No security protocol defined for listener ", "\n", "listeners"),
+    ("early.start.listeners contains listener ", ", but this is not", "early.start.listeners"),
     ("Invalid security protocol `", "` defined in", "security.inter.broker.protocol"),
 ];
 

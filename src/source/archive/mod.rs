@@ -178,7 +178,7 @@ fn is_tar(bytes: &[u8]) -> bool {
 pub(super) fn is_archive(path: &Path) -> bool {
     let mut head = Vec::new();
     let read = open_regular(path, Links::FollowIfPermitted)
-        .and_then(|(f, _)| f.take(SNIFF_BYTES as u64).read_to_end(&mut head));
+        .and_then(|(f, _)| super::checked(f.take(SNIFF_BYTES as u64).read_to_end(&mut head)));
     read.is_ok() && (Compression::detect(&head).is_some() || ArchiveFormat::detect(&head).is_some())
 }
 

@@ -273,6 +273,8 @@ fn secrets_are_not_quoted() {
         "ERROR Invalid value Module required password=\"hunter2\"; for configuration a.b",
         "ERROR with args '--add-config SCRAM-SHA-256=[password=hunter2]'\njava.io.IOException: x",
         "java.lang.IllegalArgumentException: Value not specified for key 'hunter2' in JAAS config",
+        "java.io.IOException: Configuration Error:\n\tLine 4: expected [=], found [hunter2]",
+        "java.lang.SecurityException: java.io.IOException: Line 4: expected [;], found [hunter2]",
     ] {
         assert!(!json!(read(text)[0]).to_string().contains("hunter2"), "{text}");
     }

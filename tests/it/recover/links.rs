@@ -310,3 +310,27 @@ fn link_gives_its_owner_nothing_that_it_may_not_read() {
         assert_ne!(open(), end);
     });
 }
+
+/// Only root can give files away, so this passes trivially for anybody else.
+#[test]
+fn link_of_another_user_on_the_way_to_a_config_or_a_server_log_is_checked() {
+    let drill = Drill::healthy();
+    let node = drill.path("broker-4");
+    if node.metadata().unwrap().uid() != 0 {
+        return;
+    }
+    let outside = tempfile::tempdir().unwrap();
+    fs::rename(node.join("server.properties"), outside.path().join("server.properties")).unwrap();
+    fs::write(outside.path().join("server.log"), format!("ERROR java.io.IOException: {SECRET}"))
+        .unwrap();
+    symlink(outside.path(), node.join("config")).unwrap();
+    lchown(node.join("config"), KAFKA_UID, KAFKA_UID).unwrap();
+
+    for (mode, is_read) in [(0o755, true), (0o700, false)] {
+        fs::set_permissions(outside.path(), fs::Permissions::from_mode(mode)).unwrap();
+        let evidence = collect(std::slice::from_ref(&node), &[], &LogOptions::default());
+        assert_eq!(evidence.clusters[0].nodes[0].config.is_some(), is_read);
+        let explained = kraftlens(["explain", arg(&node.join("config/server.log"))]);
+        assert_eq!(format!("{}{}", explained.out, explained.err).contains(SECRET), is_read);
+    }
+}

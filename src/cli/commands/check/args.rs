@@ -22,7 +22,6 @@ use crate::predict::upgrade::VoterSource;
 use crate::source::{STDIN, Storage};
 use clap::{Args, ValueEnum};
 use std::collections::BTreeSet;
-use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -266,8 +265,8 @@ impl BaselineArgs {
 fn read_baseline(path: &Path) -> Result<Baseline, Error> {
     /// More than ten times the largest baseline that an audit writes.
     const MAX_BYTES: u64 = 64 << 20;
-    #[allow(clippy::disallowed_methods, reason = "a baseline is our own file, and may be a pipe")]
-    let text = File::open(path).and_then(|file| io::read_to_string(file.take(MAX_BYTES)));
+    let text =
+        crate::source::open_stream(path).and_then(|file| io::read_to_string(file.take(MAX_BYTES)));
     text.and_then(|text| Baseline::parse(&text)).map_err(|error| Error::io(error, path))
 }
 

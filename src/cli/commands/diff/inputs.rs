@@ -146,12 +146,12 @@ impl<'a> DiffInputs<'a> {
         let from = resolve(args.from, first)?;
         let to = resolve(args.to, second)?.with_own_queues();
         let (before, after) = std::thread::scope(|scope| {
-            let after = scope.spawn(|| to.read_unchecked_state(second));
+            let read_after = || to.read_unchecked_state(second);
+            let thread = std::thread::Builder::new().spawn_scoped(scope, read_after);
+            let before = from.read_unchecked_state(first);
+            let Ok(thread) = thread else { return (before, read_after()) };
             // The thread has already printed its panic.
-            (
-                from.read_unchecked_state(first),
-                after.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
-            )
+            (before, thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
         });
         global.take_messages_from(&to);
         let mut gaps = Vec::new();

@@ -11,10 +11,9 @@ use crate::diff::RiskCode;
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
-use crate::source::{STDIN, Storage};
+use crate::source::{STDIN, Storage, open_stream};
 use clap::Args;
 use serde::Serialize;
-use std::fs::File;
 use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 
@@ -244,11 +243,10 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
 
 /// Reads a file, or standard input for `-`.
 pub(crate) fn read_server_log(path: &Path) -> Result<ServerLog, Error> {
-    #[allow(clippy::disallowed_methods, reason = "a server log is streamed, and may be a pipe")]
     let log = if path == Path::new(STDIN) {
         read_if_text(io::stdin().lock())
     } else {
-        File::open(path).and_then(|file| read_if_text(BufReader::new(file)))
+        open_stream(path).and_then(|file| read_if_text(BufReader::new(file)))
     };
     log.map_err(|error| Error::io(error, path))
 }

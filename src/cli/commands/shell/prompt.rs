@@ -96,7 +96,9 @@ fn run_interactive(
 /// The file of typed lines in the user's state directory, if the user has one.
 fn history_file() -> Option<PathBuf> {
     let dirs = etcetera::choose_base_strategy().ok()?;
-    Some(dirs.state_dir().unwrap_or_else(|| dirs.data_dir()).join("kraftlens").join("history"))
+    let file = dirs.state_dir().unwrap_or_else(|| dirs.data_dir()).join("kraftlens/history");
+    // Under sudo, the home directory can be that of another user, who could put a link there.
+    crate::source::is_controlled_by_trusted_users(&file).then_some(file)
 }
 
 /// Returns whether the directory exists now.

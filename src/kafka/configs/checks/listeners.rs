@@ -253,6 +253,8 @@ fn check_early_listeners(checker: &mut Checker<'_>, bound: &[Endpoint]) {
             let fault = format!("{KEY} has {name}, which is not in listeners");
             let fix = format!("remove {name} from {KEY}, or write a listener's name in upper case");
             checker.refuse(Check::EarlyListener, KEY, fault, fix);
+            // Kafka stops here too. What follows a remark is no listener, and may be a secret.
+            return;
         }
     }
 }
