@@ -337,7 +337,7 @@ fn check_plan(bytes: &[u8]) {
         for path in disk.files.keys().chain(disk.written_segments()).chain(&disk.set_aside) {
             names.extend(path.splitn(2, '/').map(str::to_owned));
         }
-        names.extend(disk.restore.iter().chain(&disk.read_in_full).cloned());
+        names.extend(disk.restore.iter().chain(disk.checked_from.keys()).cloned());
         names.extend(disk.renames().map(|(_, name)| name));
     }
     for name in names {

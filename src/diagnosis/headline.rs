@@ -14,6 +14,9 @@ impl Diagnosis {
     /// The answer: the worst problem, or the situation. The first line has at most two sentences.
     pub(crate) fn headline_lines(&self, cluster: &Cluster) -> Vec<String> {
         let Some(first) = self.actionable_causes().next() else {
+            if let Some(lines) = &self.unchecked_data_lines {
+                return lines.to_vec();
+            }
             return self.no_problem_lines();
         };
 
@@ -28,6 +31,9 @@ impl Diagnosis {
             } else {
                 lines[0] = format!("{} {}", self.describe_situation(), lines[0]);
             }
+        }
+        if let Some(unchecked) = &self.unchecked_data_lines {
+            lines.push(unchecked.join(" "));
         }
         lines
     }
@@ -109,6 +115,9 @@ impl Diagnosis {
 
     /// What is worth saying instead of "No problems found", although no action is needed.
     pub fn no_problem_caveat(&self) -> Option<String> {
+        if let Some(lines) = &self.unchecked_data_lines {
+            return Some(lines.join(" "));
+        }
         if self.ends_without_leader && matches!(self.situation, Situation::Running { .. }) {
             return Some("The quorum had no leader when these files were last written.".to_owned());
         }

@@ -91,6 +91,8 @@ pub struct Diagnosis {
     pub disproved: Vec<Disproved>,
     /// What the files could not show, each as a phrase.
     pub not_checked: Vec<String>,
+    /// Two sentences about [`Cluster::unchecked_data`], which belong in the first lines.
+    pub(crate) unchecked_data_lines: Option<[String; 2]>,
     /// What happens if all nodes are started as they are.
     pub outcome: Outcome,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
@@ -158,6 +160,7 @@ pub fn diagnose(
         causes,
         disproved: Vec::new(),
         not_checked: not_checked::find_not_checked(cluster, &audit, &outcome, options),
+        unchecked_data_lines: not_checked::describe_unchecked_data(cluster),
         outcome,
         audited_state: audit.audited_state().clone(),
         shutdown: audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found.last_event),

@@ -3,9 +3,11 @@
 use super::DiagnoseOptions;
 use super::config_files::JAAS_FILE_NOT_CHECKED;
 use super::rule_runner::Audit;
-use crate::base::text::{Thousands, join_all, join_and, join_with_noun};
+use crate::base::text::{ByteSize, Thousands, capitalize, join_all, join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
-use crate::evidence::{Assumed, Cluster, Node, NodeIndex, Support, strip_common_prefix};
+use crate::evidence::{
+    Assumed, Cluster, Node, NodeIndex, Support, UncheckedData, strip_common_prefix,
+};
 use crate::history::Gap;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
@@ -44,6 +46,34 @@ pub(super) fn find_not_checked(
         phrases.push("older records that Kafka does not load (use `verify`)".to_owned());
     }
     phrases
+}
+
+/// What leads the answer if Kafka would check data on startup that was not read.
+pub(super) fn describe_unchecked_data(cluster: &Cluster) -> Option<[String; 2]> {
+    let UncheckedData { nodes, bytes } = cluster.unchecked_data()?;
+    let ids: Vec<_> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
+    let brokers = if ids.is_empty() {
+        "Kafka".to_owned()
+    } else {
+        capitalize(&join_with_noun("broker", &ids))
+    };
+    let is_one = ids.len() <= 1;
+
+    let their = if is_one { "its" } else { "their" };
+    let fact = format!(
+        "{brokers} did not shut down cleanly, and {} of {their} data was not checked.",
+        ByteSize(bytes)
+    );
+
+    let mut disks = nodes.iter().flat_map(|&node| &cluster.nodes[node].log_dirs);
+    let is_bundled = disks.any(|disk| disk.has_only_summaries && disk.unchecked_bytes() > 0);
+    let command = if is_bundled { "`kraftlens bundle`" } else { "this" };
+    let machine = if is_one { "its machine" } else { "a machine" };
+    let them = if is_one { "it" } else { "them" };
+    let advice = format!(
+        "If {machine} crashed or lost power, run {command} again with --deep before you start {them}."
+    );
+    Some([fact, advice])
 }
 
 /// A clause for each kind of assumption that an outcome rests on.
@@ -234,7 +264,8 @@ fn describe_unsearched_copies(cluster: &Cluster, outcome: &Outcome) -> Option<St
     for node in &cluster.nodes {
         paths.extend(node.unconfigured_dirs.iter().map(|dir| dir.display()));
     }
-    if outcome.incomplete_replicas().any(|(_, replica)| !replica.is_harmless()) {
+    let mut replicas = outcome.incomplete_replicas();
+    if replicas.any(|(_, replica)| !replica.is_harmless() && replica.newer_backup.is_none()) {
         paths.extend(cluster.unused_data_disks().iter().map(|disk| disk.path.display()));
     }
     if paths.is_empty() {

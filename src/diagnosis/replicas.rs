@@ -262,16 +262,21 @@ impl Group<'_> {
         } else {
             "all of these log directories"
         };
+        let backups = self.replicas().filter_map(|replica| replica.newer_backup.as_ref());
+        let backups: Vec<_> = backups.unique().map(|path| path.display()).collect();
         if self.fault == ReplicaFault::ShortLog && sentences.is_empty() {
             sentences.push("No other replica has them".to_owned());
         } else if gone > 0 && without_end.is_none() {
             sentences.push(format!("{messages} missing from {searched}"));
         } else if gone > 0 {
             sentences.push(format!("At least {messages} missing from {searched}"));
+        } else if sentences.is_empty() && without_end.is_some() {
+            let text = "No complete replica is left, so the number of lost messages is unknown";
+            sentences.push(text.to_owned());
         } else if sentences.is_empty() {
             sentences.push("No complete replica is left".to_owned());
         }
-        if has_unsearched_copies && (gone > 0 || without_end.is_some()) {
+        if backups.is_empty() && has_unsearched_copies && (gone > 0 || without_end.is_some()) {
             sentences
                 .push("The other copies that you passed were not searched for messages".to_owned());
         }
@@ -279,6 +284,15 @@ impl Group<'_> {
         let mut losing = self.entries.iter().filter(|entry| entry.lost_count() > 0);
         if losing.any(|entry| entry.partition.topic == "__consumer_offsets") {
             sentences.push("This includes consumer group offsets".to_owned());
+        }
+
+        if !backups.is_empty() {
+            sentences.push(format!("The newer messages are in {}", join_and(&backups)));
+        }
+        if self.entries.iter().any(|entry| entry.partition.topic == "__transaction_state") {
+            let text = "Transactions could hang and block read_committed consumers, so check with \
+                        `kafka-transactions.sh find-hanging` after the startup";
+            sentences.push(text.to_owned());
         }
 
         // This loss has no count, and may well be the largest.

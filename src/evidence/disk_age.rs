@@ -1,16 +1,19 @@
 //! Finds disks that are older than the cluster knows their broker to be, as after a restore.
 //!
 //! Broker epochs and leader epochs decide, because they need no clock. Only if neither has changed
-//! since the backup is its age all that is left.
+//! since the backup is its age all that is left, or what its replicas lack.
 
 use super::inventory::{BrokerInventory, Inventory};
-use super::log_dirs::{LogDir, PartitionDir};
+use super::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use super::{Node, RunState};
 use crate::base::ids::Offset;
-use crate::image::{Broker, Image, PartitionView};
+use crate::image::{Broker, BrokerList, Image, PartitionView, Topic};
 use crate::kafka::timing::{DEFAULT_SESSION_TIMEOUT_MS, MAX_BACKUP_SPREAD_MS, MAX_LAG_MS};
 use crate::log::Log;
 use itertools::Itertools as _;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
 
 /// What a loss of power can take from the metadata of a broker, which does not flush it. Linux
 /// writes a page back after 30 seconds, or later if the disk is busy.
@@ -49,6 +52,113 @@ pub(super) fn omits_empty_epochs(inventory: &Inventory<'_>, broker: &BrokerInven
         });
         empty_and_led.map(|dir| dir.leader_epoch).all_equal_value() == Ok(None)
     })
+}
+
+/// The disks of a broker that know nothing of messages which it acknowledged as an in-sync or
+/// eligible replica. Whatever else is on such a disk is as old, even if no other replica shows it.
+pub(super) fn disks_behind_replicas<'b>(
+    inventory: &Inventory<'_>,
+    broker: &'b BrokerInventory<'_>,
+) -> &'b [Arc<Path>] {
+    broker.disks_behind_replicas.get_or_init(|| {
+        if inventory.brokers.len() == 1 || broker.run_state == RunState::Running {
+            return Vec::new();
+        }
+
+        // A clean shutdown of its last run proves that a disk is current.
+        let last_epoch = inventory.image.cluster().brokers().get(&broker.id).map(|it| it.epoch);
+        let mut behind = Vec::new();
+        for disk in &broker.node.log_dirs {
+            let is_current = last_epoch.is_some() && disk.clean_shutdown_broker_epoch == last_epoch;
+            if !is_current && is_behind_replicas(inventory, broker, disk) {
+                behind.push(Arc::clone(&disk.path));
+            }
+        }
+        behind
+    })
+}
+
+fn is_behind_replicas(
+    inventory: &Inventory<'_>,
+    broker: &BrokerInventory<'_>,
+    disk: &LogDir,
+) -> bool {
+    if disk.partitions.is_empty() || disk.checkpoints.reached_offsets().next().is_none() {
+        return false;
+    }
+
+    let image = inventory.image;
+    let mut witnesses = BTreeMap::new();
+    for (id, other) in &inventory.brokers {
+        if *id != broker.id && can_witness(other, image) {
+            witnesses.insert(*id, other);
+        }
+    }
+
+    for topic in image.topics().iter() {
+        for partition in topic.partitions() {
+            if !image.records().is_broker_in_list(partition, BrokerList::Replicas, broker.id) {
+                continue;
+            }
+            let view = image.partition_view(partition);
+            // Kafka: the high watermark stands still while a partition has eligible leader replicas.
+            if !view.isr.iter().chain(view.elr.iter()).any(|id| id == broker.id) {
+                continue;
+            }
+            let Some(end) = end_known_to_disk(disk, broker.id, topic, &view) else { continue };
+
+            let mut others = view.replicas.iter().filter_map(|id| witnesses.get(&id));
+            if others.any(|other| committed_end_on(other, topic, partition.id()) > Some(end)) {
+                return true;
+            }
+        }
+    }
+    false
+}
+
+/// Where a replica ends, if the checkpoint of its disk agrees. If that knows more, only the replica
+/// has lost something. A disk from before the partition was created has neither.
+fn end_known_to_disk(
+    disk: &LogDir,
+    broker: i32,
+    topic: &Topic,
+    view: &PartitionView<'_>,
+) -> Option<Offset> {
+    let number = view.partition.id();
+    let checkpointed = disk.checkpoints.get(topic.name(), number);
+    if let Some(summary) = find_summary(disk, topic, number) {
+        let end = summary.end_after_corrupt_batch.unwrap_or(summary.end_offset);
+        return (checkpointed.high_watermark? <= end).then_some(end);
+    }
+
+    let mut assignments = view.replicas.iter().zip(view.directories.iter());
+    let is_assigned = assignments.any(|(id, dir)| id == broker && disk.directory_id() == Some(dir));
+    let has_trace =
+        checkpointed.reached().is_some() || !disk.dirs_named(topic.name(), number).is_empty();
+    (is_assigned && !has_trace).then_some(Offset(0))
+}
+
+/// Whether the ISRs in `image` applied to all that a broker has. They did not if it still runs, has
+/// later metadata, or was on the other side of a split brain.
+fn can_witness(broker: &BrokerInventory<'_>, image: &Image) -> bool {
+    let (epoch, end) = broker.node.log_end();
+    let last = end.plus(-1);
+    let batch = image.log().trusted_batch_at(last);
+    broker.run_state != RunState::Running
+        && last <= image.provenance().offset
+        && batch.is_none_or(|batch| batch.header.epoch == epoch)
+}
+
+/// How far a broker has a partition, and knows it to be committed.
+fn committed_end_on(broker: &BrokerInventory<'_>, topic: &Topic, number: i32) -> Option<Offset> {
+    broker.node.log_dirs.iter().find_map(|disk| {
+        let end = find_summary(disk, topic, number)?.end_offset;
+        Some(disk.checkpoints.get(topic.name(), number).high_watermark?.min(end))
+    })
+}
+
+fn find_summary<'d>(disk: &'d LogDir, topic: &Topic, number: i32) -> Option<&'d PartitionSummary> {
+    disk.find_replica(topic.name(), topic.id(), number)?.loaded_summary()
 }
 
 /// What the cluster knows of the last run of a broker.

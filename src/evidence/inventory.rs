@@ -3,14 +3,15 @@
 //! A disk or a replica that is not here is only gone if the files prove that. Otherwise it was not
 //! given, and may be fine.
 
-use super::disk_age::find_outdated_disks;
+use super::disk_age::{disks_behind_replicas, find_outdated_disks};
 use super::log_dirs::{LogDir, MetaPropertiesError, registered_dirs};
 use super::{Cluster, Node, NodeIndex, RunState};
 use crate::base::ids::Uuid;
 use crate::image::{BrokerList, Image};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use std::sync::OnceLock;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
 
 /// What the files show of something that must exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -65,6 +66,11 @@ pub struct BrokerInventory<'a> {
     /// Whether it lists only leader epochs with messages. Finding out takes a pass over its
     /// partitions.
     pub(super) omits_empty_epochs: OnceLock<bool>,
+    /// Its log directories whose age only the other replicas show. Finding out takes a pass over
+    /// all partitions.
+    pub(super) disks_behind_replicas: OnceLock<Vec<Arc<Path>>>,
+    /// The log directories of its other copies, such as backups. Kafka would not open them.
+    pub(super) backup_disks: Vec<&'a LogDir>,
 }
 
 impl<'a> Inventory<'a> {
@@ -96,6 +102,17 @@ impl<'a> Inventory<'a> {
         inventory
     }
 
+    /// Adds other copies of its nodes. They prove what a disk once had.
+    pub(crate) fn add_backups(&mut self, nodes: impl IntoIterator<Item = &'a Node>) {
+        for node in nodes {
+            if let Some(broker) = node.id().and_then(|id| self.brokers.get_mut(&id.0))
+                && broker.run_state != RunState::Running
+            {
+                broker.backup_disks.extend(&node.log_dirs);
+            }
+        }
+    }
+
     fn mark_outdated_disks(&mut self) {
         let by_broker: Vec<_> =
             self.brokers.values().map(|broker| find_outdated_disks(self, broker)).collect();
@@ -116,7 +133,7 @@ impl<'a> Inventory<'a> {
 
     /// Keeps what the same disks proved before their metadata was edited. With a copy of the log,
     /// a blank disk looks like one whose partitions were left out, and a restored one looks
-    /// current.
+    /// current. So does one whose short replicas were replaced.
     pub(crate) fn keep_proofs_of(&mut self, earlier: &Inventory<'_>) {
         for (id, broker) in &mut self.brokers {
             let Some(before) = earlier.brokers.get(id) else { continue };
@@ -126,10 +143,24 @@ impl<'a> Inventory<'a> {
                     *presence = Presence::Gone;
                 }
             }
+
+            let mut behind = Vec::new();
             for disk in &broker.node.log_dirs {
+                // With its checkpoints, a disk has got all of a newer copy.
+                let mut old_disks = before.node.log_dirs.iter();
+                if old_disks.any(|old| old.path == disk.path && old.checkpoints != disk.checkpoints)
+                {
+                    continue;
+                }
                 if before.is_outdated(disk) && !broker.is_outdated(disk) {
                     broker.outdated_disks.push(disk);
                 }
+                if disks_behind_replicas(earlier, before).contains(&disk.path) {
+                    behind.push(Arc::clone(&disk.path));
+                }
+            }
+            if !behind.is_empty() {
+                broker.disks_behind_replicas = behind.into();
             }
         }
     }
@@ -164,6 +195,8 @@ impl<'a> BrokerInventory<'a> {
             shows_all_files,
             had_time_to_lead: OnceLock::new(),
             omits_empty_epochs: OnceLock::new(),
+            disks_behind_replicas: OnceLock::new(),
+            backup_disks: Vec::new(),
         }
     }
 

@@ -23,6 +23,8 @@ pub(crate) use bundle_manifest::{Manifest, open_unless_damaged_bundle, sha256_he
 pub use cluster_membership::{ClusterRelation, IdCollision};
 pub(crate) use collect::denied::find_denied_partitions;
 pub(crate) use collect::disks::is_packed_twice;
+pub use collect::unflushed::UncheckedData;
+pub(crate) use collect::unflushed::can_check_unflushed_segments;
 pub use collect::{Evidence, collect, collect_sharing_logs};
 pub(crate) use copies::Voters;
 pub(crate) use copies::copy_identity::CopyIdentity;

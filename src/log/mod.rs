@@ -111,6 +111,9 @@ pub struct LogOptions {
     pub follow: bool,
     /// How much to read of each partition directory.
     pub partition_depth: ReadDepth,
+    /// After a crash, Kafka checks every batch from the recovery point on. Those batches are read
+    /// too, if their segments have fewer bytes than this on all nodes together. 1 GiB by default.
+    pub unflushed_bytes_limit: u64,
     /// Where to report how far that reading is.
     #[doc(hidden)]
     pub partition_progress: Option<Arc<dyn ReadProgress>>,
@@ -141,7 +144,7 @@ pub trait ReadProgress: std::fmt::Debug + Send + Sync + std::panic::RefUnwindSaf
     fn advance(&self);
 }
 
-/// How much is read of a partition directory. It depends on what is at stake, never on its size.
+/// How much is read of a partition directory, apart from [`LogOptions::unflushed_bytes_limit`].
 #[derive(
     Clone,
     Copy,
@@ -232,6 +235,7 @@ impl Default for LogOptions {
             accepts_newer_record_versions: false,
             follow: false,
             partition_depth: ReadDepth::default(),
+            unflushed_bytes_limit: 1 << 30,
             partition_progress: None,
             live_probe: None,
             overlay: None,

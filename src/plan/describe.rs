@@ -12,6 +12,8 @@ use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+const KAFKA_USER: &str = "the Kafka user";
+
 fn quote(path: &Path) -> String {
     shell_quote(&path.to_string_lossy()).into_owned()
 }
@@ -80,6 +82,11 @@ impl Action {
                 "add the metadata of {}, which may be newer, and run `kraftlens audit` again",
                 join_all_with_noun("broker", brokers)
             ),
+            Self::VerifyDeep => {
+                "run `kraftlens verify --deep` on the same paths, because the data to \
+                 copy was not checked. If it shows other steps, follow those instead"
+                    .to_owned()
+            }
             Self::FindCopy => {
                 "if a broker or backup has intact metadata, add its path and audit again".to_owned()
             }
@@ -91,7 +98,7 @@ impl Action {
             Self::Recover { preparations, options, .. } => {
                 describe_recover(cluster, preparations, options)
             }
-            Self::Edit { edit, .. } => edit.describe(),
+            Self::Edit { edit, .. } => format!("as {}, {}", edit.user(), edit.describe()),
             Self::Start { nodes } => format!("start {}", format_node_ids(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
                 format!(
@@ -137,6 +144,7 @@ impl Action {
 fn describe_recover(cluster: &Cluster, preparations: &[Preparation], options: &[String]) -> String {
     let mut text = "with all nodes stopped, ".to_owned();
     if !preparations.is_empty() {
+        text += &format!("as {KAFKA_USER}, ");
         text += &preparations.iter().map(Preparation::describe).join(", ");
         text += ", then ";
     }
@@ -152,6 +160,12 @@ fn describe_recover(cluster: &Cluster, preparations: &[Preparation], options: &[
 }
 
 impl FileEdit {
+    /// Who has to make it. Root would follow any link that Kafka's user has planted, and could leave
+    /// files that Kafka cannot read.
+    pub(super) fn user(&self) -> &'static str {
+        if matches!(self, Self::ChangeOwner { .. }) { "root" } else { KAFKA_USER }
+    }
+
     fn describe(&self) -> String {
         match self {
             Self::MoveAway { paths } => {
@@ -167,6 +181,13 @@ impl FileEdit {
             Self::CopyLog { from, to } => {
                 format!(
                     "replace {} with a copy of {}, keeping none of the old files",
+                    quote(to),
+                    quote(from)
+                )
+            }
+            Self::RestoreLogDir { from, to } => {
+                format!(
+                    "move everything out of {}, and copy the contents of {} into it",
                     quote(to),
                     quote(from)
                 )
@@ -194,6 +215,12 @@ impl Condition {
                 format!("if {} are permanently lost", join_all_with_noun("voter", voters))
             }
             Self::LossAccepted => "if you accept the loss".to_owned(),
+            Self::KeepsOtherSide { nodes } => {
+                format!(
+                    "if you would rather keep the metadata of {}",
+                    join_all_with_noun("node", nodes)
+                )
+            }
             Self::NotCopies => "if these are the nodes' own files and not copies".to_owned(),
         }
     }
@@ -301,7 +328,7 @@ impl Plan {
             if cluster.has_unfinished_recovery() {
                 return Some(warning);
             }
-            return Some(format!("{warning} {}", self.describe_safety()));
+            return Some(format!("{warning} {}", self.describe_safety(cluster)));
         };
 
         let repair = if is_lossless {
@@ -334,6 +361,7 @@ impl Plan {
         }
         match (self.safety, self.preserved()) {
             (Safety::DoNotStart, _) => "To recover:",
+            (Safety::Unknown, _) if Self::lacks_only_deep_check(cluster) => "Next steps:",
             (Safety::Unknown, _) => "To find out what is safe:",
             (Safety::Safe, Preserved::Everything) => "To recover without loss, in this order:",
             (Safety::Safe, Preserved::WhatIsOnDisk) => {
@@ -370,10 +398,13 @@ impl Plan {
         Some(format!("Do not start {stopped}{yet}."))
     }
 
-    fn describe_safety(&self) -> &'static str {
+    fn describe_safety(&self, cluster: &Cluster) -> &'static str {
         match (self.safety, self.preserved()) {
             (Safety::DoNotStart, _) if self.loss.is_empty() => "There is no safe startup order.",
             (Safety::DoNotStart, _) => "Doing so would lose data.",
+            (Safety::Unknown, _) if Self::lacks_only_deep_check(cluster) => {
+                "Follow the steps in order."
+            }
             (Safety::Unknown, _) => "Audit these files together with the other nodes first.",
             (Safety::Safe, Preserved::Everything) => {
                 "Nothing will be lost if you follow the steps in order."
@@ -385,6 +416,11 @@ impl Plan {
                 "Follow the steps in order to keep all of the metadata."
             }
         }
+    }
+
+    /// Whether no other node could add anything. The first lines ask for `--deep` then.
+    fn lacks_only_deep_check(cluster: &Cluster) -> bool {
+        cluster.unchecked_data().is_some() && cluster.absent_voters().is_empty()
     }
 
     fn preserved(&self) -> Preserved {

@@ -53,7 +53,10 @@ impl Assessment {
         };
 
         // What only the operator knows may make the repair unnecessary, so that is asked first.
-        let later = steps.split_off(position + 1).into_iter();
+        let variants = steps[position..]
+            .iter()
+            .take_while(|step| matches!(step.action, Action::Recover { .. }));
+        let later = steps.split_off(position + variants.count()).into_iter();
         let (questions, replaced): (Vec<_>, Vec<_>) =
             later.partition(|step| step.only_if.is_none() && step.is_alternative());
         steps.splice(position..position, questions);
@@ -108,7 +111,14 @@ impl Step {
     fn is_alternative(&self) -> bool {
         match (&self.action, &self.only_if) {
             (Action::Fix { fix, .. }, _) if fix.when.is_some() => true,
-            (_, Some(Condition::VotersLost { .. } | Condition::LossAccepted)) => true,
+            (
+                _,
+                Some(
+                    Condition::VotersLost { .. }
+                    | Condition::LossAccepted
+                    | Condition::KeepsOtherSide { .. },
+                ),
+            ) => true,
             (action, _) => action.undeletes(),
         }
     }
@@ -116,7 +126,7 @@ impl Step {
     /// Its edit without the paths, and the node on which to make it.
     fn edit_summary(&self) -> Option<(String, NodeIndex)> {
         let Action::Edit { node, edit } = &self.action else { return None };
-        Some((edit.summary(), *node))
+        Some((format!("as {}, {}", edit.user(), edit.summary()), *node))
     }
 
     fn repeats_edit(&self, other: &Self) -> bool {
@@ -167,7 +177,7 @@ fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
     let edits: Vec<_> = steps.iter().filter_map(|step| step.edit_summary()).collect();
     let nodes: Vec<NodeIndex> = edits.iter().map(|(_, node)| *node).sorted().dedup().collect();
     let text = match edits.first() {
-        Some((edit, _)) => format!("on {}, {edit}", format_node_ids(cluster, &nodes)),
+        Some((edit, _)) => format!("on {} {edit}", format_node_ids(cluster, &nodes)),
         None => "take a backup".to_owned(),
     };
 
@@ -184,6 +194,7 @@ impl FileEdit {
             },
             Self::Rename { from, to } => format!("rename {} to {}", file_name(from), file_name(to)),
             Self::CopyLog { to, .. } => format!("replace {} with the best copy", file_name(to)),
+            Self::RestoreLogDir { .. } => "restore the newer copy of the log directory".to_owned(),
             Self::WriteMetaProperties { path, .. } => format!("write {}", file_name(path)),
             Self::ChangeOwner { .. } => {
                 "make the Kafka user the owner of the files again".to_owned()

@@ -97,6 +97,8 @@ pub enum Action {
         /// Their node ids; never empty.
         brokers: Vec<NodeId>,
     },
+    /// Diagnose again with `--deep`: a replica that the plan copies has data that was not checked.
+    VerifyDeep,
     /// Look for a better copy of the metadata than any that is here.
     FindCopy,
     /// Diagnose again with the original files: the repair copies this node's metadata, of which
@@ -188,6 +190,16 @@ pub enum FileEdit {
         #[serde(serialize_with = "serialize_path")]
         to: PathBuf,
     },
+    /// Put the contents of a backup into a log directory, whose own contents are moved away. The
+    /// directory itself stays, since it is often a mount point.
+    RestoreLogDir {
+        /// The backup of the log directory.
+        #[serde(serialize_with = "serialize_path")]
+        from: PathBuf,
+        /// The log directory.
+        #[serde(serialize_with = "serialize_path")]
+        to: PathBuf,
+    },
     /// Write a `meta.properties` or a `partition.metadata` with these lines.
     #[serde(rename = "write-identity")]
     WriteMetaProperties {
@@ -213,7 +225,9 @@ impl FileEdit {
         match self {
             Self::MoveAway { paths } => paths.iter().all(|path| path.starts_with(dir)),
             Self::Rename { to, .. } | Self::CopyLog { to, .. } => to.starts_with(dir),
-            Self::WriteMetaProperties { .. } | Self::ChangeOwner { .. } => false,
+            Self::RestoreLogDir { .. }
+            | Self::WriteMetaProperties { .. }
+            | Self::ChangeOwner { .. } => false,
         }
     }
 
@@ -242,6 +256,11 @@ pub enum Condition {
     },
     /// The operator accepts the plan's loss.
     LossAccepted,
+    /// After a split brain, the operator prefers the metadata of these nodes.
+    KeepsOtherSide {
+        /// Their node ids.
+        nodes: Vec<NodeId>,
+    },
     /// Kafka is to be started on these very files. They may be copies of a cluster that is still
     /// running, whose nodes must not be stopped.
     NotCopies,

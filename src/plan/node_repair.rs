@@ -100,6 +100,10 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
         return None;
     }
 
+    if node.log_dirs.iter().any(|dir| path.starts_with(&dir.path) && dir.is_foreign()) {
+        return None;
+    }
+
     if let Some((from, to)) = problem.suggested_rename.clone() {
         return Some(FileEdit::Rename { from, to });
     }

@@ -1,9 +1,11 @@
-//! Replaces the few replicas that make a start unsafe with complete ones.
+//! Replaces the few replicas that make a start unsafe with complete ones, and an old log directory
+//! with a newer backup.
 
 use super::{FileEdit, Simulation};
-use crate::evidence::log_dirs::{CLEAN_SHUTDOWN_FILE, LogDir};
+use crate::evidence::log_dirs::{CLEAN_SHUTDOWN_FILE, LogDir, PartitionDir};
 use crate::evidence::{Cluster, Node, RunState};
 use crate::predict::{self, IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, Scenario};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// With more, `recover` is less work and leaves less room for a slip.
@@ -33,6 +35,48 @@ pub(super) fn simulate_replica_repair(cluster: &Cluster, outcome: &Outcome) -> O
 
     let after = predict::outcome(&simulation.cluster(), &Scenario::default());
     if after.endangers_messages() { None } else { Some(simulation) }
+}
+
+/// The edits that put newer backups in the place of log directories. `None` if there is no such
+/// backup, or if a start could still lose messages that a disk has.
+pub(super) fn simulate_restore(cluster: &Cluster, outcome: &Outcome) -> Option<Simulation> {
+    let mut backups = BTreeSet::new();
+    for (_, replica) in outcome.incomplete_replicas() {
+        if let Some(path) = &replica.newer_backup
+            && !replica.is_harmless()
+        {
+            backups.insert((replica.node, path));
+        }
+    }
+    if backups.is_empty() || !cluster.running_nodes().is_empty() {
+        return None;
+    }
+
+    let mut simulation = Simulation::new(cluster);
+    for (node, path) in backups {
+        let backup = cluster.log_dirs().find(|disk| *disk.path == **path)?;
+        let mut disks = simulation.node(node).log_dirs.iter();
+        let disk = disks.find(|disk| can_replace(backup, disk))?;
+        simulation = simulation.with_restored_log_dir(node, backup, &disk.path)?;
+    }
+
+    let after = predict::outcome(&simulation.cluster(), &Scenario::default());
+    if after.endangers_messages() { None } else { Some(simulation) }
+}
+
+/// Whether a backup is one of this very disk, and has all of its messages.
+fn can_replace(backup: &LogDir, disk: &LogDir) -> bool {
+    let is_same_disk = match backup.directory_id() {
+        Some(id) => disk.directory_id() == Some(id),
+        None => backup.path.file_name() == disk.path.file_name(),
+    };
+    if !is_same_disk || backup.has_only_summaries || backup.path.starts_with(&disk.path) {
+        return false;
+    }
+
+    let end = |dir: &PartitionDir| dir.loaded_summary().map(|log| log.end_offset);
+    let mut in_use = disk.partitions.iter().filter(|dir| dir.suffix.is_none());
+    in_use.all(|dir| backup.find_replica_of(dir).is_none_or(|newer| end(newer) >= end(dir)))
 }
 
 fn replace_replica(

@@ -228,7 +228,7 @@ fn plan_rolling_repair(whatif: &WhatIf<'_>, steps: &[Step]) -> Option<Vec<Step>>
 /// Whether an edit is safe while the other nodes continue.
 fn is_independent(edit: &FileEdit) -> bool {
     let forgets_vote = edit.moved_away_paths().iter().any(|path| path.ends_with("quorum-state"));
-    !forgets_vote && !matches!(edit, FileEdit::CopyLog { .. })
+    !forgets_vote && !matches!(edit, FileEdit::CopyLog { .. } | FileEdit::RestoreLogDir { .. })
 }
 
 /// The advice of a problem is written without regard to which nodes run.

@@ -62,6 +62,13 @@ impl FileEdit {
                 let to = quote(to);
                 format!("mkdir -p {to} && mv {to} {NEW_DIR} && cp -a {} {to}", quote(from))
             }
+            Self::RestoreLogDir { from, to } => {
+                // Unlike `*`, this includes .kafka_cleanshutdown. Only root may move lost+found.
+                let to = quote(to);
+                let entries = format!("find {to}/. ! -name . -prune ! -name lost+found");
+                let moved = format!(r#"{entries} -exec sh -c 'mv "$@" "$0"' {NEW_DIR} {{}} +"#);
+                format!("{moved} && cp -a {}/. {to}", quote(from))
+            }
             Self::WriteMetaProperties { path, lines } => {
                 let lines = lines.iter().map(|line| shell_quote(line)).join(" ");
                 format!("printf '%s\\n' {lines} > {}", quote(path))

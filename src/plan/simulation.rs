@@ -1,7 +1,7 @@
 //! Carries out file edits in memory, and reads the changed nodes again.
 
 use super::FileEdit;
-use crate::evidence::log_dirs::PartitionDir;
+use crate::evidence::log_dirs::{LogDir, PartitionDir};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::log::{LogOptions, file_name};
 use crate::source::Overlay;
@@ -46,7 +46,7 @@ impl Simulation {
                 next.overlay.copy_from(to, self.log_options(node).open_storage(from).ok()?, from);
                 next.overlay.remove(from);
             }
-            FileEdit::CopyLog { from, to } => {
+            FileEdit::CopyLog { from, to } | FileEdit::RestoreLogDir { from, to } => {
                 next.overlay.copy_from(to, self.log_options(node).open_storage(from).ok()?, from);
             }
             FileEdit::WriteMetaProperties { path, lines } => {
@@ -86,6 +86,22 @@ impl Simulation {
             FileEdit::CopyLog { from, to }
         };
         next.edits.push((node, edit));
+        Some(next)
+    }
+
+    /// The simulation after the log directory `to` of a node has got the contents of a backup.
+    pub(super) fn with_restored_log_dir(
+        &self,
+        node: NodeIndex,
+        backup: &LogDir,
+        to: &Path,
+    ) -> Option<Self> {
+        let edit = FileEdit::RestoreLogDir { from: backup.path.to_path_buf(), to: to.to_owned() };
+        let mut next = self.with_edit(node, edit)?;
+
+        let edited = Arc::get_mut(&mut next.nodes[node])?;
+        let disk = edited.log_dirs.iter_mut().find(|disk| *disk.path == *to)?;
+        disk.partitions.clone_from(&backup.partitions);
         Some(next)
     }
 

@@ -12,6 +12,7 @@ mod outcome;
 pub mod partition_dirs;
 mod partition_start;
 mod quorum_election;
+mod retention;
 mod startup;
 pub mod upgrade;
 mod verdict;
@@ -29,6 +30,8 @@ pub use partition_start::{
     IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery, offsets_after_start,
 };
 pub use quorum_election::QuorumElection;
+pub(crate) use retention::time_retention;
+pub use retention::{TopicExpiry, first_topic_to_expire};
 pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction};
 pub use verdict::{Safety, Unknown, Verdict, verdict};

@@ -231,9 +231,14 @@ fn assumptions_about_nodes(election: &QuorumElection<'_>) -> Vec<Assumed> {
 /// besides is in the lost records and the strayed replicas.
 fn take_inventory(cluster: &Cluster) -> Inventory<'_> {
     let state = cluster.best_node().state();
-    let current = cluster.one_copy_per_node().into_iter();
-    let nodes = current.map(|index| (index, &*cluster.nodes[index]));
-    Inventory::of_nodes(nodes.filter(|(_, node)| applies_to(state, node)), state.image())
+    let current = cluster.one_copy_per_node();
+    let nodes = current.iter().map(|&index| (index, &*cluster.nodes[index]));
+    let mut inventory =
+        Inventory::of_nodes(nodes.filter(|(_, node)| applies_to(state, node)), state.image());
+
+    let others = cluster.node_indexes().filter(|index| !current.contains(index));
+    inventory.add_backups(others.map(|index| &*cluster.nodes[index]));
+    inventory
 }
 
 /// The metadata to compare a node's log directories with: that to keep, or its own if that has

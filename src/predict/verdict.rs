@@ -98,6 +98,8 @@ pub enum Unknown {
     MissingLogEnd,
     /// An empty volume shows nothing of the cluster that its node may belong to.
     EmptyVolume,
+    /// A broker crashed, and the segments that it would check on startup were not read.
+    UncheckedData,
 }
 
 /// What the simulation of a start showed.
@@ -202,6 +204,9 @@ fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
     let has_unformatted_disk = original.log_dirs().any(|disk| disk.properties().is_none());
     if !best.has_records() && has_unformatted_disk {
         return Some(Unknown::EmptyVolume);
+    }
+    if original.unchecked_data().is_some() {
+        return Some(Unknown::UncheckedData);
     }
     None
 }

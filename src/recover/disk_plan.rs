@@ -38,11 +38,15 @@ impl DiskPlan {
         plan.check_no_links(dir)?;
 
         for partition in &dir.partitions {
-            if let Some(summary) = partition.loaded_summary()
-                && summary.depth == ReadDepth::EveryBatch
+            let Some(summary) = partition.loaded_summary() else { continue };
+            let checked_from = match summary.depth {
+                ReadDepth::EveryBatch => Some(Offset(0)),
+                _ => summary.checked_from,
+            };
+            if let Some(offset) = checked_from
                 && !summary.damage.is_empty()
             {
-                plan.read_in_full.insert(partition.name.to_string());
+                plan.checked_from.insert(partition.name.to_string(), offset);
             }
         }
         Ok(plan)

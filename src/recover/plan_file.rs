@@ -14,7 +14,7 @@ use crate::plan::repair::{
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// How much of the SHA-256 names a plan. With 8 bytes, anybody could make two plans with one id.
@@ -83,9 +83,10 @@ pub struct DiskPlan {
     /// Segments in which the batches with these base offsets get these leader epochs.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub corrected_epochs: BTreeMap<String, Vec<(Offset, Epoch)>>,
-    /// Damaged partition directories whose part of the checksum comes from reading every batch.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub read_in_full: BTreeSet<String>,
+    /// Damaged partition directories whose part of the checksum comes from reading every batch,
+    /// from the segment with this offset on.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub checked_from: BTreeMap<String, Offset>,
 }
 
 /// Batches that go from the plan's file of [messages](super::Messages) into a segment.
@@ -176,7 +177,7 @@ impl DiskPlan {
         let has_only_known_names =
             are_all(self.files.keys(), &[MetaProperties, OffsetCheckpoint, PartitionTextFile])
                 && are_all(&self.set_aside, &[PartitionDir, Index, OffsetCheckpoint])
-                && are_all(self.restore.iter().chain(&self.read_in_full), &[PartitionDir])
+                && are_all(self.restore.iter().chain(self.checked_from.keys()), &[PartitionDir])
                 && are_all(self.written_segments(), &[Segment]);
 
         let moves_each_once =

@@ -44,6 +44,7 @@ pub(super) fn prove(
     check_nodes_start(&cluster, &diagnosis)?;
     match verdict(&diagnosis.outcome).safety() {
         Safety::Safe => {}
+        Safety::Unknown if repair.notes.has(NoteCode::UncheckedData) => {}
         Safety::Unknown => _ = repair.notes.add(NoteCode::UnprovenStart, "cluster", ""),
         Safety::DoNotStart => {
             let first = diagnosis.actionable_causes().next();

@@ -266,7 +266,7 @@ pub(crate) fn apply(edit: &FileEdit) {
     match edit {
         FileEdit::MoveAway { paths } => paths.iter().for_each(|path| remove(path)),
         FileEdit::Rename { from, to } => fs::rename(from, to).unwrap(),
-        FileEdit::CopyLog { from, to } => {
+        FileEdit::CopyLog { from, to } | FileEdit::RestoreLogDir { from, to } => {
             remove(to);
             crate::support::copy_dir(from, to);
         }

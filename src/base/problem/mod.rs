@@ -126,6 +126,8 @@ pub enum DefectSpecialCase {
     QuorumStateVotersDiffer,
     /// The snapshot lacks a controller's registration that the log has.
     SnapshotLacksController,
+    /// A configured log directory has other things in it, and nothing of Kafka's.
+    ForeignLogDir,
 }
 
 /// The data lost to a defect.

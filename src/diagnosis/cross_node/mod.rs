@@ -13,7 +13,9 @@ use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect};
-use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence};
+use crate::base::text::{
+    HumanTime, Thousands, counted, join_and, join_with_noun, shell_quote, to_sentence,
+};
 use crate::diagnosis::node_files::metadata_files::{at_risk_objects_fact, list_admin_changes};
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{
@@ -131,14 +133,19 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
                     None => "began separate logs for the same quorum".to_owned(),
                 };
                 let action = format!(
-                    "move __cluster_metadata-0 out of the log directory on {winning_names} and \
-                     run `kraftlens audit` again, to keep the log of {names}"
+                    "run `kraftlens recover` on the log directories of all nodes, with --source {}, \
+                     to keep the metadata of {names}",
+                    shell_quote(&cluster.nodes[other[0]].path().to_string_lossy())
                 );
                 Problem::without_location(
                     Code::SplitBrain,
                     format!("split brain: {winning_names} and {names} {how}"),
                 )
-                .fix(Fix::new(action).when("if you would rather keep the other side"))
+                .fix(
+                    Fix::new(action)
+                        .when("if you would rather keep the other side")
+                        .running_recover(),
+                )
             }
             ForkKind::Reformatted => {
                 let were = singular_or_plural(&other, "was", "were");

@@ -47,6 +47,9 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> String {
         DefectSpecialCase::QuorumStateVotersDiffer => "compare controller.quorum.voters on all \
             nodes. Two different lists can lead to two leaders"
             .to_owned(),
+        DefectSpecialCase::ForeignLogDir => "correct log.dirs in server.properties. If that disk \
+            is meant for Kafka, use a new, empty subdirectory"
+            .to_owned(),
         DefectSpecialCase::SnapshotLacksController => {
             "before the next upgrade, restart any of these controllers that still exist".to_owned()
         }

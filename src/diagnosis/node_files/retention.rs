@@ -8,6 +8,7 @@ use crate::evidence::Node;
 use crate::evidence::log_dirs::{LateSegment, PartitionDir};
 use crate::image::Image;
 use crate::model::effective_configs::EffectiveConfigs;
+use crate::predict::time_retention;
 
 /// Reports the partitions whose oldest segment has a message from the future, and holds back
 /// segments that have expired.
@@ -23,7 +24,7 @@ pub(super) fn check_stuck_retention(node: &Node, image: &Image) -> Vec<Problem> 
             && late.max_timestamp > now.0
             && dir.suffix.is_none()
             && image.topics().by_name(dir.topic()).is_some()
-            && let Some(retention) = retention_ms(&configs, broker, dir.topic())
+            && let Some((retention, _)) = time_retention(&configs, broker, dir.topic())
         {
             let times = late.following_timestamps.iter();
             let expired = times.filter(|time| now.0.saturating_sub(**time) > retention).count();
@@ -34,15 +35,6 @@ pub(super) fn check_stuck_retention(node: &Node, image: &Image) -> Vec<Problem> 
         }
     }
     problems
-}
-
-/// `None` if the segments of a topic never expire.
-fn retention_ms(configs: &EffectiveConfigs<'_>, broker: i32, topic: &str) -> Option<i64> {
-    let value = |key| configs.topic_settings(topic, broker, key).into_iter().next()?.value;
-    if !value("cleanup.policy")?.contains("delete") {
-        return None;
-    }
-    value("retention.ms")?.trim().parse().ok().filter(|millis| *millis >= 0)
 }
 
 fn describe(dir: &PartitionDir, late: &LateSegment, expired: usize, location: Location) -> Problem {

@@ -4,6 +4,7 @@ mod configs;
 pub(super) mod denied;
 pub(super) mod disks;
 mod equal_logs;
+pub(super) mod unflushed;
 
 use super::bundle_manifest::{Manifest, open_unless_damaged_bundle};
 use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluster};
@@ -13,7 +14,7 @@ use crate::base::problem::{Code, Defect};
 use crate::base::sort::sort_by;
 use crate::base::text::parse_time;
 use crate::evidence::log_dirs::LogDir;
-use crate::log::{DiscoveredPaths, Log, LogOptions, ServerProperties, discover};
+use crate::log::{DiscoveredPaths, Log, LogOptions, ReadDepth, ServerProperties, discover};
 use crate::source::Storage;
 use equal_logs::EqualLogs;
 use itertools::Itertools as _;
@@ -108,6 +109,9 @@ fn collect_with(
     disks::remove_claimed_disks(&mut nodes);
     collector.remove_nodes_with_denied_metadata(&mut nodes);
     running::observe(&mut nodes, options);
+    if options.partition_depth > ReadDepth::Listing {
+        unflushed::check_unflushed_segments(&mut nodes, options);
+    }
     let denied_paths = collector.denied_in_search();
 
     sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));

@@ -42,7 +42,7 @@ impl Checkpointed {
 }
 
 /// All offset checkpoints of one log directory.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OffsetCheckpoints {
     by_topic: BTreeMap<String, BTreeMap<i32, Checkpointed>>,
     /// The names of the files that Kafka cannot parse, and that make it fail the log directory.

@@ -63,6 +63,8 @@ pub struct LogDir {
     /// Whether this is a copy of only the small files: partitions had messages, but none has a
     /// segment or an index.
     pub is_copy_without_segments: bool,
+    /// Whether it is from a bundle, which has summaries in place of the partition directories.
+    pub(crate) has_only_summaries: bool,
 }
 
 impl LogDir {
@@ -110,6 +112,7 @@ impl LogDir {
             // They come first, so that on a running broker they are not ahead of the segments.
             checkpoints: OffsetCheckpoints::read(&storage, path),
             is_copy_without_segments: false,
+            has_only_summaries: false,
             storage,
         };
         dir.read_partitions(&mut entries, options)?;
@@ -132,7 +135,7 @@ impl LogDir {
             progress.add_to_total(entries.len() as u64);
         }
         let dirs = entries.par_iter().filter_map(|entry| {
-            let dir = PartitionDir::read(&self.storage, entry, self.kafka_user, depth);
+            let dir = PartitionDir::read(self, entry, depth);
             if let Some(progress) = progress {
                 progress.advance();
             }
@@ -147,9 +150,41 @@ impl LogDir {
         {
             let entry = entries.swap_remove(index);
             self.partitions = PartitionDir::read_bundled(&self.storage, &entry.path)?;
+            self.has_only_summaries = true;
         }
         self.sort_partitions();
         Ok(())
+    }
+
+    /// The sum of [`PartitionDir::unchecked_bytes`]. Zero while the broker runs.
+    pub(crate) fn unchecked_bytes(&self) -> u64 {
+        if self.is_locked {
+            return 0;
+        }
+        self.partitions.iter().map(|dir| dir.unchecked_bytes).fold(0, u64::saturating_add)
+    }
+
+    /// Reads every batch that Kafka would check after a crash, however long that takes.
+    pub(crate) fn check_unflushed_segments(&mut self, options: &LogOptions) {
+        if self.unchecked_bytes() == 0 || self.has_only_summaries {
+            return;
+        }
+
+        let progress = options.partition_progress.as_deref();
+        if let Some(progress) = progress {
+            let unchecked = self.partitions.iter().filter(|dir| dir.unchecked_bytes > 0);
+            progress.add_to_total(unchecked.count() as u64);
+        }
+        let mut partitions = std::mem::take(&mut self.partitions);
+        partitions.par_iter_mut().filter(|dir| dir.unchecked_bytes > 0).for_each(|dir| {
+            if let Some(checked) = dir.with_unflushed_segments_checked(self) {
+                *dir = checked;
+            }
+            if let Some(progress) = progress {
+                progress.advance();
+            }
+        });
+        self.partitions = partitions;
     }
 
     /// Establishes the order that [`Self::dirs_named`] relies on.
@@ -202,6 +237,17 @@ impl LogDir {
         &rest[..count]
     }
 
+    /// The directory in use here for a partition.
+    pub(crate) fn find_replica(
+        &self,
+        topic: &str,
+        id: Uuid,
+        partition: i32,
+    ) -> Option<&PartitionDir> {
+        let mut dirs = self.dirs_named(topic, partition).iter();
+        dirs.find(|dir| dir.suffix.is_none() && dir.valid_topic_id() == Some(id))
+    }
+
     /// The directory in use here for the same partition as `other`, which is on another broker or
     /// disk.
     pub(crate) fn find_replica_of(&self, other: &PartitionDir) -> Option<&PartitionDir> {
@@ -239,6 +285,22 @@ impl LogDir {
     /// Whether it has neither partitions nor a metadata log.
     pub(crate) fn is_empty(&self) -> bool {
         self.partitions.is_empty() && self.metadata_dir.is_none()
+    }
+
+    /// Whether it has subdirectories, but no file of Kafka's. A `server.properties` can name any
+    /// directory on the machine, so nothing in such a one may be moved. A new volume has only
+    /// `lost+found`.
+    pub(crate) fn is_foreign(&self) -> bool {
+        let has_kafka_file = self.meta_properties != Ok(None)
+            || self.metadata_dir.is_some()
+            || !self.recovery_backup_dirs.is_empty()
+            || self.checkpoints != OffsetCheckpoints::default()
+            || self.partitions.iter().any(|dir| {
+                dir.valid_topic_id().is_some() || dir.newest_base_and_has_bytes.is_some()
+            });
+        let has_other_dir = self.unexpected_dirs.iter().any(|name| &**name != "lost+found")
+            || self.misnamed_files().next().is_some();
+        has_other_dir && !has_kafka_file
     }
 
     /// Whether it looks like a separate `metadata.log.dir`.

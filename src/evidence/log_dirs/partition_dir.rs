@@ -3,7 +3,8 @@
 use super::dir_name::{DirName, DirSuffix};
 use super::log_dir::LogDir;
 use super::ownership::WrongOwner;
-use super::partition_summary::PartitionSummary;
+use super::partition_summary::{PartitionSummary, is_unflushed};
+use super::segment_scan::TAIL_READ_BYTES;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::log::{
@@ -13,6 +14,7 @@ use crate::log::{
 use crate::source::{DirEntry, EntryKind, FilePermissions, Links, Storage};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -79,6 +81,10 @@ pub struct PartitionDir {
     /// `None` if there are no such files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leftover_bytes: Option<u64>,
+    /// The size of its segments that Kafka would check after a crash, and that were not read in
+    /// full. Zero after a clean shutdown.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub unchecked_bytes: u64,
     /// The base offset of its newest segment or index, and whether that segment has any bytes.
     pub(super) newest_base_and_has_bytes: Option<(Offset, bool)>,
     /// What its segments show, if they were read. A bundle also records why that failed.
@@ -89,6 +95,10 @@ pub struct PartitionDir {
 
 /// Shared, because every simulated edit copies the directories of a disk.
 type SharedSummary = Option<Arc<std::result::Result<PartitionSummary, String>>>;
+
+fn is_zero(bytes: &u64) -> bool {
+    *bytes == 0
+}
 
 fn write_summary<S: Serializer>(
     summary: &SharedSummary,
@@ -154,6 +164,7 @@ impl PartitionDir {
                 &log_dir.storage,
                 &log_dir.path.join(&*self.name),
                 ReadDepth::SegmentEnds,
+                None,
             )
         })
     }
@@ -168,7 +179,8 @@ impl PartitionDir {
             self.loaded_summary().filter(|log| log.newest_segment_base_and_size.is_some())?;
         if loaded.depth < ReadDepth::SegmentEnds {
             let path = log_dir.path.join(&*self.name);
-            if let Ok(log) = PartitionSummary::load(&log_dir.storage, &path, ReadDepth::SegmentEnds)
+            if let Ok(log) =
+                PartitionSummary::load(&log_dir.storage, &path, ReadDepth::SegmentEnds, None)
             {
                 return Some(Cow::Owned(log));
             }
@@ -208,11 +220,11 @@ impl PartitionDir {
     /// `None` if it is something else, or is gone since the listing: a running node renames and
     /// deletes directories.
     pub(in crate::evidence) fn read(
-        storage: &Storage,
+        disk: &LogDir,
         entry: &DirEntry,
-        kafka_user: Option<FilePermissions>,
         depth: ReadDepth,
     ) -> Option<Self> {
+        let storage = &disk.storage;
         let path = &entry.path;
         let named = Self { name: file_name(path).into(), ..Self::default() };
         let mut dir = named.with_parsed_name().ok()?;
@@ -223,16 +235,54 @@ impl PartitionDir {
 
         dir.topic_id = read_topic_id(storage, path)?;
         dir.read_leader_epochs(storage, path);
-        let newest_segment = dir.read_listing(storage, path);
-        if let Some(user) = kafka_user {
-            dir.wrong_owner = find_wrong_owner(storage, path, newest_segment, user).map(Box::new);
+        let segments = dir.read_listing(storage, path);
+        if let Some(user) = disk.kafka_user {
+            let newest = segments.values().next_back();
+            dir.wrong_owner = find_wrong_owner(storage, path, newest, user).map(Box::new);
         }
+
+        let mut checked_from = None;
+        if depth < ReadDepth::EveryBatch
+            && let Some(recovery_point) = dir.recovery_point(disk)
+        {
+            dir.unchecked_bytes = count_unflushed_bytes(storage, &segments, recovery_point);
+            // The batches of a stream were checked as they went by, so these cost nothing.
+            if dir.unchecked_bytes > 0 && segments.values().any(|it| storage.is_excerpt(it)) {
+                checked_from = Some(recovery_point);
+                dir.unchecked_bytes = 0;
+            }
+        }
+
         if depth > ReadDepth::Listing
-            && let Ok(summary) = PartitionSummary::load(storage, path, depth)
+            && let Ok(summary) = PartitionSummary::load(storage, path, depth, checked_from)
         {
             dir.summary = Some(Arc::new(Ok(summary)));
         }
         Some(dir)
+    }
+
+    /// From where Kafka would check its log on startup. `None` if it would trust the log, or runs.
+    fn recovery_point(&self, disk: &LogDir) -> Option<Offset> {
+        if disk.has_clean_shutdown_file || disk.is_locked {
+            return None;
+        }
+        // The checkpoint has no entry for a renamed directory. It has not grown since it got its
+        // name, so only the newest segment is in doubt.
+        if matches!(self.suffix, Some(DirSuffix::Stray | DirSuffix::Delete)) {
+            return Some(Offset(i64::MAX));
+        }
+        Some(disk.checkpoints.get(self.topic(), self.partition).recovery_point.unwrap_or_default())
+    }
+
+    /// The same directory after every batch from its recovery point on was read. `None` if that
+    /// fails.
+    pub(super) fn with_unflushed_segments_checked(&self, disk: &LogDir) -> Option<Self> {
+        let path = disk.path.join(&*self.name);
+        let checked_from = self.recovery_point(disk);
+        let summary =
+            PartitionSummary::load(&disk.storage, &path, ReadDepth::SegmentEnds, checked_from)
+                .ok()?;
+        Some(Self { summary: Some(Arc::new(Ok(summary))), unchecked_bytes: 0, ..self.clone() })
     }
 
     fn read_leader_epochs(&mut self, storage: &Storage, path: &Path) {
@@ -246,9 +296,9 @@ impl PartitionDir {
         }
     }
 
-    /// Returns the path of the newest segment, of which only the index may be left.
-    fn read_listing(&mut self, storage: &Storage, path: &Path) -> Option<PathBuf> {
-        let mut newest = None;
+    /// Returns the paths of its segments by base offset. Of some, only the index may be left.
+    fn read_listing(&mut self, storage: &Storage, path: &Path) -> BTreeMap<Offset, PathBuf> {
+        let mut segments = BTreeMap::new();
         for file in storage.entries(path).unwrap_or_default() {
             let name = file_name(&file.path);
             if file.kind == EntryKind::File
@@ -264,17 +314,38 @@ impl PartitionDir {
                     self.misnamed_file = Some(name.into());
                 }
                 Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
-                    newest = newest.max(Some((base, file.path)));
+                    segments.entry(base).or_insert_with(|| file.path.with_extension("log"));
                 }
                 _ => {}
             }
         }
 
-        let (base, file) = newest?;
-        let segment = file.with_extension("log");
-        self.newest_base_and_has_bytes = Some((base, storage.size(&segment) > Some(0)));
-        Some(segment)
+        if let Some((base, newest)) = segments.last_key_value() {
+            self.newest_base_and_has_bytes = Some((*base, storage.size(newest) > Some(0)));
+        }
+        segments
     }
+}
+
+/// The size of the segments from the recovery point on, except those that any read covers in full.
+fn count_unflushed_bytes(
+    storage: &Storage,
+    segments: &BTreeMap<Offset, PathBuf>,
+    recovery_point: Offset,
+) -> u64 {
+    let mut total = 0u64;
+    let mut next_base = None;
+    for (base, path) in segments.iter().rev() {
+        if !is_unflushed(next_base, recovery_point) {
+            break;
+        }
+        let Some(size) = storage.size(path) else { continue };
+        if size > TAIL_READ_BYTES {
+            total = total.saturating_add(size);
+        }
+        next_base = Some(*base);
+    }
+    total
 }
 
 /// Indexes never count, even renamed ones: they can be sparse, so their size says little.
@@ -312,7 +383,7 @@ fn check_link(storage: &Storage, path: &Path) -> TopicIdFile {
 fn find_wrong_owner(
     storage: &Storage,
     dir: &Path,
-    newest_segment: Option<PathBuf>,
+    newest_segment: Option<&PathBuf>,
     user: FilePermissions,
 ) -> Option<WrongOwner> {
     let mut paths = vec![dir.to_owned()];

@@ -105,6 +105,9 @@ pub struct PartitionSummary {
     /// How much of it was read.
     #[serde(default)]
     pub depth: ReadDepth,
+    /// Set if every batch was read nevertheless, from the segment with this recovery point on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checked_from: Option<Offset>,
 }
 
 /// An oldest segment that retention would delete long after the next one, if that came first.
@@ -150,8 +153,17 @@ impl PartitionSummary {
     /// # Errors
     /// The reason why a part of it cannot be read.
     pub fn read(dir: &Path, options: &LogOptions) -> Result<Self, String> {
+        Self::read_checking_from(dir, options, None)
+    }
+
+    /// Like [`Self::read`], with a value for [`Self::checked_from`].
+    pub(crate) fn read_checking_from(
+        dir: &Path,
+        options: &LogOptions,
+        recovery_point: Option<Offset>,
+    ) -> Result<Self, String> {
         let storage = options.open_storage(dir).map_err(|error| error.kind().to_string())?;
-        Self::load(&storage, dir, options.partition_depth)
+        Self::load(&storage, dir, options.partition_depth, recovery_point)
     }
 
     /// The file name of [`Self::ignored_segment`].
@@ -193,30 +205,42 @@ impl PartitionSummary {
             && gap.is_none_or(|gap| gap.end <= range.start)
     }
 
-    pub(super) fn load(storage: &Storage, dir: &Path, depth: ReadDepth) -> Result<Self, String> {
-        let mut result = Self::scan(storage, dir, depth);
+    pub(super) fn load(
+        storage: &Storage,
+        dir: &Path,
+        depth: ReadDepth,
+        checked_from: Option<Offset>,
+    ) -> Result<Self, String> {
+        let mut result = Self::scan(storage, dir, depth, checked_from);
         // A running broker deletes segments at any time.
         for _ in 0..3 {
             if result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
-                result = Self::scan(storage, dir, depth);
+                result = Self::scan(storage, dir, depth, checked_from);
             }
         }
         result.map_err(|error| without_errno(&error))
     }
 
-    fn scan(storage: &Storage, dir: &Path, depth: ReadDepth) -> io::Result<Self> {
+    fn scan(
+        storage: &Storage,
+        dir: &Path,
+        depth: ReadDepth,
+        checked_from: Option<Offset>,
+    ) -> io::Result<Self> {
         let files = PartitionFiles::list(storage, dir)?;
         let first_segment = files.segments.first().map_or(Offset(0), |(base, _)| *base);
         let first_swap = files.swap_segments.first().copied();
         let start_offset = first_swap.map_or(first_segment, |base| base.min(first_segment));
-        let mut summary = Self { start_offset, depth, ..Self::default() };
+        let mut summary = Self { start_offset, depth, checked_from, ..Self::default() };
 
         let mut epoch_runs = Vec::new();
         for (index, (base, path)) in files.segments.iter().enumerate() {
             let next_base = files.segments.get(index + 1).map(|(base, _)| *base);
             if depth >= ReadDepth::SegmentEnds || next_base.is_none() {
                 let segment = Segment { path, base: *base, next_base };
-                let scan = segment.scan(storage, depth)?;
+                let is_checked = checked_from.is_some_and(|point| is_unflushed(next_base, point));
+                let segment_depth = if is_checked { ReadDepth::EveryBatch } else { depth };
+                let scan = segment.scan(storage, segment_depth)?;
                 summary.check_time_index(storage, &segment, &scan);
                 summary.add_segment(&segment, &scan);
                 let missing = summary
@@ -346,6 +370,12 @@ impl PartitionSummary {
             }
         }
     }
+}
+
+/// Whether Kafka checks a segment after a crash. `next_base` is the base offset of the next one.
+// Kafka: LogLoader.recoverLog begins with the segment that has the recovery point.
+pub(super) fn is_unflushed(next_base: Option<Offset>, recovery_point: Offset) -> bool {
+    next_base.is_none_or(|next| next > recovery_point)
 }
 
 /// The timestamp of the last entry in the time index of a segment.

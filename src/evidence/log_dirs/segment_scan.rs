@@ -11,8 +11,9 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-/// Twice Kafka's `index.interval.bytes`, so that one read usually has the end of a segment.
-const TAIL_READ_BYTES: u64 = 8 << 10;
+/// Twice Kafka's `index.interval.bytes`, so that one read usually has the end of a segment. Of a
+/// segment that is no larger, every batch is checked at any depth.
+pub(super) const TAIL_READ_BYTES: u64 = 8 << 10;
 const FULL_READ_BYTES: u64 = 1 << 20;
 /// How many bytes at the end of a segment have their CRC checked. Any other batch counts if it is
 /// complete and in sequence.

@@ -7,6 +7,7 @@ mod committed;
 mod divergence;
 mod log_start;
 mod misplaced;
+mod old_disks;
 mod replica_copy;
 mod topic_configs;
 
@@ -56,6 +57,9 @@ pub struct Replica<'a> {
     pub unread_dir: Option<&'a PartitionDir>,
     /// The high watermark in its broker's checkpoints, which outlives the directory.
     pub high_watermark: Option<Offset>,
+    /// The log directory of another copy of its broker that has committed messages beyond its end.
+    /// `high_watermark` covers them.
+    pub newer_backup: Option<&'a LogDir>,
 }
 
 impl<'a> PartitionAssessment<'a> {
@@ -204,6 +208,8 @@ impl<'a> Inventory<'a> {
             }
         }
 
+        old_disks::doubt_only_replica(self, &mut replicas);
+        old_disks::add_newer_backups(self, key, &mut replicas);
         committed::mark_diverged(&mut replicas);
         // A repair sets such a file aside. Until then, the diagnosis reports the file itself.
         let loses_end = self.is_complete && committed::is_end_in_malformed_checkpoint(&replicas);
@@ -239,6 +245,7 @@ impl<'a> Replica<'a> {
             copy: None,
             unread_dir: None,
             high_watermark: None,
+            newer_backup: None,
         }
     }
 

@@ -69,7 +69,7 @@ impl LogDir {
     fn reread_partitions(&mut self, names: &BTreeSet<Box<str>>, depth: ReadDepth) {
         let dirs = names.par_iter().filter_map(|name| {
             let entry = DirEntry { path: self.path.join(&**name), kind: EntryKind::Dir };
-            PartitionDir::read(&self.storage, &entry, self.kafka_user, depth)
+            PartitionDir::read(self, &entry, depth)
         });
         let dirs: Vec<_> = dirs.collect();
 

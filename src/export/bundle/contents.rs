@@ -4,7 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Severity};
 use crate::evidence::series::CopyPeriod;
-use crate::evidence::{Node, Sighting, collect};
+use crate::evidence::{Node, Sighting, can_check_unflushed_segments, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
     BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, Log, LogFile, LogOptions, METADATA_DIR_SIDE_FILES,
@@ -48,6 +48,8 @@ pub struct BundleContents {
     pub(super) full_disks: BTreeMap<PathBuf, Volume>,
     /// The `server.properties` files that the operator has named.
     pub(super) given_config_paths: BTreeSet<PathBuf>,
+    /// Whether the segments that crashed brokers would check are small enough to be read.
+    pub(super) checks_unflushed_segments: bool,
     /// The id of each node, if it is known.
     pub node_ids: Vec<Option<NodeId>>,
     /// How many of the nodes have a `server.properties`.
@@ -75,7 +77,9 @@ impl BundleContents {
         let mut contents =
             Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
         contents.given_config_paths.extend(configs.iter().map(|file| file.path.to_path_buf()));
-        for node in evidence.clusters.iter().flat_map(|cluster| &cluster.nodes) {
+        let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| &**node);
+        contents.checks_unflushed_segments = can_check_unflushed_segments(nodes.clone(), options);
+        for node in nodes {
             contents.add_node(node, configs);
         }
         for path in paths {

@@ -66,6 +66,10 @@ pub struct BundleSummary {
     pub partition_count: usize,
     /// Files and partitions that could not be read, or were left out. The bundle shows that too.
     pub warnings: Vec<Error>,
+    /// Whether one of those is a file that a backup needs, such as a segment of the metadata.
+    pub lacks_metadata: bool,
+    /// The size of the segments that crashed brokers would check, and that were not read.
+    pub unchecked_bytes: u64,
 }
 
 /// Why a bundle is incomplete. Its last bytes are then not written, so that no reader takes it as
@@ -110,6 +114,7 @@ pub fn write_bundle(
         progress,
         storage: Storage::Disk,
         sighting: None,
+        checks_unflushed_segments: contents.checks_unflushed_segments,
         summary: BundleSummary::default(),
     };
     let base = contents.common_ancestor();
@@ -157,6 +162,7 @@ struct Packer<'a> {
     storage: Storage,
     /// Set if the node of the current part runs.
     sighting: Option<&'a Sighting>,
+    checks_unflushed_segments: bool,
     summary: BundleSummary,
 }
 
@@ -335,6 +341,7 @@ impl Packer<'_> {
             Err(error) if error.as_permission_denied().is_some() => return Err(error.into()),
             Err(error) => {
                 self.summary.warnings.push(error);
+                self.summary.lacks_metadata |= !path.ends_with(".lock");
                 return Ok(self.archive.add_unreadable(name)?);
             }
             Ok(LoadedFile::Other(bytes)) if reveal => bytes,
@@ -436,6 +443,13 @@ impl Packer<'_> {
         if self.live_probe().is_some() {
             dir.reread_changed_partitions(&self.options.log_options);
         }
+        dir.is_locked |= self.sighting.is_some();
+        if self.checks_unflushed_segments {
+            dir.check_unflushed_segments(&self.options.log_options);
+        }
+        self.summary.unchecked_bytes =
+            self.summary.unchecked_bytes.saturating_add(dir.unchecked_bytes());
+
         // Without it, the bundle would pass for a backup until a repair refuses it.
         if let Some((path, denied)) = find_denied_partitions(&dir).next() {
             return Err(

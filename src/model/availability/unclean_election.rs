@@ -1,6 +1,7 @@
 //! Whether the controller holds an unclean election when no replica with all records is left.
 
 use crate::image::{Image, Topic};
+use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, topic_config_override};
 use crate::model::nodes::max_metadata_version;
 
@@ -22,9 +23,20 @@ pub struct UncleanElectionPolicy<'a> {
 }
 
 impl<'a> UncleanElectionPolicy<'a> {
-    /// Resolves the config for the active controller, which makes the decision.
-    pub(crate) fn new(configs: EffectiveConfigs<'a>) -> Self {
-        let image = configs.image;
+    /// The active controller decides, and any voter can become that. So one of their `files` is
+    /// enough to enable unclean elections. `fallback` is used if there is none.
+    pub(crate) fn of_any_voter<'f>(
+        image: &'a Image,
+        files: impl IntoIterator<Item = &'f ServerProperties>,
+        fallback: Option<&ServerProperties>,
+    ) -> Self {
+        let policies = files.into_iter().map(|file| Self::new(image, Some(file)));
+        let worst = policies.max_by_key(|policy| policy.enabled_by_default);
+        worst.unwrap_or_else(|| Self::new(image, fallback))
+    }
+
+    fn new(image: &'a Image, file: Option<&ServerProperties>) -> Self {
+        let configs = EffectiveConfigs::new(image, file);
         let leader = image.last_leader().map_or(-1, |id| id.0);
         let first =
             configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();

@@ -19,8 +19,11 @@ impl Planner<'_> {
     pub(super) fn find_late_brokers(&self) -> Option<(Vec<NodeIndex>, Outcome)> {
         let late = Vec::from_iter(self.diagnosis.outcome.brokers_that_erase_messages());
         let mut replicas = self.diagnosis.outcome.incomplete_replicas().map(|(_, replica)| replica);
-        let only_lag =
-            replicas.all(|it| !it.makes_start_unsafe() || it.fault == ReplicaFault::ShortLog);
+        // A broker that was down has no directory for the partitions that were created meanwhile.
+        let only_lag = replicas.all(|it| {
+            !it.makes_start_unsafe()
+                || matches!(it.fault, ReplicaFault::ShortLog | ReplicaFault::NoDirectory)
+        });
         if late.is_empty() || !only_lag {
             return None;
         }

@@ -14,7 +14,7 @@ mod unsafe_start;
 use super::node_repair::{
     fall_back_to_snapshot, simulate_node_repair, simulate_partition_file_repair,
 };
-use super::replica_repair::simulate_replica_repair;
+use super::replica_repair::{simulate_replica_repair, simulate_restore};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::problem::Code;
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
@@ -99,7 +99,10 @@ impl Planner<'_> {
 
         let needs_edits =
             self.diagnosis.actionable_causes().any(|cause| self.may_need_edits(cause));
-        if !needs_edits && let Some((brokers, outcome)) = self.find_late_brokers() {
+        if let Some(restored) = simulate_restore(self.cluster, &self.diagnosis.outcome) {
+            self.simulation = restored;
+            self.plan_repair();
+        } else if !needs_edits && let Some((brokers, outcome)) = self.find_late_brokers() {
             self.plan_late_start(brokers, &outcome);
         } else if let Some(repaired) =
             simulate_replica_repair(self.cluster, &self.diagnosis.outcome)
@@ -283,6 +286,9 @@ impl Planner<'_> {
 
     /// Adds the simulated edits, except those within a log that is dropped anyway.
     fn push_edits(&mut self, to_refetch: &[NodeIndex], only_if: Option<&Condition>) {
+        if self.copies_unchecked_replica() {
+            self.push(Action::VerifyDeep, only_if.cloned());
+        }
         for (node, edit) in self.simulation.edits().to_vec() {
             let log_dir = self.cluster.nodes[node].metadata_dir();
             let is_in_log = log_dir.is_some_and(|dir| edit.changes_only(&dir));
@@ -290,6 +296,20 @@ impl Planner<'_> {
                 self.push(Action::Edit { node, edit }, only_if.cloned());
             }
         }
+    }
+
+    /// Such a replica may have a hole, and its copy could replace the only intact one.
+    fn copies_unchecked_replica(&self) -> bool {
+        self.simulation.edits().iter().any(|(_, edit)| match edit {
+            FileEdit::CopyLog { from, .. } => self.cluster.nodes.iter().any(|node| {
+                node.find_partition_dir(from).is_some_and(|dir| dir.unchecked_bytes > 0)
+            }),
+            FileEdit::RestoreLogDir { from, .. } => self
+                .cluster
+                .log_dirs()
+                .any(|disk| *disk.path == **from && disk.unchecked_bytes() > 0),
+            _ => false,
+        })
     }
 
     fn push_backup(&mut self, nodes: &[NodeIndex]) {

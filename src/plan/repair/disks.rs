@@ -3,6 +3,7 @@
 use super::{DiskEdits, NoteCode, Notes, Reason, Refusal, refuse_link, refuse_unreadable};
 use crate::base::ids::Uuid;
 use crate::base::sort::sort_by_key;
+use crate::base::text::ByteSize;
 use crate::evidence::log_dirs::{
     LogDir, MetaPropertiesError, PartitionDir, PartitionSummary, TopicIdFile,
 };
@@ -59,6 +60,7 @@ impl<'a> Disks<'a> {
                 let disk = Disk::new(node, dir)?;
                 if !all.iter().any(|known| known.is_same_as(&disk)) {
                     all.push(disk);
+                    note_unchecked_data(dir, notes);
                     note_earlier_backups(dir, node.log.options(), notes);
                 }
             }
@@ -189,6 +191,12 @@ impl<'a> Disk<'a> {
             let hint = "put the node's server.properties next to it";
             return Err(Reason::MissingNodeOrDisk.refuse(message, hint));
         };
+        if dir.is_foreign() {
+            let message =
+                format!("{} is not empty, and has no file of Kafka's", dir.path.display());
+            let hint = format!("correct log.dirs in the server.properties of node {node_id}");
+            return Err(Reason::Inconsistent.refuse(message, hint));
+        }
         if dir.is_copy_without_segments {
             let reason = "the segments of its partitions are missing from this copy";
             return Err(refuse_unreadable(&dir.path, reason));
@@ -262,6 +270,14 @@ fn check_no_unfinished_apply(node: &Node) -> Result<(), Refusal> {
     let Some(path) = node.interrupted_apply_dir() else { return Ok(()) };
     let message = format!("`kraftlens apply` was interrupted in {}", path.display());
     Err(Reason::Inconsistent.refuse(message, "run it again there, with or without --undo"))
+}
+
+/// `recover` itself reads all unflushed segments that are here.
+fn note_unchecked_data(disk: &LogDir, notes: &mut Notes) {
+    let bytes = disk.unchecked_bytes();
+    if bytes > 0 && disk.has_only_summaries {
+        notes.add(NoteCode::UncheckedData, disk.path.display(), ByteSize(bytes));
+    }
 }
 
 fn note_earlier_backups(disk: &LogDir, options: &LogOptions, notes: &mut Notes) {

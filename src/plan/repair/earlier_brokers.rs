@@ -52,10 +52,11 @@ impl EarlierBrokers {
             return false;
         }
 
-        // Among disks from different times, the one that is gone may have been the newest.
-        if in_sync().any(|replica| replica.copy.is_none()) {
-            return true;
+        // One current replica has every acknowledged message.
+        if in_sync().any(|replica| replica.copy.is_some() && !self.ids.contains(&replica.broker)) {
+            return false;
         }
-        self.have_missed_changes && in_sync().all(|replica| self.ids.contains(&replica.broker))
+        // Among disks from different times, the one that is gone may have been the newest.
+        self.have_missed_changes || in_sync().any(|replica| replica.copy.is_none())
     }
 }

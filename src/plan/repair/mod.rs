@@ -105,7 +105,8 @@ fn check_no_recovery_plan(clusters: &[Cluster]) -> Result<(), Refusal> {
 }
 
 /// Chooses the repair of the nodes in `clusters`, which can look like several after formatting.
-/// `backups` only supply further copies of the metadata. The same input gives the same repair.
+/// `backups` supply further copies of the metadata, but no messages. The same input gives the same
+/// repair.
 pub(crate) fn choose_repair<'a>(
     clusters: &'a [Cluster],
     backups: &'a [Cluster],
@@ -158,6 +159,7 @@ fn choose_repair_after_preparations<'a>(
         copies: &copies,
         members: &members,
         options,
+        backups,
         disks: &mut disks,
         notes: &mut notes,
     };

@@ -92,12 +92,19 @@ note_codes! {
     Lost(Lost) OnlyInOtherReplica
         "The new leader lacks these messages, and bundles do not contain them."
         "To keep them, copy each directory here from its broker, and add --replica DIR.";
+    Lost(Lost) OnlyInBackup
+        "These messages are only in a backup that is newer than the broker's log directory."
+        "To keep them, restore that backup on the broker first, and create a new plan.";
     Lost(MayBeLost) UnconfirmedEnd
         "These messages may be lost."
         "A high watermark covers them, but it may belong to a deleted topic with the same name.";
     Lost(Unknown) LastReplica
         "These partitions may have lost an unknown number of their newest messages."
         "None of the remaining replicas is known to be up to date.";
+    Lost(Unknown) UncheckedData
+        "These brokers did not shut down cleanly, and their bundles did not check the newest data."
+        "Kafka would truncate a log at its first damaged batch. If a machine crashed or lost \
+         power, bundle it again with --deep, and create a new plan.";
     Lost(Unknown) UnknownReplicas
         "These nodes are lost or have no partition data."
         "The metadata is too old to show which partitions only they had.";
@@ -173,6 +180,10 @@ note_codes! {
     Guessed VoterAddress
         "These voters keep their old addresses."
         "No server.properties shows where they listen now.";
+    Changed SplitBrainMessages
+        "The messages that these brokers wrote during the split brain are set aside."
+        "Where both sides wrote to a partition, the log with the highest leader epoch and offset \
+         is kept. --source chooses only the metadata.";
     Changed DeletedTopic
         "These topics were deleted, and will stay deleted."
         "Their directories will be set aside. To restore one, use --undelete.";
@@ -324,6 +335,13 @@ impl Notes {
             damaged_batch: None,
         });
         &mut items[index]
+    }
+
+    /// Adds a subject without a detail, unless the note has it already.
+    pub(crate) fn add_once(&mut self, code: NoteCode, subject: &str) {
+        if self.0.get(&code).into_iter().flatten().all(|item| item.subject != subject) {
+            self.add(code, subject, "");
+        }
     }
 
     pub(crate) fn add_defect(&mut self, code: NoteCode, defect: &Defect) {

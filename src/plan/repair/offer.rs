@@ -5,9 +5,9 @@ use super::{
 };
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::{Cause, Scope};
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, ForkKind, NodeIndex};
 use crate::kafka::levels;
-use crate::plan::{Action, Assessment, Safety, Step};
+use crate::plan::{Action, Assessment, Condition, Safety, Step};
 use crate::predict::ReplicaFate;
 use itertools::Itertools as _;
 use serde::Serialize;
@@ -43,6 +43,10 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     if has_error && !options.topics_to_undelete.is_empty() {
         return;
     }
+    let other_sides = other_sides_of_split_brain(cluster);
+    if !other_sides.is_empty() {
+        options.source_copy = Some(cluster.best_node().path().to_owned());
+    }
     let mut result = try_repair(cluster, &options);
     if result.as_ref().is_err_and(|refusal| refusal.reason == Reason::NeedsOption) {
         // The operator knows the release. Any will show whether that is all that is missing.
@@ -54,7 +58,14 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     match result {
         // It would only create an empty cluster, as a start does.
         Ok(repair) if repair.source.is_none() && repair.topics.is_empty() => {}
-        Ok(repair) => insert_step(&mut assessment.plan.steps, &options, repair),
+        Ok(repair) => {
+            let steps = &mut assessment.plan.steps;
+            let index = insert_step(steps, &options, repair);
+            for nodes in other_sides.into_iter().rev() {
+                let step = step_for_other_side(&steps[index], &options, cluster, nodes);
+                steps.insert(index + 1, step);
+            }
+        }
         Err(Refusal { reason: Reason::MissingNodeOrDisk, .. }) => {
             let gap = "the remaining log directories of all nodes (they may allow a more complete \
                  recovery)";
@@ -62,6 +73,40 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
         }
         Err(_) => {}
     }
+}
+
+/// The nodes of each history that competes with the copy to keep, the newest log first.
+fn other_sides_of_split_brain(cluster: &Cluster) -> Vec<Vec<NodeIndex>> {
+    let mut sides = Vec::new();
+    for fork in &cluster.forks {
+        if fork.kind == ForkKind::SplitBrain
+            && !fork.has_equal_states
+            && cluster.damaged_headers.is_empty()
+        {
+            let others =
+                fork.newest_per_side.into_iter().filter(|&it| !cluster.agrees_with_best(it));
+            sides.extend(others.map(|node| cluster.lineage_of(node).nodes.clone()));
+        }
+    }
+    sides.into_iter().unique().collect()
+}
+
+/// The step `repair` again, with the metadata of these nodes as its source.
+fn step_for_other_side(
+    repair: &Step,
+    options: &RecoverOptions,
+    cluster: &Cluster,
+    nodes: Vec<NodeIndex>,
+) -> Step {
+    let source_copy = Some(cluster.nodes[nodes[0]].path().to_owned());
+    let mut action = repair.action.clone();
+    if let Action::Recover { options: args, .. } = &mut action {
+        *args = to_arguments(&RecoverOptions { source_copy, ..options.clone() });
+    }
+
+    let mut ids: Vec<_> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
+    ids.sort_unstable();
+    Step { action, only_if: Some(Condition::KeepsOtherSide { nodes: ids }) }
 }
 
 /// Whether no start mends a problem, although none makes it worse.
@@ -76,8 +121,8 @@ fn try_repair<'a>(cluster: &'a Cluster, options: &RecoverOptions) -> Result<Repa
     choose_repair_after_preparations(std::slice::from_ref(cluster), &[], options)
 }
 
-/// The step comes before anything that changes a file or starts a node.
-fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'_>) {
+/// The step comes before anything that changes a file or starts a node. Returns its index.
+fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'_>) -> usize {
     let Repair { notes, preparations, .. } = repair;
     let is_lossless = notes.finish().iter().all(|note| note.section != NoteSection::Lost);
     // No other copy could do better.
@@ -98,7 +143,18 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
         }
     }
 
+    let command = "kraftlens recover PATH...".to_owned();
+    let options = to_arguments(options);
+    let action = Action::Recover { preparations, command, options, is_lossless };
+    steps.insert(index, Step { action, only_if: None });
+    index
+}
+
+fn to_arguments(options: &RecoverOptions) -> Vec<String> {
     let mut args = Vec::new();
+    if let Some(path) = &options.source_copy {
+        args.push(format!("--source={}", path.display()));
+    }
     for key in &options.drop_configs {
         args.push(format!("--drop-config={key}"));
     }
@@ -108,9 +164,7 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
     if options.fallback_release.is_some() {
         args.push("--release=VERSION".to_owned());
     }
-    let command = "kraftlens recover PATH...".to_owned();
-    let action = Action::Recover { preparations, command, options: args, is_lossless };
-    steps.insert(index, Step { action, only_if: None });
+    args
 }
 
 fn advises_recover(step: &Step) -> bool {

@@ -16,7 +16,8 @@ impl Disks<'_> {
             let dir = disk.dir.partitions.iter().find(|dir| *dir.name == *name);
             let Some(summary) = dir.and_then(|dir| dir.loaded_summary()) else { continue };
             let options = LogOptions { partition_depth: summary.depth, ..LogOptions::default() };
-            if PartitionSummary::read(path, &options).is_ok_and(|copied| copied == *summary) {
+            let copied = PartitionSummary::read_checking_from(path, &options, summary.checked_from);
+            if copied.is_ok_and(|copied| copied == *summary) {
                 self.replica_dirs.insert(disk.dir.path.join(&*name), path.to_owned());
                 is_known = true;
             }

@@ -2,7 +2,7 @@
 // Kafka: LogManager.loadLogs.
 
 use crate::base::error::Location;
-use crate::base::problem::{Code, Defect, Severity, StartupEffect};
+use crate::base::problem::{Code, Defect, DefectSpecialCase, Severity, StartupEffect};
 use crate::evidence::log_dirs::{
     LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs,
 };
@@ -22,6 +22,14 @@ pub(super) fn check_entries(
 ) -> Vec<Defect> {
     let mut defects = Vec::new();
     for disk in &node.log_dirs {
+        if disk.is_foreign() {
+            let name = file_name(&disk.path);
+            let summary =
+                format!("log directory {name} has other directories, and no file of Kafka's");
+            let defect = refusal(Code::UnexpectedDirectory, disk.path.to_path_buf(), summary);
+            defects.push(defect.special_case(DefectSpecialCase::ForeignLogDir));
+            continue;
+        }
         check_files(disk, &mut defects);
         if !image.is_some_and(|image| is_only_for_metadata(node, profile, disk, image)) {
             check_unexpected_dirs(disk, &mut defects);

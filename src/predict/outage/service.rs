@@ -11,7 +11,7 @@ use crate::log::ServerProperties;
 use crate::model::availability::{
     MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect,
 };
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use crate::model::effective_configs::ConfigSource;
 use std::sync::Arc;
 
 /// A cluster as it runs, or as it would after a start.
@@ -29,11 +29,10 @@ pub struct ServingCluster<'a> {
 impl<'a> ServingCluster<'a> {
     /// `files` are those of any nodes. A broker without one is assumed to be like the others.
     pub fn new(image: &'a Image, files: &'a [ServerProperties], readiness: Readiness) -> Arc<Self> {
-        // The controller elects, so its file has the default that counts.
         let voters = image.quorum().voter_ids();
-        let of_voter =
-            files.iter().find(|file| file.node_id().is_some_and(|id| voters.contains(&NodeId(id))));
-        let of_controller = EffectiveConfigs::new(image, of_voter.or(files.first()));
+        let of_voters = files
+            .iter()
+            .filter(|file| file.node_id().is_some_and(|id| voters.contains(&NodeId(id))));
 
         let mut is_active = BrokerMap::default();
         for broker in image.cluster().brokers().values() {
@@ -43,7 +42,7 @@ impl<'a> ServingCluster<'a> {
         Arc::new(Self {
             image,
             readiness,
-            unclean_policy: UncleanElectionPolicy::new(of_controller),
+            unclean_policy: UncleanElectionPolicy::of_any_voter(image, of_voters, files.first()),
             is_elr_enabled: image.features().level(ELR_VERSION) > 0,
             min_isr: MinIsrResolver::from_files(image, files),
             is_active,

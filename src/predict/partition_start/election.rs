@@ -2,12 +2,12 @@
 //! controller would elect if its broker were the first to return.
 // Kafka: ReplicationControlManager.handleBrokerShutdown.
 
+use crate::base::ids::NodeId;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::{Cluster, NodeIndex, RunState};
 use crate::image::{Image, Partition, State, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::availability::{Standing, Standings, UncleanElectionPolicy};
-use crate::model::effective_configs::EffectiveConfigs;
 
 pub(super) struct LeaderElection<'a> {
     inventory: &'a Inventory<'a>,
@@ -25,12 +25,12 @@ impl<'a> LeaderElection<'a> {
         rival_states: &'a [State],
         late_brokers: &'a [NodeIndex],
     ) -> Self {
-        // The controller elects, so its file has the default that counts.
-        let voters = cluster.voters();
-        let mut controllers = cluster.nodes.iter().filter(|node| voters.contains(node));
-        let file = controllers.find_map(|node| node.config.as_ref());
-        let configs = EffectiveConfigs::new(inventory.image, file);
-        let unclean_policy = UncleanElectionPolicy::new(configs);
+        let voters = cluster.voters().ids;
+        let files = cluster.server_properties(&[]);
+        let of_voters = files.iter().filter(|file| {
+            file.node_id().map_or(file.is_controller(), |id| voters.contains(&NodeId(id)))
+        });
+        let unclean_policy = UncleanElectionPolicy::of_any_voter(inventory.image, of_voters, None);
         Self { inventory, rival_states, late_brokers, unclean_policy }
     }
 
@@ -109,11 +109,13 @@ impl<'a> LeaderElection<'a> {
     // and ClusterControlManager.registerBroker compares it with the last registration.
     fn was_stopped_cleanly(&self, id: i32) -> Option<bool> {
         let broker = self.inventory.brokers.get(&id).filter(|broker| broker.shows_replicas())?;
-        let epoch = self.inventory.image.cluster().brokers().get(&id)?.epoch;
+        let Some(registered) = self.inventory.image.cluster().brokers().get(&id) else {
+            return Some(false);
+        };
         let mut data_disks = broker.node.log_dirs.iter().filter(|disk| {
             let registered = disk.directory_id().and_then(|dir| broker.disk_presence(dir));
             registered.is_some() || !disk.has_only_metadata() || broker.node.log_dirs.len() == 1
         });
-        Some(data_disks.all(|disk| disk.clean_shutdown_broker_epoch == Some(epoch)))
+        Some(data_disks.all(|disk| disk.clean_shutdown_broker_epoch == Some(registered.epoch)))
     }
 }

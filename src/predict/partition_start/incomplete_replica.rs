@@ -43,6 +43,9 @@ pub struct IncompleteReplica {
     /// A `-stray` or `-delete` directory on its broker with all that exists of the partition.
     #[serde(skip)]
     pub renamed_dir: Option<PathBuf>,
+    /// The log directory of another copy of its broker that has later messages.
+    #[serde(skip)]
+    pub newer_backup: Option<PathBuf>,
 }
 
 /// What happened to a replica.
@@ -109,15 +112,15 @@ impl IncompleteReplica {
 }
 
 impl PartitionStart<'_> {
-    /// `None` if a replica is fine, or if the files do not show it.
+    /// `None` if a replica is fine, or if the files do not show it. A broker without a registration
+    /// counts too: it registers again when it starts, and keeps its replicas.
     pub(super) fn find_incomplete(&self, replica: &Replica<'_>) -> Option<IncompleteReplica> {
         let broker = self.inventory.brokers.get(&replica.broker)?;
-        let is_registered = self.inventory.image.cluster().brokers().contains_key(&broker.id);
         // Without its topic id, a directory loses whatever it has.
         let is_strayed = replica
             .unread_dir
             .is_some_and(|dir| dir.topic_id == TopicIdFile::Missing && dir.may_have_messages());
-        if (replica.is_unknown() && !is_strayed) || !is_registered {
+        if replica.is_unknown() && !is_strayed {
             return None;
         }
 
@@ -170,11 +173,10 @@ impl PartitionStart<'_> {
             blocks_consumers: blocked_from.is_some(),
             recovery,
             doubt: None,
-            may_be_earlier_copy: fault == ReplicaFault::ShortLog
-                && !broker.node.is_in_place()
-                && copy.is_some_and(|copy| lacks_only_open_tail(broker, copy)),
+            may_be_earlier_copy: may_be_earlier_copy(broker, replica, fault),
             path: copy.or(misplaced).map(ReplicaCopy::path),
             renamed_dir: None,
+            newer_backup: replica.newer_backup.map(|disk| disk.path.to_path_buf()),
         };
         if !incomplete.is_harmless() {
             incomplete.renamed_dir = self.find_renamed_dir(broker.id);
@@ -419,6 +421,23 @@ impl PartitionStart<'_> {
         let is_new = known.and_then(|topic| topic.partition(partition)).is_none();
         is_new.then_some(Assumption::CreatedWhileDown)
     }
+}
+
+fn may_be_earlier_copy(
+    broker: &BrokerInventory<'_>,
+    replica: &Replica<'_>,
+    fault: ReplicaFault,
+) -> bool {
+    let Some(copy) = &replica.copy else { return false };
+    // Copying one node after another leaves a disk behind the others, but within its broker's run.
+    let is_only_behind = match fault {
+        ReplicaFault::ShortLog => true,
+        ReplicaFault::OutdatedDisk => {
+            !broker.is_outdated(copy.disk) && replica.newer_backup.is_none()
+        }
+        _ => false,
+    };
+    is_only_behind && !broker.node.is_in_place() && lacks_only_open_tail(broker, copy)
 }
 
 /// Whether a short log looks like one that was copied while its broker was writing to it. A loss of

@@ -7,14 +7,14 @@ use crate::evidence::log_dirs::{LogDir, PartitionSummary};
 use crate::kafka::levels;
 use crate::log::{
     BACKUP_DIR_PREFIX, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR, LogOptions, METADATA_DIR,
-    MetaProperties, ReadDepth, ServerProperties,
+    MetaProperties, ServerProperties,
 };
 use crate::plan::repair::{META_PROPERTIES, name_without_suffix, refuse_unreadable};
 use crate::recover::checksums::{combine_checksums, entry_checksums};
 use crate::recover::{DiskPlan, Reason, RecoveryPlan, Refusal};
 use crate::source::Storage;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// By the name of an entry in a log directory.
@@ -254,13 +254,19 @@ pub(super) fn read_checksums(dir: &DirHandle, plans: &[&DiskPlan]) -> Result<Che
         return Err(Reason::DiskMismatch.refuse(message, hint));
     }
 
-    // Damage that only `recover --deep` has found moves the end of a log.
-    let names = plans.iter().flat_map(|plan| &plan.read_in_full);
-    let damaged: BTreeSet<_> = names.filter_map(|name| name_without_suffix(name)).collect();
-    let options = LogOptions { partition_depth: ReadDepth::EveryBatch, ..LogOptions::default() };
+    // Damage that only a read of every batch has found moves the end of a log.
+    let mut damaged = BTreeMap::new();
+    for (name, offset) in plans.iter().flat_map(|plan| &plan.checked_from) {
+        if let Some(plain) = name_without_suffix(name) {
+            damaged.insert(plain, *offset);
+        }
+    }
     for partition in dir.partitions.iter_mut().filter(|partition| !partition.is_link()) {
-        if name_without_suffix(&partition.name).is_some_and(|name| damaged.contains(&name)) {
-            let summary = PartitionSummary::read(&dir.path.join(&*partition.name), &options);
+        let plain = name_without_suffix(&partition.name);
+        if let Some(&offset) = plain.and_then(|name| damaged.get(&name)) {
+            let path = dir.path.join(&*partition.name);
+            let summary =
+                PartitionSummary::read_checking_from(&path, &LogOptions::default(), Some(offset));
             partition.summary = Some(summary.into());
         }
     }

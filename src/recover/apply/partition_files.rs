@@ -3,7 +3,7 @@
 use super::disk::DiskRepair;
 use super::matching::Checksums;
 use crate::evidence::log_dirs::PartitionSummary;
-use crate::log::{LogOptions, PartitionMetadata, ReadDepth};
+use crate::log::{LogOptions, PartitionMetadata};
 use crate::plan::repair::{name_without_suffix, refuse_unreadable};
 use crate::recover::Refusal;
 use crate::recover::checksums::partition_checksum;
@@ -64,16 +64,12 @@ impl DiskRepair<'_> {
             }
         }
 
-        let is_deep = self.plan.read_in_full.contains(dir);
-        let options = LogOptions {
-            overlay: Some(Arc::new(overlay)),
-            partition_depth: if is_deep { ReadDepth::EveryBatch } else { ReadDepth::SegmentEnds },
-            ..LogOptions::default()
-        };
+        let options = LogOptions { overlay: Some(Arc::new(overlay)), ..LogOptions::default() };
         let storage = options.open_storage(&path).map_err(|why| refuse_unreadable(&path, why))?;
         let file = PartitionMetadata::load(&storage, &path.join(PARTITION_METADATA)).ok().flatten();
-        let summary =
-            PartitionSummary::read(&path, &options).map_err(|why| refuse_unreadable(&path, why))?;
+        let checked_from = self.plan.checked_from.get(dir).copied();
+        let summary = PartitionSummary::read_checking_from(&path, &options, checked_from)
+            .map_err(|why| refuse_unreadable(&path, why))?;
         Ok(partition_checksum(file.map(|file| file.topic_id), &summary))
     }
 }

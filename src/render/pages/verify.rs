@@ -1,8 +1,9 @@
 //! The nodes of a cluster side by side: their logs, their files and their log directories.
 
-use crate::base::text::{ByteSize, Thousands, capitalize, counted, join_and};
+use crate::base::text::{ByteSize, HumanTime, Thousands, capitalize, counted, join_and};
 use crate::evidence::{Cluster, CommitProof, ForkKind, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
+use crate::predict::first_topic_to_expire;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 
@@ -117,6 +118,22 @@ impl Page {
             );
             self.rows(rows);
         }
+    }
+
+    /// From when on a start would empty a topic. That is what retention is for, so it is no problem.
+    pub(crate) fn add_retention_row(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
+        let image = diagnosis.outcome.surviving_state.image();
+        let Some(expiry) = first_topic_to_expire(cluster, image) else { return };
+
+        let assumed = if expiry.is_assumed { "the default " } else { "" };
+        let text = format!(
+            "A start after {} would delete all messages of {}, the first topic to expire \
+             ({assumed}retention.ms is {}).",
+            HumanTime(expiry.time),
+            expiry.topic,
+            expiry.retention_ms
+        );
+        self.paragraph(vec![Row::new("Retention", text)]);
     }
 }
 

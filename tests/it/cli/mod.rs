@@ -8,6 +8,7 @@ mod follow;
 pub(crate) mod generated_docs;
 pub(crate) mod inputs;
 mod json_schemas;
+mod limits;
 mod sample_directories;
 mod samples;
 pub(crate) mod secrets;

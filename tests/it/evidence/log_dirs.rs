@@ -475,13 +475,16 @@ fn config_supplies_node_id() {
     assert_eq!([with(1), with(2)], [vec![], vec!["error server-properties"]]);
 }
 
-/// No replicas are expected on an unregistered broker.
+/// It registers again when it starts, and keeps its assignments.
 #[test]
-fn unregistered_broker_lacks_no_replica() {
+fn unregistered_broker_must_have_its_replicas() {
     let gone = record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64);
     let disks = TestBroker::new(&[gone]);
-    fs::remove_dir_all(disks.path("d1/t-0")).unwrap();
     assert!(disks.assess().diagnosis.outcome.partitions.is_empty());
+
+    fs::remove_dir_all(disks.path("d1/t-0")).unwrap();
+    let partitions = disks.assess().diagnosis.outcome.partitions;
+    assert_eq!(Vec::from_iter(partitions.iter().map(|it| it.name())), ["t-0"]);
 }
 
 #[test]

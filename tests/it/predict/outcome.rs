@@ -121,7 +121,7 @@ fn uncommitted_tail_on_one_replica_is_no_loss() {
 }
 
 /// Runs the lines of a plan in a shell, as an operator would.
-fn paste_steps(answer: &Assessment) {
+pub(crate) fn paste_steps(answer: &Assessment) {
     let save_dir = tempfile::tempdir().unwrap();
     for line in answer.plan.steps.iter().filter_map(|step| step.action.shell_line(&answer.cluster))
     {

@@ -15,6 +15,7 @@ mod refusals;
 mod review;
 mod several_disks;
 mod shared_logs;
+mod silent_losses;
 mod voters;
 
 use crate::support::{project, subdirs, walk};

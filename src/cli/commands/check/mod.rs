@@ -423,8 +423,13 @@ impl CheckReport<'_> {
                 .clusters
                 .iter()
                 .any(|it| Gap::after_cutoff(&it.cluster.best_node().log).is_some());
-        let has_failed =
-            !self.read_errors.is_empty() || is_in_gap || (hides_damage && !is_negative_verdict);
+        // `verify` is asked whether Kafka can be started, and does not know.
+        let is_unchecked = self.request.command == CheckCommand::Verify
+            && self.clusters.iter().any(|it| it.cluster.unchecked_data().is_some());
+        let has_failed = !self.read_errors.is_empty()
+            || is_in_gap
+            || is_unchecked
+            || (hides_damage && !is_negative_verdict);
         Outcome { is_negative_verdict, has_failed, ..Outcome::default() }
     }
 }

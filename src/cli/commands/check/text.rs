@@ -155,7 +155,13 @@ fn add_check_page(
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
     let causes: Vec<&Cause> = problems.iter().map(|(_, cause)| *cause).collect();
-    add_heading(report, assessment, &causes, page);
+    let unchecked = assessment.diagnosis.unchecked_data_lines.as_ref();
+    if unchecked.is_none() || !causes.is_empty() {
+        add_heading(report, assessment, &causes, page);
+    }
+    for line in unchecked.into_iter().flatten() {
+        page.line(line, Tone::Warning);
+    }
     if command == CheckCommand::Verify
         && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
     {
@@ -234,6 +240,7 @@ fn add_check_page(
 
     if command == CheckCommand::Verify {
         page.add_verified_files(assessment);
+        page.add_retention_row(assessment);
     }
     page.paragraph(unreadable_rows(report));
     add_footer(report, assessment, page);

@@ -10,6 +10,7 @@ use crate::cli::output::progress::start_spinner;
 use crate::diagnosis::describe_running_nodes;
 use crate::evidence::{Evidence, collect, collect_sharing_logs};
 use crate::export::{OutputFile, OutputOptions};
+use crate::log::LogOptions;
 use crate::recover::{
     Messages, Note, RecoverOptions, Recovery, RepairedCluster, SimplerRepair, SourceCopy, recover,
 };
@@ -130,7 +131,9 @@ pub(crate) fn run(
     let progress = start_spinner("planning");
     // A copy that the operator names is used with its own files.
     let read = if args.source.is_some() { collect } else { collect_sharing_logs };
-    let evidence = read(&args.paths, &global.server_properties, &global.log_options());
+    // A leader must not be chosen by the end of a log that Kafka would truncate at a hole.
+    let options = LogOptions { unflushed_bytes_limit: u64::MAX, ..global.log_options() };
+    let evidence = read(&args.paths, &global.server_properties, &options);
     let evidence = global.leak_if_exiting(evidence);
     let mut backups = collect(&args.backup, &[], &global.log_options());
     backups.read_errors.append(&mut backups.non_kafka_path_errors);

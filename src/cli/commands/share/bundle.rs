@@ -113,7 +113,7 @@ pub(crate) fn run(
     for line in summary_lines(args, &contents, &packed, global.reveal) {
         writeln!(out, "{}", Escaped(&line))?;
     }
-    Ok(Outcome::default())
+    Ok(Outcome { is_negative_verdict: packed.lacks_metadata, ..Outcome::default() })
 }
 
 /// The name of the file without its extensions, so that bundles can be unpacked side by side.
@@ -165,7 +165,22 @@ fn summary_lines(
         "Secrets are masked; the names of topics, users and hosts are not. For a backup, add \
          --reveal."
     };
-    let mut lines = vec![format!("Packed {nodes} with {partitions}{target}."), secrets.to_owned()];
+
+    let mut lines = Vec::new();
+    if packed.lacks_metadata {
+        let warning = "This bundle is incomplete, because a metadata file could not be read. Do \
+                       not rely on it as a backup.";
+        lines.push(warning.to_owned());
+    }
+    lines.push(format!("Packed {nodes} with {partitions}{target}."));
+    lines.push(secrets.to_owned());
+    if packed.unchecked_bytes > 0 {
+        lines.push(format!(
+            "Kafka did not shut down cleanly, and {} of its data was not checked. If the machine \
+             crashed or lost power, run this again with --deep.",
+            ByteSize(packed.unchecked_bytes)
+        ));
+    }
     if contents.nodes_with_config_count < contents.node_ids.len() {
         let which = if contents.nodes_with_config_count == 0 { "" } else { " for some nodes" };
         lines.push(format!(

@@ -104,9 +104,10 @@ impl<'a> Context<'a> {
         let configs = EffectiveConfigs::new(state.image(), broker_file);
 
         // Elections are up to the controller.
-        let mut files = server_properties.into_iter().chain(node_configs);
-        let controller_file = files.find(|file| file.is_controller()).or(broker_file);
-        let controller_configs = EffectiveConfigs::new(state.image(), controller_file);
+        let files = server_properties.into_iter().chain(node_configs);
+        let of_controllers = files.filter(|file| file.is_controller());
+        let unclean_elections =
+            UncleanElectionPolicy::of_any_voter(state.image(), of_controllers, broker_file);
 
         let identity = state.image().log().side_files().meta_properties.as_ref();
         Self {
@@ -119,7 +120,7 @@ impl<'a> Context<'a> {
             now,
             configs,
             min_isr: MinIsrResolver::from_configs(configs),
-            unclean_elections: UncleanElectionPolicy::new(controller_configs),
+            unclean_elections,
             missing_records_defect: state.image().log().find_record_loss_defect(),
             node_and_directory_id: identity
                 .and_then(|identity| Some((identity.node_id?, identity.directory_id))),

@@ -18,10 +18,11 @@ impl PartitionPlanner<'_, '_> {
     ) -> OffsetSet {
         let Some(leader) = leader else {
             let item = self.notes.add(NoteCode::NoReplica, &self.subject, "");
-            if let Some(end) = ranking.required.end() {
-                item.detail = format!("it had reached at least offset {}", end.plus(-1));
+            if !ranking.required.is_empty() {
+                item.detail = format!("it had at least {}", list_offsets(&ranking.required));
                 item.certainty = Some(Certainty::Lost);
             }
+            self.note_backups(&ranking.required, assessment);
             self.note_group_offsets();
             return ranking.required.clone();
         };
@@ -37,13 +38,18 @@ impl PartitionPlanner<'_, '_> {
             } else {
                 self.notes.add(NoteCode::DivergedMessages, &self.subject, detail);
                 has_diverged = true;
+                if self.copies.split_brain.is_some() {
+                    self.notes
+                        .add_once(NoteCode::SplitBrainMessages, &format!("broker:{}", copy.broker));
+                }
             }
             replaced = replaced.union(offsets);
         }
 
         let missing = ranking.required.without(&leader.holds);
         let missing = missing.without(&replaced.at_or_above(reached));
-        self.note_missing(&missing, leader, ranking);
+        let in_backups = self.note_backups(&missing.at_or_above(leader.end), assessment);
+        self.note_missing(&missing.without(&in_backups), leader, ranking);
         let has_open_end = self.note_open_end(assessment, leader);
 
         if !missing.is_empty() || has_diverged || has_open_end {
@@ -90,6 +96,28 @@ impl PartitionPlanner<'_, '_> {
         }
         self.notes.add(NoteCode::UnconfirmedEnd, &self.subject, list_offsets(&offsets));
         true
+    }
+
+    /// Names the backups that have some of the `missing` offsets, and returns those.
+    fn note_backups(
+        &mut self,
+        missing: &OffsetSet,
+        assessment: &PartitionAssessment<'_>,
+    ) -> OffsetSet {
+        let mut found = OffsetSet::default();
+        for disk in assessment.replicas.iter().filter_map(|replica| replica.newer_backup) {
+            let dir = disk.find_replica(&self.topic.name, self.topic.id, self.number);
+            let Some(log) = dir.and_then(|dir| dir.loaded_summary()) else { continue };
+
+            let offsets =
+                missing.without(&found).at_or_above(log.start_offset).below(log.end_offset);
+            if !offsets.is_empty() {
+                let detail = format!("{} in {}", list_offsets(&offsets), disk.path.display());
+                self.notes.add(NoteCode::OnlyInBackup, &self.subject, detail);
+                found = found.union(&offsets);
+            }
+        }
+        found
     }
 
     fn note_missing(

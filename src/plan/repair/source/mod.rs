@@ -197,7 +197,16 @@ impl<'a> MetadataCopies<'a> {
 }
 
 fn is_chosen(copy: &MetadataCopy<'_>, options: &RecoverOptions) -> bool {
-    options.source_copy.as_ref().is_some_and(|path| copy.node.log.path().starts_with(path))
+    let Some(chosen) = &options.source_copy else { return false };
+    let log = &copy.node.log;
+    if log.path().starts_with(chosen) {
+        return true;
+    }
+
+    // The same directory can be spelled in another way than in PATH.
+    let place = std::path::absolute(log.storage().canonical(log.path()));
+    let chosen = std::path::absolute(log.storage().canonical(chosen));
+    place.is_ok_and(|place| chosen.is_ok_and(|chosen| place.starts_with(chosen)))
 }
 
 /// The copies that have records. One that the operator has chosen comes before all others.

@@ -9,6 +9,7 @@ use super::partitions::{Assignment, PartitionPlanner};
 use super::topic_ids::{DirsByTopic, FoundDir};
 use super::{Disks, Members, MetadataCopies, NoteCode, Notes, RecoverOptions, Refusal};
 use crate::base::ids::{NodeId, Uuid};
+use crate::evidence::Cluster;
 use crate::evidence::inventory::Inventory;
 use crate::image::{Image, RecordResolver, ResourceConfigs, Topic};
 use crate::kafka::admin_commands::AdminCommand;
@@ -51,6 +52,7 @@ pub(super) struct TopicPlanner<'p, 'a> {
     pub copies: &'p MetadataCopies<'a>,
     pub members: &'p Members,
     pub options: &'p RecoverOptions,
+    pub backups: &'a [Cluster],
     pub disks: &'p mut Disks<'a>,
     pub notes: &'p mut Notes,
 }
@@ -63,6 +65,8 @@ impl TopicPlanner<'_, '_> {
         let image = self.copies.source_image().unwrap_or(&no_metadata);
         let mut inventory = Inventory::of_nodes(nodes.iter().map(Arc::as_ref).enumerate(), image);
         inventory.is_complete = true;
+        let backups = self.backups.iter().flat_map(|cluster| &cluster.nodes);
+        inventory.add_backups(backups.map(Arc::as_ref));
 
         let candidates = self.choose_topics(dirs)?;
         self.check_dropped_configs_exist(&candidates)?;
