@@ -7,8 +7,8 @@ chaos.py judge KRAFTLENS SEED...   the same, and starts Kafka before and after t
 chaos.py replay KRAFTLENS          compares `audit` with the starts in verdicts.jsonl
 chaos.py live busy|five|full OUT   records the moments of a cluster again, in OUT
 
-A SEED is a number, an incident such as i20, or an undamaged moment such as busy/lagging.
-`look` and `judge` also take ranges, such as 0-99 and i20-69.
+A SEED is a number, an incident such as i20, a silent loss such as s7, or an undamaged moment such
+as busy/lagging. `look` and `judge` also take ranges, such as 0-99 and i20-69.
 """
 
 import json
@@ -18,7 +18,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from disasters import faults, incidents, lives
+from disasters import faults, incidents, lives, silent_losses
 from disasters.answers import ALL, Operator, ask, has_step
 from disasters.saved_clusters import MOMENTS, RECORDINGS, healthy
 from support import kafka, kraftlens
@@ -32,6 +32,8 @@ def damage(seed, cluster):
         return faults.damage(seed, cluster)
     if re.fullmatch(r"i\d+", seed):
         return incidents.damage(seed, cluster)
+    if re.fullmatch(r"s\d+", seed):
+        return silent_losses.damage(seed, cluster)
 
     kind, _, state = seed.partition("/")
     if state not in MOMENTS.get(kind, ()):
@@ -52,7 +54,7 @@ def drop_harmless_findings(report, kind):
     problems = report["problems"]
 
     # Each replica applies compaction, retention and DeleteRecords at a time of its own.
-    cleaned = ("__", "customers")
+    cleaned = ("__", "customers", "week")
     if kind in MOMENTS:
         cleaned += ("metrics", "orders-0", "events-0")
     drop(problems, "replicasDiffer", lambda name: name.startswith(cleaned))
@@ -235,7 +237,7 @@ def parse_seed(text):
 def parse_seeds(ranges):
     """Yields each seed of arguments such as 7, 0-99, i20-69 and busy/lagging."""
     for text in ranges:
-        bounds = re.fullmatch(r"(i?)(\d+)-(\d+)", text)
+        bounds = re.fullmatch(r"([is]?)(\d+)-(\d+)", text)
         if not bounds:
             yield parse_seed(text)
             continue

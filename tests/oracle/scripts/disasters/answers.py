@@ -100,13 +100,13 @@ class Operator:
 
         lost = [note for note in plan["notes"] if note["section"] == "lost"]
         counts = announced_counts(lost)
-        # A note about a deleted topic says nothing about a new topic with the same name.
-        names = mentioned(cluster, [note for note in lost if note["code"] != "deleted-topic"])
+        # A note without a range excuses a loss only if it says that the loss is unknown.
+        unknown = mentioned(cluster, [item for item in items_of(lost) if is_unknown(item)])
         return {
             "alternative": plan["alternative"],
             "movedAway": self.moved_away,
             "lost": [note["code"] for note in lost],
-            "names": {name: counts.get(name, ALL) for name in names},
+            "names": counts | dict.fromkeys(unknown, ALL),
             "gone": count_gone(cluster, suffix=""),
         }
 
@@ -136,15 +136,23 @@ def worst(objects, key, order):
     return next((value for value in order if value in values), None)
 
 
+def items_of(notes):
+    return [item for note in notes for item in note["items"]]
+
+
+def is_unknown(item):
+    return item["certainty"] == "unknown"
+
+
 def announced_counts(notes):
     """Counts the messages that the notes declare lost, for each partition."""
     counts = {}
-    for note in notes:
-        for item in note["items"]:
-            name = item["subject"].removeprefix("partition:")
-            ranges = re.findall(r"(?<![\w-])(\d+)-(\d+)\b", item["detail"])
-            count = sum(int(last) - int(first) + 1 for first, last in ranges)
-            counts[name] = counts.get(name, 0) + (count or ALL)
+    for item in items_of(notes):
+        name = item["subject"].removeprefix("partition:")
+        ranges = re.findall(r"(?<![\w-])(\d+)-(\d+)\b", item["detail"])
+        count = sum(int(last) - int(first) + 1 for first, last in ranges)
+        if count:
+            counts[name] = counts.get(name, 0) + count
     return counts
 
 
@@ -178,6 +186,8 @@ def drill_step(answer, step):
             return f"sh mv -T {source} {target}"
         case {"edit": {"kind": "copy-log", "from": source, "to": target}}:
             return f"sh rm -rf {target} && mkdir -p {target} && cp -aT {source} {target}"
+        case {"edit": {"kind": "restore-log-dir", "from": source, "to": target}}:
+            return f"sh rm -rf {target} && cp -aT {source} {target}"
         case {"edit": {"kind": "write-identity", "path": path, "lines": lines}}:
             text = shlex.join(lines)
             return f"sh mkdir -p {Path(path).parent} && printf '%s\\n' {text} > {path}"

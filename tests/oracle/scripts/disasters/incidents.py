@@ -150,7 +150,8 @@ def controllers_replaced(cluster, rng, row):
     controllers = nodes(cluster, "controller")
     is_formatted = rng.random() < 0.5
     majority = len(controllers) // 2 + 1
-    lost = rng.sample(controllers, rng.choice((1, 2, majority, len(controllers))))
+    count = rng.choice((1, 2, majority, len(controllers)))
+    lost = rng.sample(controllers, min(count, len(controllers)))
     for node in lost:
         replace_disk(node / "data", rng, is_formatted)
     return f"{names(lost)}: {describe_new_disk(is_formatted)}"

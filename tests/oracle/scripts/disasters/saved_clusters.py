@@ -28,7 +28,11 @@ def unpacked(archive):
 
 def saved(kind):
     """The directory with all moments of a cluster."""
-    archive = "incident-moments.tar.zst" if kind in MOMENTS else "healthy-clusters.tar.zst"
+    archive = "healthy-clusters.tar.zst"
+    if kind in MOMENTS:
+        archive = "incident-moments.tar.zst"
+    elif kind in ("solo", "unregistered"):
+        archive = "silent-losses.tar.zst"
     return Path(unpacked(archive).name, kind)
 
 
