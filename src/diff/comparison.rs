@@ -109,7 +109,7 @@ impl<'a> Comparison<'a> {
         Self { server_properties: [before, after], ..self }
     }
 
-    /// The changes in the files of nodes that do not report their static configs themselves.
+    /// The changes in the nodes' files, for the keys whose reports cannot be compared.
     fn server_properties_outcomes(&self) -> Vec<DifferenceOutcome> {
         let [old_files, new_files] = self.server_properties;
         let mut outcomes = Vec::new();
@@ -118,13 +118,16 @@ impl<'a> Comparison<'a> {
             let Some(old) = old_files.iter().find(|old| old.node_id() == Some(node)) else {
                 continue;
             };
-            let is_reported = reports_static_configs(self.images.before, node)
-                || reports_static_configs(self.images.after, node);
-            if is_reported || self.selection.is_cross_cluster {
+            if self.selection.is_cross_cluster {
                 continue;
             }
 
             for difference in server_properties_differences(old, new) {
+                if reports(self.images.before, &difference.id)
+                    && reports(self.images.after, &difference.id)
+                {
+                    continue;
+                }
                 outcomes.push(if self.selects(difference.id.clone()) {
                     self.assess(difference)
                 } else {
@@ -180,13 +183,12 @@ impl<'a> Comparison<'a> {
         risks
     }
 
-    /// A broker that begins or ceases to report its static configs has not added or removed them.
+    /// A broker that begins or ceases to report a static config has not added or removed it.
     fn mark_if_only_reported(&self, difference: &mut Difference) {
         let Id::StaticConfig(broker, _) = difference.id else { return };
         let ImagePair { before, after } = self.images;
         let is_silent = |image: &Image| {
-            image.cluster().brokers().contains_key(&broker)
-                && !reports_static_configs(image, broker)
+            image.cluster().brokers().contains_key(&broker) && !reports(image, &difference.id)
         };
         if is_silent(before) {
             difference.action = Action::Reported;
@@ -289,7 +291,9 @@ impl<'a> Comparison<'a> {
     }
 }
 
-fn reports_static_configs(image: &Image, broker: i32) -> bool {
-    let registration = image.cluster().brokers().get(&broker);
-    registration.is_some_and(|it| image.records().static_configs(it).is_some())
+/// Whether a static config is in its broker's registration.
+fn reports(image: &Image, config: &Id) -> bool {
+    let Id::StaticConfig(broker, key) = config else { return false };
+    let Some(broker) = image.cluster().brokers().get(broker) else { return false };
+    image.records().static_configs(broker).is_some_and(|configs| configs.get(key).is_some())
 }

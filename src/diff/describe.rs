@@ -58,9 +58,15 @@ impl Describer<'_> {
         }
     }
 
-    /// What to say instead of each key, if a broker reports its static configs in only one of the
-    /// images.
-    pub(super) fn describe_static_config_reporting(self, broker: i32) -> Option<&'static str> {
+    /// What to say instead of each key, if a broker reports it in only one of the images.
+    pub(super) fn describe_static_config_reporting(
+        self,
+        broker: i32,
+        action: Action,
+    ) -> Option<&'static str> {
+        if action == Action::Changed {
+            return None;
+        }
         let reports = |image: &Image| {
             image
                 .cluster()
@@ -71,7 +77,14 @@ impl Describer<'_> {
         };
         let is_reported = reports(self.after);
         if reports(self.before) == is_reported {
-            return None;
+            return match action {
+                Action::Reported if self.is_cross_cluster => Some("the second reports more keys"),
+                Action::Unreported if self.is_cross_cluster => Some("the first reports more keys"),
+                Action::Reported => {
+                    Some("more keys are reported; their earlier values are unknown")
+                }
+                _ => Some("some keys are no longer reported"),
+            };
         }
 
         Some(if self.is_cross_cluster && is_reported {

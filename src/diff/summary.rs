@@ -94,7 +94,7 @@ pub(super) struct SummaryBuilder<'a> {
     created_or_deleted_topics: HashSet<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every
     /// key.
-    reporting_changed_brokers: HashSet<i32>,
+    reporting_changed_brokers: HashSet<(i32, &'static str)>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
     group_indexes: HashMap<(GroupClass, Option<String>), usize>,
@@ -140,8 +140,10 @@ impl<'a> SummaryBuilder<'a> {
                 return;
             }
             Id::StaticConfig(broker, _) => {
-                if let Some(message) = self.describer.describe_static_config_reporting(*broker) {
-                    if self.reporting_changed_brokers.insert(*broker) {
+                if let Some(message) =
+                    self.describer.describe_static_config_reporting(*broker, action)
+                {
+                    if self.reporting_changed_brokers.insert((*broker, message)) {
                         self.add_to_group(
                             GroupClass { kind, action, risk: None },
                             message.to_owned(),

@@ -8,7 +8,7 @@ use super::{
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::Defect;
 use crate::base::text::join_and;
-use crate::diff::{describe_as_sentence, describe_setting_change, for_each_record_diff};
+use crate::diff::{Action, describe_as_sentence, describe_setting_change, for_each_record_diff};
 use crate::image::{
     Change, DecodedRecord, EventFilter, Image, Observer, Progress, RecordResolver, ReplayPass,
     State, Transaction,
@@ -376,15 +376,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
                         .then(|| format!("broker {id} registered again without a restart"));
                 };
                 let title = format!("broker {id} {}", step.label());
-                let records = self.empty_image.records();
-                let both_report_configs = [before, after].iter().all(|side| {
-                    side.as_ref().is_some_and(|it| records.static_configs(it).is_some())
-                });
-                let configs = if both_report_configs {
-                    self.describe_static_configs(change)
-                } else {
-                    Vec::new()
-                };
+                let configs = self.describe_static_configs(change);
                 if configs.is_empty() {
                     return Some(title);
                 }
@@ -435,7 +427,10 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     fn describe_static_configs(&self, change: &Change) -> Vec<String> {
         let mut phrases = Vec::new();
         for_each_record_diff(change, &self.empty_image, &mut |difference, _| {
-            if let Id::StaticConfig(_, key) = &difference.id {
+            // When a broker begins or ceases to report a key, its value has not changed.
+            if let Id::StaticConfig(_, key) = &difference.id
+                && difference.action == Action::Changed
+            {
                 let [before, after] = difference.old_and_new("value");
                 phrases.push(describe_setting_change(key, before, after));
             }

@@ -40,7 +40,6 @@ pub use state_machine::quorum::{Endpoint, EpochLeader, Quorum, Voter, VoterSet};
 pub(crate) use state_machine::quotas::Quotas;
 pub use state_machine::quotas::{Quota, QuotaEntity};
 pub(crate) use state_machine::record_map::RecordMap;
-pub(crate) use state_machine::static_configs::StaticConfigs;
 pub use state_machine::topics::{Topic, Topics};
 
 pub use progress::Progress;

@@ -23,7 +23,7 @@ pub(crate) enum AdminCommand {
     UnregisterBroker(NodeId),
     /// Needs metadata.version 4.4-IV2 (KIP-1312).
     UnregisterController(NodeId),
-    /// Only a patched Kafka has it (KAFKA-20395).
+    /// Only a patched Kafka has it (KAFKA-20295).
     DecommissionController(NodeId),
     /// Runs on the new voter, whose id and listeners it reads from `server.properties` (KIP-853).
     AddController,
@@ -201,7 +201,7 @@ impl AdminCommand {
             Self::UnregisterBroker(id) => cluster("unregister").option("--id", id),
             Self::UnregisterController(id) => cluster("unregister-controller").option("--id", id),
             Self::DecommissionController(id) => {
-                cluster("decommission-controller").option("--controller-id", id)
+                cluster("decommission-controller").option("--id", id)
             }
             Self::AddController => {
                 quorum().option("--command-config", "server.properties").args(&["add-controller"])

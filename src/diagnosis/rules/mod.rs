@@ -27,7 +27,6 @@ impl Code {
     pub const BROKER_DOWN: Self = brokers::broker_down::RULE.code();
     /// Confluent Server or AutoMQ wrote the log.
     pub const OTHER_DISTRIBUTION: Self = features::other_distribution::RULE.code();
-    pub(crate) const REMOVABLE_CONTROLLER: Self = controllers::removable_controller::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
     /// The rules about dynamic configs that keep nodes from starting, so that no tool can remove
@@ -111,16 +110,10 @@ pub const RULES: &[&Rule] = &[
     &features::unsupported_feature::RULE,
     &voters::static_voters::RULE,
     &controllers::decommissioned_leader::RULE,
-    &controllers::decommissioned_while_leading::RULE,
     &controllers::decommissioned_static_voter::RULE,
-    &controllers::removable_controller::RULE,
-    &controllers::decommissioned_no_ranges::RULE,
-    &controllers::open_ranges::RULE,
-    &controllers::early_decommission::RULE,
-    &controllers::decommissioned_twice::RULE,
-    &controllers::unknown_controller_tag::RULE,
-    &features::repeated_feature::RULE,
     &controllers::decommissioned_controller::RULE,
+    &controllers::open_ranges::RULE,
+    &features::repeated_feature::RULE,
     &controllers::returned_controller::RULE,
     &migration::migration_not_enabled::RULE,
     &migration::shared_node_id::RULE,
@@ -129,7 +122,6 @@ pub const RULES: &[&Rule] = &[
     &migration::migration_pending::RULE,
     &migration::migration_dual_write::RULE,
     &static_configs::reported_secret::RULE,
-    &static_configs::invalid_static_config::RULE,
     &static_configs::tiered_storage_mismatch::RULE,
     &static_configs::config_mismatch::RULE,
     &static_configs::static_config_drift::RULE,
@@ -190,10 +182,8 @@ pub(crate) const APACHE_KAFKA_RULES: &[&Rule] = &[
     &configs::dropped_config::RULE,
     &configs::ignored_broker_config::RULE,
     &configs::refused_topic_config::RULE,
-    &controllers::unknown_controller_tag::RULE,
     &features::old_metadata_version::RULE,
     &features::unsupported_feature::RULE,
-    &static_configs::invalid_static_config::RULE,
     &static_configs::static_config_by_release::RULE,
 ];
 
@@ -206,7 +196,6 @@ pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
     &controllers::stale_controller::RULE,
     &features::elr_without_feature::RULE,
     &voters::static_voters::RULE,
-    &controllers::early_decommission::RULE,
     &configs::orphan_topic_config::RULE,
     &configs::orphan_broker_config::RULE,
     &security::dangling_acl::RULE,
@@ -218,7 +207,6 @@ pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
 /// Rules that say nothing about a node whose static configs are unknown.
 pub(crate) const RULES_NEEDING_STATIC_CONFIGS: &[&Rule] = &[
     &static_configs::config_mismatch::RULE,
-    &static_configs::invalid_static_config::RULE,
     &static_configs::tiered_storage_mismatch::RULE,
     &configs::refused_thread_count::RULE,
     &security::missing_inter_broker_user::RULE,

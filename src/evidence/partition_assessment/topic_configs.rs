@@ -3,7 +3,7 @@
 use super::PartitionKey;
 use crate::evidence::inventory::{BrokerInventory, Inventory};
 use crate::image::Image;
-use crate::model::effective_configs::{EffectiveConfigs, Setting};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
 
 /// The configs of a topic on one broker, with the defaults of its `server.properties`.
 pub(super) struct TopicConfigs<'a> {
@@ -43,12 +43,16 @@ impl<'a> TopicConfigs<'a> {
 
     /// Whether the value is certain. A `server.properties` that is not here may replace a default.
     pub(super) fn is_known(&self, key: &str) -> bool {
-        self.broker.node.config.is_some()
-            || self.effective_setting(key).is_some_and(|setting| setting.record.is_some())
+        let is_set_on_topic =
+            self.effective_setting(key).is_some_and(|it| it.source == ConfigSource::Topic);
+        is_set_on_topic || !self.configs().is_inherited_setting_assumed(self.broker.id, key)
     }
 
     fn effective_setting(&self, key: &str) -> Option<Setting> {
-        let configs = EffectiveConfigs::new(self.image, self.broker.node.config.as_ref());
-        configs.topic_settings(self.key.topic, self.broker.id, key).into_iter().next()
+        self.configs().topic_settings(self.key.topic, self.broker.id, key).into_iter().next()
+    }
+
+    fn configs(&self) -> EffectiveConfigs<'_> {
+        EffectiveConfigs::new(self.image, self.broker.node.config.as_ref())
     }
 }

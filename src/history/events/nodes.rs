@@ -3,6 +3,7 @@
 use super::HistoryRecorder;
 use super::node_changes::{BrokerLife, controller_change};
 use crate::base::ids::{Epoch, NodeId};
+use crate::diff::Action;
 use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime,
@@ -108,16 +109,13 @@ impl HistoryRecorder {
         after: &Broker,
         change: &Change,
     ) {
-        let records = self.empty_image.records();
-        let reports =
-            |broker: &Broker| records.broker_record(broker.registration)?.static_configs.present();
-        // When a broker begins or stops to report its configs, they have not changed.
-        let both_report_configs = reports(before).and(reports(after)).is_some();
-        if !self.is_loading_initial_state
-            && before.registration != after.registration
-            && both_report_configs
-        {
-            let keys = self.object_events(after.registration, change, true);
+        if !self.is_loading_initial_state && before.registration != after.registration {
+            let mut keys = self.object_events(after.registration, change, true);
+            // When a broker begins or ceases to report a key, its value has not changed.
+            keys.retain(|event| match &event.kind {
+                ClusterEventKind::OtherObject(update) => update.action == Action::Changed,
+                _ => false,
+            });
             if !keys.is_empty() {
                 let index = self.push_event(
                     ClusterEventKind::StaticConfigChange { broker: after.id },

@@ -128,7 +128,7 @@ impl RefusalTracker {
 }
 
 fn static_min_isr(broker: Option<&Broker>, records: RecordResolver<'_>) -> Option<String> {
-    Some(records.static_configs(broker?)?.get(MIN_ISR_KEY)??.to_str().into_owned())
+    Some(records.static_configs(broker?)?.get(MIN_ISR_KEY)??.into_owned())
 }
 
 impl HistoryRecorder {

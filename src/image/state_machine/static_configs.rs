@@ -2,6 +2,7 @@
 
 use super::cluster::Broker;
 use crate::image::record_resolver::RecordResolver;
+use crate::kafka::configs::parse_reported_value;
 use crate::record::Text;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -17,6 +18,9 @@ type KeyValueRanges = (Range<usize>, Option<Range<usize>>);
 pub(super) struct StaticConfigIndex(Arc<OnceLock<Option<Vec<KeyValueRanges>>>>);
 
 /// The static configs of one broker. If a key is repeated, the first one counts.
+///
+/// Values are parsed here, so that no reader sees Java's spelling. A key that is not reported is
+/// unknown; one that is reported without a value is not set, or is a password.
 #[derive(Clone, Copy)]
 pub(crate) struct StaticConfigs<'a> {
     record_value: &'a [u8],
@@ -25,17 +29,19 @@ pub(crate) struct StaticConfigs<'a> {
 
 impl<'a> StaticConfigs<'a> {
     /// The keys in ascending order, each with its value.
-    pub(crate) fn iter(self) -> impl Iterator<Item = (Cow<'a, str>, Option<Text<'a>>)> {
-        self.entries.iter().map(move |(key, value)| {
-            (self.text(key).to_str(), value.as_ref().map(|at| self.text(at)))
-        })
+    pub(crate) fn iter(self) -> impl Iterator<Item = (Cow<'a, str>, Option<Cow<'a, str>>)> {
+        self.entries.iter().map(move |entry| (self.text(&entry.0).to_str(), self.value(entry)))
     }
 
     /// `Some(None)` if the key is reported without a value.
-    pub(crate) fn get(self, key: &str) -> Option<Option<Text<'a>>> {
+    pub(crate) fn get(self, key: &str) -> Option<Option<Cow<'a, str>>> {
         let index =
             self.entries.binary_search_by(|(name, _)| (*self.text(name).to_str()).cmp(key)).ok()?;
-        Some(self.entries[index].1.as_ref().map(|value| self.text(value)))
+        Some(self.value(&self.entries[index]))
+    }
+
+    fn value(self, (key, value): &KeyValueRanges) -> Option<Cow<'a, str>> {
+        parse_reported_value(&self.text(key).to_str(), self.text(value.as_ref()?).to_str())
     }
 
     fn text(self, range: &Range<usize>) -> Text<'a> {

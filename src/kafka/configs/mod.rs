@@ -6,10 +6,12 @@
 
 pub mod checks;
 mod dynamic;
+mod reported;
 mod roles;
 mod valid_values;
 
 pub(crate) use dynamic::why_broker_ignores;
+pub(crate) use reported::parse_reported_value;
 pub(crate) use roles::{ConfigReader, SHARED_CONFIGS, is_compared_across_roles};
 pub(crate) use valid_values::{
     first_release_rejecting, is_known_word, parse_java_double, topic_value_error,
@@ -80,7 +82,7 @@ pub struct ConfigKey {
     /// The value type in the latest release that has this config.
     #[serde(rename = "type")]
     pub kind: Type,
-    /// Whether Kafka checks its values, beyond the type. Brokers report such configs and no others.
+    /// Whether Kafka checks its values, beyond the type. KIP-1326 proposes to report these.
     #[serde(rename = "validator")]
     pub has_validator: bool,
     /// The default as Kafka prints it; `None` if it is null or the config is required.

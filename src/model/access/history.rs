@@ -165,7 +165,7 @@ impl<'a> AccessRecorder<'a> {
     fn has_authorizer(&self, broker: Option<&Broker>) -> Option<bool> {
         let configs = RecordResolver::from_log(self.log).static_configs(broker?)?;
         let class = configs.get(AUTHORIZER_KEY)?.unwrap_or_default();
-        Some(!class.to_str().trim().is_empty())
+        Some(!class.trim().is_empty())
     }
 
     fn on_broker(

@@ -91,7 +91,7 @@ impl AuthorizerSettings {
             let configs = image.records().static_configs(broker);
             if let Some(value) = configs.and_then(|configs| configs.get(key))
                 && image.records().has_valid_crc(broker.registration)
-                && let Some(value) = parse_unless_hidden(&value.unwrap_or_default().to_str())
+                && let Some(value) = parse_unless_hidden(&value.unwrap_or_default())
             {
                 on_brokers.insert(value);
                 reporting_brokers.insert(broker.id);

@@ -2,7 +2,7 @@
 
 use crate::image::{Image, Topic};
 use crate::log::ServerProperties;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, topic_config_override};
+use crate::model::effective_configs::{EffectiveConfigs, topic_config_override};
 use crate::model::nodes::max_metadata_version;
 
 /// The config key, which is the same for topics and brokers.
@@ -40,7 +40,6 @@ impl<'a> UncleanElectionPolicy<'a> {
         let leader = image.last_leader().map_or(-1, |id| id.0);
         let first =
             configs.inherited_topic_settings(leader, UNCLEAN_ELECTION_KEY).into_iter().next();
-        let source = first.as_ref().map(|setting| setting.source);
         let record = image
             .cluster()
             .controllers()
@@ -53,8 +52,7 @@ impl<'a> UncleanElectionPolicy<'a> {
                 .is_none_or(|level| level >= KAFKA_3_9_MAX_METADATA_VERSION),
             enabled_by_default: first
                 .is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
-            is_default_known: source != Some(ConfigSource::Default)
-                || configs.knows_static_configs(leader),
+            is_default_known: !configs.is_inherited_setting_assumed(leader, UNCLEAN_ELECTION_KEY),
         }
     }
 

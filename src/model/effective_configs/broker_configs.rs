@@ -1,6 +1,7 @@
 //! The configs of all brokers side by side: what differs between them, and where each value comes
 //! from.
 
+use super::resolution::static_setting;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{join_and, named};
 use crate::image::{ConfigResource, Image};
@@ -18,8 +19,8 @@ use std::sync::Arc;
 
 /// The static and dynamic configs of the registered brokers.
 ///
-/// Static configs come from a broker's registration (KIP-1326, a draft), or else from its
-/// `server.properties`.
+/// Each static config comes from a broker's registration (KIP-1326, a draft), or else from its
+/// `server.properties`. Without either, it is unknown.
 #[derive(Clone, Debug)]
 pub(crate) struct BrokerConfigs<'a> {
     image: &'a Image,
@@ -122,7 +123,7 @@ impl<'a> BrokerConfigs<'a> {
         Self { image, brokers, controller_files, reveals_secrets: false }
     }
 
-    /// Whether a broker reported its static configs, or its file was given.
+    /// Whether a broker reported any static configs, or its file was given.
     pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
         self.reported_static_configs(broker).is_some() || self.file(broker).is_some()
     }
@@ -207,18 +208,14 @@ impl<'a> BrokerConfigs<'a> {
         layers
     }
 
+    /// The setting that a broker runs with; `None` if that is unknown.
     pub(crate) fn effective_setting(&self, broker: i32, key: &str) -> Option<Setting> {
         self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting
     }
 
     fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        if let Some(reported) =
-            self.reported_static_configs(broker).and_then(|reported| reported.get(key))
-        {
-            return Some(reported.clone());
-        }
-        let value = self.file(broker)?.get(key)?;
-        Some(Setting::new(ConfigSource::File, key, Some(value.to_owned()), None))
+        let reported = self.reported_static_configs(broker).and_then(|all| all.get(key));
+        static_setting(key, reported.cloned(), self.file(broker))
     }
 
     /// Whether a setting's value must be hidden: it is a secret, or its key may be damaged.
@@ -229,6 +226,9 @@ impl<'a> BrokerConfigs<'a> {
 
     /// A setting's value as it is compared and shown.
     pub(crate) fn display_value(&self, setting: &Setting) -> ConfigValue {
+        if setting.is_withheld() {
+            return ConfigValue::Secret;
+        }
         let Some(value) = &setting.value else { return ConfigValue::Null };
         let is_revealed = self.reveals_secrets && !secrets::is_masked_value(value);
         if self.should_redact(setting) && !is_revealed {

@@ -1,12 +1,11 @@
 //! Effective configs: resolves a key through all its sources, highest precedence first.
 
 use crate::base::text::named;
-use crate::image::{ConfigResource, Image, StaticConfigs, Topic};
+use crate::image::{ConfigResource, Image, Topic};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{self, Scope};
+use crate::kafka::configs::{self, Scope, Type};
 use crate::kafka::secrets::is_masked_value;
 use crate::log::ServerProperties;
-use crate::record::Text;
 use crate::source::RecordRef;
 use itertools::Itertools;
 use serde::Serialize;
@@ -64,15 +63,18 @@ impl Setting {
     /// A static config from a broker's registration.
     pub(crate) fn from_registration(
         key: &str,
-        value: Option<Text<'_>>,
+        value: Option<Cow<'_, str>>,
         record: Option<RecordRef>,
     ) -> Self {
-        Self::new(
-            ConfigSource::BrokerStatic,
-            key,
-            value.map(|value| value.to_str().into_owned()),
-            record,
-        )
+        Self::new(ConfigSource::BrokerStatic, key, value.map(Cow::into_owned), record)
+    }
+
+    /// Whether it is a reported password, which is null whether it is set or not.
+    pub(crate) fn is_withheld(&self) -> bool {
+        self.source == ConfigSource::BrokerStatic
+            && self.value.is_none()
+            && configs::definition(ConfigResourceType::BROKER, &self.key)
+                .is_some_and(|known| known.kind == Type::Password)
     }
 
     /// Kafka's default for a key; `None` if no release defines the key.
@@ -101,14 +103,35 @@ pub struct EffectiveConfigs<'a> {
 }
 
 impl<'a> EffectiveConfigs<'a> {
-    /// `fallback_properties` substitutes for the configuration file of brokers that report none.
+    /// `fallback_properties` supplies the static configs that a broker does not report.
     pub fn new(image: &'a Image, fallback_properties: Option<&'a ServerProperties>) -> Self {
         Self { image, fallback_properties }
     }
 
-    /// Whether a node's static configs are known, because it reported them or a file was supplied.
-    pub(crate) fn knows_static_configs(&self, node: i32) -> bool {
-        self.fallback_properties.is_some() || self.reported_static_configs(node).is_some()
+    /// Whether a node's static value of a key is known, because it reported that key or a file was
+    /// supplied.
+    pub(crate) fn knows_static_config(&self, node: i32, key: &str) -> bool {
+        self.fallback_properties.is_some() || self.reported_setting(node, key).is_some()
+    }
+
+    /// Whether the first of [`Self::inherited_topic_settings`] is only assumed, because a static
+    /// config that would take precedence is unknown.
+    pub(crate) fn is_inherited_setting_assumed(&self, broker: i32, key: &str) -> bool {
+        let settings = self.inherited_topic_settings(broker, key);
+        let Some(effective) = settings.first() else { return false };
+        if effective.source < ConfigSource::BrokerStatic {
+            return false;
+        }
+
+        for &synonym in broker_synonyms(key) {
+            if effective.source != ConfigSource::Default && effective.key == synonym {
+                break;
+            }
+            if !self.knows_static_config(broker, synonym) {
+                return true;
+            }
+        }
+        false
     }
 
     /// Returns all settings of a broker config, ending with Kafka's default if there is one. Omits
@@ -129,9 +152,7 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Like [`Self::topic_settings`], for a topic without an override.
     pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let synonyms = configs::exact_definition(Scope::Topic, key)
-            .into_iter()
-            .flat_map(|config| &config.broker_synonyms);
+        let synonyms = broker_synonyms(key).iter();
         let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
         let mut settings = self.node_settings(broker, &synonyms);
         // Topics do not inherit a null broker value.
@@ -170,29 +191,44 @@ impl<'a> EffectiveConfigs<'a> {
         Some(Setting::new(source, key, Some(scale(&value, multiplier)), Some(record)))
     }
 
-    /// Looks in the static configs that the broker reported, or in the supplied file if it reported
-    /// none.
+    /// The first of `keys` that is set statically.
     fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
-        let Some((record, reported)) = self.reported_static_configs(broker) else {
-            let in_file = keys.iter().find_map(|&(key, factor)| {
-                Some((key, scale(self.fallback_properties?.get(key)?, factor)))
-            });
-            return in_file
-                .map(|(key, value)| Setting::new(ConfigSource::File, key, Some(value), None));
-        };
         let settings = keys.iter().filter_map(|&(key, factor)| {
-            let value = reported.get(key)?.map(|value| scale(&value.to_str(), factor));
-            Some(Setting::new(ConfigSource::BrokerStatic, key, value, Some(record)))
+            let mut setting =
+                static_setting(key, self.reported_setting(broker, key), self.fallback_properties)?;
+            setting.value = setting.value.map(|value| scale(&value, factor));
+            Some(setting)
         });
         // A node whose log.retention.ms is null uses log.retention.minutes.
         settings.find_or_first(|setting| setting.value.is_some())
     }
 
-    /// A broker's registration and its static configs, if it reported them.
-    fn reported_static_configs(&self, broker: i32) -> Option<(RecordRef, StaticConfigs<'a>)> {
+    fn reported_setting(&self, broker: i32, key: &str) -> Option<Setting> {
         let broker = self.image.cluster().brokers().get(&broker)?;
-        Some((broker.registration, self.image.records().static_configs(broker)?))
+        let value = self.image.records().static_configs(broker)?.get(key)?;
+        Some(Setting::from_registration(key, value, Some(broker.registration)))
     }
+}
+
+/// A broker's static config. What it reported comes first, because its file may have been edited
+/// since it started.
+pub(super) fn static_setting(
+    key: &str,
+    reported: Option<Setting>,
+    file: Option<&ServerProperties>,
+) -> Option<Setting> {
+    if reported.as_ref().is_some_and(|setting| !setting.is_withheld()) {
+        return reported;
+    }
+    match file.and_then(|file| file.get(key)) {
+        Some(value) => Some(Setting::new(ConfigSource::File, key, Some(value.to_owned()), None)),
+        None => reported,
+    }
+}
+
+/// The broker configs that give a topic config its default, highest precedence first.
+fn broker_synonyms(topic_key: &str) -> &'static [&'static str] {
+    configs::exact_definition(Scope::Topic, topic_key).map_or(&[], |known| &known.broker_synonyms)
 }
 
 /// The value that a topic itself sets for a key.

@@ -223,7 +223,7 @@ fn value_and_is_secret<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> 
         }
         Id::StaticConfig(_, key) => {
             let ObjectData::Broker(broker) = object.data() else { return None };
-            let value = object.records().static_configs(broker)?.get(key)??.to_str();
+            let value = object.records().static_configs(broker)?.get(key)??;
             let secret = secrets::is_secret_static_config(key, &value);
             Some((value, must_hide(secret)))
         }

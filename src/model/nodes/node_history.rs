@@ -4,6 +4,7 @@
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{HumanTime, named};
 use crate::image::{Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
+use crate::kafka::configs::parse_reported_value;
 use crate::kafka::levels::METADATA_VERSION;
 use crate::log::{Log, Origin};
 use crate::model::effective_configs::Setting;
@@ -123,8 +124,9 @@ impl NodeHistory {
                 .static_configs
                 .present()?;
             let config = configs.iter().find(|config| config.name == *key)?;
+            let value = config.value.and_then(|text| parse_reported_value(key, text.to_str()));
             // The handle would be invalid for the caller, who then could not check the CRC.
-            let setting = Setting::from_registration(key, config.value, None);
+            let setting = Setting::from_registration(key, value, None);
             RecordResolver::from_log(&self.log).has_valid_crc(record).then_some(setting)
         };
         let mut registrations = self.static_config_changes.get(&broker)?.iter().rev().copied();

@@ -13,7 +13,7 @@ named! {
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     #[serde(rename_all = "kebab-case")]
     pub enum RetirementKind {
-        /// On patched Kafka (KAFKA-20395).
+        /// On patched Kafka (KAFKA-20295).
         Decommission = "decommission",
         /// On stock Kafka 4.4 and later (KIP-1312).
         Unregister = "unregister",

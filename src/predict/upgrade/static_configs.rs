@@ -6,7 +6,7 @@ use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
-use crate::kafka::configs::{self, Scope};
+use crate::kafka::configs::{self, NEWEST_SAMPLED_RELEASE, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{REDACTED, is_secret_property, is_secret_static_config};
@@ -87,6 +87,19 @@ fn describe_refusal(mistake: &Mistake) -> String {
     }
 }
 
+/// What `target` refuses and `running` does not. A broker has started with the values that it
+/// reports, whatever our checks make of them.
+fn find_new_mistakes(settings: &Settings<'_>, running: Release, target: Release) -> Vec<Mistake> {
+    let survived = settings.find_mistakes(running);
+    let mut mistakes = settings.find_mistakes(target);
+    mistakes.retain(|new| {
+        !survived.iter().any(|old| {
+            old.key == new.key && old.check == new.check && old.certainty >= new.certainty
+        })
+    });
+    mistakes
+}
+
 impl StaticConfigCheck {
     pub(crate) fn new(
         image: &Image,
@@ -120,7 +133,9 @@ impl StaticConfigCheck {
             let node = roles.find(|node| cluster.registered_node(*node).is_some());
             let release = release_for(node.and_then(|node| cluster.registered_node(node)));
             let path = file.path.display().to_string();
-            check.check_configs(node, Some(&path), release, &Settings::from_file(file));
+            let settings = Settings::from_file(file);
+            let mistakes = settings.find_mistakes(release);
+            check.check_configs(node, Some(&path), release, &settings, mistakes);
             check.files.push(path);
         }
         let configs = BrokerConfigs::new(image, files);
@@ -142,7 +157,12 @@ impl StaticConfigCheck {
             let values =
                 reported.iter().filter_map(|(key, it)| Some((&**key, it.value.as_deref()?)));
             let node = Some(BlockingNode::Broker(broker.id));
-            check.check_configs(node, None, release, &Settings::from_report(values));
+            let settings = Settings::from_report(values);
+            let running = broker.inferred_release().unwrap_or(NEWEST_SAMPLED_RELEASE);
+            if release != running {
+                let mistakes = find_new_mistakes(&settings, running, release);
+                check.check_configs(node, None, release, &settings, mistakes);
+            }
         }
 
         if !request.reveals_secrets {
@@ -159,6 +179,7 @@ impl StaticConfigCheck {
         file: Option<&str>,
         release: Release,
         settings: &Settings<'_>,
+        mistakes: Vec<Mistake>,
     ) {
         for (key, value) in settings.values() {
             if let Some(definition) = configs::exact_definition(Scope::Broker, key)
@@ -170,7 +191,7 @@ impl StaticConfigCheck {
         }
 
         // A doubt is the same before and after the upgrade, so it is for `audit` to report.
-        for mistake in settings.find_mistakes(release) {
+        for mistake in mistakes {
             if mistake.certainty > Certainty::Doubtful {
                 let value = settings.values().get(mistake.key.as_str()).copied();
                 let problem = ConfigProblem::new(

@@ -3,7 +3,7 @@
 use super::cluster_names::{cluster_label, describe_id_collisions};
 use super::plan::{help_rows, loss_on_start_rows, step_rows};
 use super::problem::evidence_rows;
-use crate::base::problem::{Code, Severity};
+use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanDuration, Thousands, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
@@ -11,6 +11,7 @@ use crate::evidence::{IdCollision, Node, NodeProfile};
 use crate::history::BrokerPhase;
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
+use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 use crate::plan::{Assessment, InstructionOptions};
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
@@ -384,7 +385,10 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
         let audited = diagnosis.audited_state.image();
         rows.push((Priority::Low, Row::new("Voters", describe_voters(image, audited))));
         // Where they can be unregistered, a warning names them.
-        let is_reported = diagnosis.has_code(Code::REMOVABLE_CONTROLLER);
+        let is_reported = image
+            .features()
+            .metadata_version()
+            .is_some_and(|(level, _)| level >= CONTROLLER_UNREGISTRATION);
         let ids: Vec<i32> = image.decommissioned_controllers().map(|(it, _)| it.id).collect();
         if !ids.is_empty() && !is_reported {
             let text = format!(

@@ -8,6 +8,7 @@ use crate::evidence::IncompleteState;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
 use crate::image::{Broker, BrokerState, ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
+use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{ConfigAgreement, ConfigSource, ConfigValue, KeyComparison};
 use crate::model::{DerivedState, Id, Object, Value};
 use crate::plan::Premises;
@@ -130,7 +131,7 @@ fn describe_stop(
     // A higher value in the brokers' files would make more partitions refuse writes.
     let (_, source) = derived.min_isr().resolve(None, broker);
     if source == ConfigSource::Default
-        && !derived.broker_configs().knows_static_configs(broker)
+        && derived.broker_configs().effective_setting(broker, MIN_ISR_KEY).is_none()
         && derived.server_properties().is_empty()
     {
         effect.text.push_str(" (if min.insync.replicas defaults to 1)");

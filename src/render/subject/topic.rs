@@ -113,13 +113,20 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     fn describe_inherited_config(&self, key: &str, brokers: &BTreeSet<i32>) -> String {
+        let configs_of = |broker: i32| {
+            let mut files = self.derived.server_properties().iter();
+            EffectiveConfigs::new(self.image(), files.find(|file| file.node_id() == Some(broker)))
+        };
+        let (assumed, known): (Vec<i32>, Vec<i32>) = brokers
+            .iter()
+            .partition(|&&broker| configs_of(broker).is_inherited_setting_assumed(broker, key));
+
+        // Beside a value that is known, an assumed one would look like a difference.
+        let shown = if known.is_empty() { &assumed } else { &known };
         let mut brokers_by_value = BTreeMap::<String, Vec<i32>>::new();
         let mut sources = BTreeSet::new();
-        for &broker in brokers {
-            let mut files = self.derived.server_properties().iter();
-            let file = files.find(|file| file.node_id() == Some(broker));
-            let configs = EffectiveConfigs::new(self.image(), file);
-            let settings = configs.inherited_topic_settings(broker, key);
+        for &broker in shown {
+            let settings = configs_of(broker).inherited_topic_settings(broker, key);
             let Some(setting) = settings.first() else { continue };
 
             let value = match (setting.source, &setting.value) {
@@ -132,17 +139,25 @@ impl<'a> PageBuilder<'_, 'a> {
             sources.insert(match setting.source {
                 ConfigSource::Topic | ConfigSource::Broker => "per broker",
                 ConfigSource::ClusterDefault => "cluster default",
+                ConfigSource::Default if known.is_empty() => "assumed default",
+                ConfigSource::Default => "default",
+                _ if known.is_empty() => "assumed static",
                 ConfigSource::BrokerStatic | ConfigSource::File => "static",
-                ConfigSource::Default if configs.knows_static_configs(broker) => "default",
-                ConfigSource::Default => "assumed default",
             });
         }
 
-        if let Ok(value) = brokers_by_value.keys().exactly_one() {
-            return format!("{value} · {}", join_and(sources));
+        let mut text = if let Ok(value) = brokers_by_value.keys().exactly_one() {
+            format!("{value} · {}", join_and(sources))
+        } else {
+            let groups = brokers_by_value.iter();
+            join_and(
+                groups.map(|(value, ids)| format!("{value} on {}", join_with_noun("broker", ids))),
+            )
+        };
+        if !known.is_empty() && !assumed.is_empty() {
+            text += &format!("; unknown on {}", join_with_noun("broker", &assumed));
         }
-        let groups = brokers_by_value.iter();
-        join_and(groups.map(|(value, ids)| format!("{value} on {}", join_with_noun("broker", ids))))
+        text
     }
 
     /// A line for each partition, the worst first.

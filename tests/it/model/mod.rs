@@ -4,3 +4,4 @@
 pub(crate) mod broker_configs;
 pub(crate) mod effective_configs;
 pub(crate) mod every_kind;
+mod reported_configs;

@@ -93,10 +93,7 @@ fn stock_and_patched_match_sample_readme() {
     let blocker = ("controller".to_owned(), 3000, 25);
     assert_eq!(blockers(&stale, 0), std::slice::from_ref(&blocker));
     assert_eq!(blockers(&stale, 1), [blocker]);
-    assert_eq!(
-        commands(&stale, 1),
-        ["kafka-cluster.sh decommission-controller --controller-id 3000"]
-    );
+    assert_eq!(commands(&stale, 1), ["kafka-cluster.sh decommission-controller --id 3000"]);
     let option_a = answer(&marked.join("option-a"), &["metadata.version=26"]);
     let skipped = &option_a["variants"][1]["skipped"];
     assert_eq!(*skipped, json!([3000]));

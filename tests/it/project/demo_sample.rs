@@ -56,7 +56,7 @@ fn demo_audit_finds_only_scripted_problems() {
     let evening = run_json(&["audit", DEMO]);
     assert_eq!(
         alarms(&evening),
-        ["broker-down", "removable-controller", "static-config-drift"].into()
+        ["broker-down", "decommissioned-controller", "static-config-drift"].into()
     );
     let leader = format!("{DEMO}/controller-3002");
     for (time, expected) in [("09:30", None), ("10:45", Some("stale-controller")), ("11:00", None)]

@@ -46,7 +46,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             context.node(broker).release.max_level >= levels::HIGHEST_LEVEL_IN_4_1;
         let saved =
             if runs_4_1_or_later { value_in_snapshot(context, kept, &resource, key) } else { None };
-        let is_known = saved.is_some() || context.configs.knows_static_configs(broker);
+        let is_known = saved.is_some() || context.configs.knows_static_config(broker, key);
         let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
         let number = |value: &str| value.trim().parse::<u32>().ok();
         let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);

@@ -1,39 +1,73 @@
 use crate::diagnosis::rules::framework::*;
+use crate::kafka::levels::METADATA_VERSION;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-controller",
-    Severity::Info, Check::State(check), {
-    title: "Decommissioned controllers",
-    summary: SummaryTemplate::WithNames("controller", "{is|are} decommissioned"),
+    Severity::Warning, Check::State(check), {
+    title: "Decommissioned controllers that are still registered",
+    summary: SummaryTemplate::WithNames(
+        "controller", "{is|are} decommissioned but still registered",
+    ),
     meaning:
-        "The controller's registration lists the feature __decommissioned_controller. Patched \
-         Kafka writes this marker because registrations cannot be removed below metadata.version \
-         4.4-IV2 (33). Patched Kafka ignores the controller when it validates an upgrade, but \
-         stock Kafka still checks its supported features.",
+        "Patched Kafka marks a retired controller with the feature __decommissioned_controller, \
+         and ignores it when it validates an upgrade. Stock Kafka still checks its supported \
+         features. This is only a note until the registration can be removed, unless it lists no \
+         features and so blocks every upgrade on stock Kafka.",
     advice:
-        "In a static quorum, remove the ID from controller.quorum.voters on every node. To delete \
-         the registration, upgrade metadata.version to 4.4-IV2 and unregister the controller.",
-    kafka_references: "KAFKA-20395, KIP-1312, FeatureControlManager, QuorumFeatures",
+        "Upgrade metadata.version to 4.4-IV2, and then unregister the controller. In a static \
+         quorum, first remove its ID from controller.quorum.voters on every node.",
+    kafka_references: "KAFKA-20295, KIP-1312, FeatureControlManager, UnregisterControllerRecord",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    // From this level on, removable-controller reports it.
-    if can_unregister_controllers(context) {
-        return;
-    }
     // A decommissioned voter is a separate error with different advice.
     let voters = context.cluster_features().all_voters();
-    for (id, decommission) in context.decommissions.current().filter(|(id, _)| !voters.contains(id))
-    {
-        violations.add(
-            Id::Controller(id),
-            decommission.first_record,
-            context.describe_decommission(decommission),
-        );
+    let mut retired = Vec::new();
+    for (id, decommission) in context.decommissions.current() {
+        if !voters.contains(&id) {
+            let detail = context.describe_decommission(decommission);
+            violations.add(Id::Controller(id), decommission.first_record, detail);
+            retired.push((id, decommission));
+        }
     }
-    if context.image().quorum().voters().is_some() {
+
+    if let [(id, decommission)] = retired[..] {
+        let name = format!("controller {id}");
+        violations.set_summary_if_one(format!("{name} is still registered"));
+        violations.set_standalone_summary(format!("{name} is decommissioned but still registered"));
+        let time = context.format_at(decommission.first_record);
+        let effect = describe_effect(context, id);
+        violations.set_explanation(format!("It was decommissioned {time}{effect}."));
+    }
+
+    if can_unregister_controllers(context) {
+        violations.add_fix_per_object(None, |id| retire_controller_fix(context, id));
+    } else if retired.iter().any(|(id, _)| lists_no_features(context, *id)) {
         violations.add_fix(
-            "to delete the registration, upgrade metadata.version to 4.4-IV2 and unregister the \
-             controller",
+            "make sure the active controller runs patched Kafka during an upgrade. For stock \
+             Kafka, `kraftlens preflight` has the steps",
         );
+    } else {
+        violations.set_severity(Severity::Info);
+        violations.add_fix("once metadata.version is 4.4-IV2 or later, unregister the controller");
+    }
+}
+
+fn lists_no_features(context: &Context<'_>, id: i32) -> bool {
+    let controller = context.cluster_features().controllers.get(&id);
+    controller.is_some_and(|controller| controller.supported_ranges.is_empty())
+}
+
+/// The end of the sentence about a decommission: what the registration still does.
+fn describe_effect(context: &Context<'_>, id: i32) -> &'static str {
+    match context.cluster_features().controllers.get(&id) {
+        Some(controller) if !controller.has_unbounded_ranges() => {
+            let (_, max) = controller.supported_range(METADATA_VERSION);
+            if max > context.metadata_version() {
+                ", but could block later upgrades unless Kafka is patched"
+            } else {
+                ", but blocks upgrades unless Kafka is patched"
+            }
+        }
+        _ => "",
     }
 }

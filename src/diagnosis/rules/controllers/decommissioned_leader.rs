@@ -2,15 +2,15 @@ use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Check::State(check), {
     title: "Decommissioned controllers that led the quorum",
-    summary: SummaryTemplate::WithNames("controller", "led the quorum after being decommissioned"),
+    summary: SummaryTemplate::WithNames("controller", "led the quorum while decommissioned"),
     meaning:
-        "A controller that becomes leader is clearly still a voter, but patched Kafka ignores it \
+        "A controller that leads the quorum is clearly still a voter, but patched Kafka ignores it \
          when it validates an upgrade. It could finalize a feature level that this voter cannot \
          read.",
     advice:
         "Do not upgrade any features yet. Restart the controller so that it re-registers and Kafka \
          checks it before upgrades. To retire it, remove it from the quorum first.",
-    kafka_references: "LeaderChangeMessage, KAFKA-20395",
+    kafka_references: "LeaderChangeMessage, KAFKA-20295",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -25,10 +25,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (id, decommission) in context.decommissions.iter() {
         let from = offset(decommission.first_record);
         let to = decommission.ended_by.and_then(offset);
-        // The epochs in which this controller was elected while decommissioned.
+        let epoch = log.origin(decommission.first_record).map(|origin| origin.epoch);
+        // The epochs that this controller led while decommissioned.
         let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
             let began = offset(leader.record);
-            began > from && to.is_none_or(|to| began < Some(to))
+            Some(leader.epoch) == epoch || began > from && to.is_none_or(|to| began < Some(to))
         });
         let Some(first) = led.next() else {
             continue;
@@ -40,7 +41,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         };
         let elected = context.format_at(first.record);
         let detail = format!(
-            "{}, then became leader of epoch {} {elected}{more}",
+            "{}, and became leader of epoch {} {elected}{more}",
             context.describe_decommission(decommission),
             first.epoch
         );

@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::Sta
         "If the controller is running, restart it so that it registers its real ranges. If it has \
          been retired, decommission it with patched Kafka, or unregister it (requires \
          metadata.version 4.4-IV2).",
-    kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20395",
+    kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20295",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

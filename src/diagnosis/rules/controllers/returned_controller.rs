@@ -9,7 +9,7 @@ pub(crate) const RULE: Rule = rule!("returned-controller", Severity::Info, Check
     advice:
         "If this was not intended, stop the controller, make sure it is not a voter, and \
          decommission it again. With metadata.version 4.4-IV2 or later, unregister it instead.",
-    kafka_references: "ClusterControlManager.registerController, KAFKA-20395",
+    kafka_references: "ClusterControlManager.registerController, KAFKA-20295",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -13,7 +13,7 @@ pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check
         "If it is not coming back, unregister it (requires metadata.version 4.4-IV2). Below that \
          level, stock Kafka needs the node to be started once on the newer release, while patched \
          Kafka can decommission it.",
-    kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20395",
+    kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20295",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

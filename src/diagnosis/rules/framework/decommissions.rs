@@ -1,7 +1,6 @@
 //! Tracks controller decommissions, including those no longer visible in the state.
 
 use crate::image::Change;
-use crate::kafka::levels::METADATA_VERSION;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -10,10 +9,6 @@ use std::collections::{BTreeMap, VecDeque};
 pub(crate) struct DecommissionPeriod {
     /// The first registration with the decommission entry.
     pub first_record: RecordRef,
-    /// The metadata.version finalized at that time, if any.
-    pub metadata_version: Option<i16>,
-    /// The last consecutive registration with the entry.
-    pub last_decommission_record: RecordRef,
     /// The record that ended the period: a registration without the entry, or an unregistration.
     pub ended_by: Option<RecordRef>,
 }
@@ -23,22 +18,14 @@ const MAX_PERIODS_PER_CONTROLLER: usize = 16;
 /// The decommission periods of each controller, in log order.
 #[derive(Clone, Debug, Default)]
 pub struct DecommissionHistory {
-    metadata_version: Option<i16>,
     by_controller: BTreeMap<i32, VecDeque<DecommissionPeriod>>,
 }
 
 impl DecommissionHistory {
     pub(crate) fn on_change(&mut self, record: RecordRef, change: &Change) {
-        match change {
-            Change::Feature { name, after, .. } if **name == *METADATA_VERSION => {
-                self.metadata_version = after.map(|(level, _)| level);
-            }
-            Change::Controller { id, after, .. } => {
-                let is_decommissioned =
-                    after.as_ref().is_some_and(|c| c.decommission_record.is_some());
-                self.on_registration(*id, record, is_decommissioned);
-            }
-            _ => {}
+        if let Change::Controller { id, after, .. } = change {
+            let is_decommissioned = after.as_ref().is_some_and(|c| c.decommission_record.is_some());
+            self.on_registration(*id, record, is_decommissioned);
         }
     }
 
@@ -47,21 +34,15 @@ impl DecommissionHistory {
         let open =
             existing.and_then(|periods| periods.back_mut().filter(|last| last.ended_by.is_none()));
         match (open, is_decommissioned) {
-            (Some(open), true) => open.last_decommission_record = record,
             (Some(open), false) => open.ended_by = Some(record),
             (None, true) => {
                 let periods = self.by_controller.entry(id).or_default();
                 if periods.len() == MAX_PERIODS_PER_CONTROLLER {
                     periods.pop_front();
                 }
-                periods.push_back(DecommissionPeriod {
-                    first_record: record,
-                    metadata_version: self.metadata_version,
-                    last_decommission_record: record,
-                    ended_by: None,
-                });
+                periods.push_back(DecommissionPeriod { first_record: record, ended_by: None });
             }
-            (None, false) => {}
+            (Some(_), true) | (None, false) => {}
         }
     }
 

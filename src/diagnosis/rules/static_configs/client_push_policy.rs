@@ -20,9 +20,10 @@ pub(super) const CLIENT_CONFIGS_MAX_BYTES_KEY: &str = "client.configs.max.bytes"
 pub(super) fn client_config_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
     let policy = |id: i32| match context.redacted_broker_config(id, CLIENT_CONFIGS_POLICY_KEY) {
         Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
-        None => (context.broker_reported_configs.knows_static_configs(id)
-            || context.server_properties.is_some())
-        .then_some((id, None)),
+        None if context.configs.knows_static_config(id, CLIENT_CONFIGS_POLICY_KEY) => {
+            Some((id, None))
+        }
+        None => None,
     };
     context.registered_brokers().filter_map(|broker| policy(broker.id)).collect()
 }

@@ -3,7 +3,6 @@
 pub(crate) mod client_push_policy;
 pub(crate) mod client_push_size;
 pub(crate) mod config_mismatch;
-pub(crate) mod invalid_static_config;
 pub(crate) mod no_static_configs;
 pub(crate) mod reported_secret;
 pub(crate) mod server_properties;

@@ -1,6 +1,5 @@
 use super::static_config_drift::differing_static_configs;
 use crate::diagnosis::rules::framework::*;
-use crate::model::effective_configs::ConfigValue;
 
 pub(crate) const RULE: Rule = rule!("static-config-by-release",
     Severity::Info, Check::State(check), {
@@ -24,10 +23,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         .into_iter()
         .filter(|(_, all)| all.values().all(|one| one.len() == 1))
     {
-        // A key that only some releases know is no difference.
-        let groups = releases.iter().map(|(release, groups)| (release.max_level, &groups[0]));
         let known: Vec<_> =
-            groups.filter(|(_, group)| group.value != ConfigValue::Unknown).collect();
+            releases.iter().map(|(release, groups)| (release.max_level, &groups[0])).collect();
         let Some((_, newest)) = known.last() else { continue };
         if known.iter().any(|(_, group)| group.value != newest.value) {
             let values = known.iter().map(|(level, group)| {

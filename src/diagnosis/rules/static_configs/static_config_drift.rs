@@ -4,7 +4,9 @@ use super::client_push_policy::{
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::secrets::is_secret_static_config;
-use crate::model::effective_configs::{BrokersWithValue, ConfigAgreement, KeyComparison};
+use crate::model::effective_configs::{
+    BrokersWithValue, ConfigAgreement, ConfigValue, KeyComparison,
+};
 use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
@@ -62,6 +64,9 @@ fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> Values
     let overridden: HashSet<&i32> = comparison.dynamic_overrides.values().flatten().collect();
     let mut releases = ValuesByRelease::new();
     for BrokersWithValue { value, brokers } in &comparison.static_groups {
+        if *value == ConfigValue::Unknown {
+            continue;
+        }
         for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {
             let groups = releases.entry(context.node(broker).release).or_default();
             match groups.last_mut().filter(|group| group.value == *value) {

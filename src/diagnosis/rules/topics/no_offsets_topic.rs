@@ -56,10 +56,10 @@ fn lowest_factor(context: &Context<'_>, key: &str) -> Option<usize> {
 fn factor(context: &Context<'_>, broker: i32, key: &str) -> Option<usize> {
     let mut files = context.server_properties.into_iter().chain(context.node_configs);
     let file = files.find(|file| file.node_id() == Some(broker) && file.is_broker());
-    let value = match file {
-        Some(file) if file.is_complete() => file.get(key).unwrap_or("3"),
-        Some(file) => file.get(key)?,
-        None => {
+    let value = match (file, file.and_then(|file| file.get(key))) {
+        (_, Some(value)) => value,
+        (Some(file), None) if file.is_complete() => "3",
+        _ => {
             let reported = context.broker_reported_configs.reported_static_configs(broker)?;
             reported.get(key)?.value.as_deref()?
         }

@@ -66,20 +66,16 @@ const EXPECTED: &[Expectation] = &[
     ),
     (
         "sample-snapshots/marked-controllers/bare-mark",
-        &[("decommissioned-no-ranges", &["controller 3000: decommissioned 2026-01-01 00:00:05"])],
+        &[("decommissioned-controller", &["controller 3000: decommissioned 2026-01-01 00:00:05"])],
     ),
     (
         "sample-snapshots/marked-controllers/option-a",
         &[
-            ("decommissioned-no-ranges", &[]),
             ("open-ranges", &[]),
             ("decommissioned-controller", &["controller 3000: decommissioned 2026-01-01 00:00:05"]),
         ],
     ),
-    (
-        "sample-snapshots/marked-controllers/option-a-and-g",
-        &[("decommissioned-no-ranges", &[]), ("open-ranges", &[])],
-    ),
+    ("sample-snapshots/marked-controllers/option-a-and-g", &[("open-ranges", &[])]),
     (
         "sample-snapshots/marked-controllers/static-quorum-log",
         &[
@@ -92,10 +88,7 @@ const EXPECTED: &[Expectation] = &[
                 &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 re-registered \
                      2026-01-01 00:00:01"],
             ),
-            ("decommissioned-twice", &[]),
-            ("early-decommission", &[]),
             ("decommissioned-leader", &[]),
-            ("decommissioned-while-leading", &[]),
         ],
     ),
     (

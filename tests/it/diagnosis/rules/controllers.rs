@@ -1,9 +1,10 @@
 //! Rules on decommissioned controllers. The base cluster of the examples is at metadata.version 29,
 //! and its controller 3001 is marked as decommissioned.
 
-use super::{Example, audit_records, reported_objects};
+use super::{Example, audit_records, problem, reported_objects};
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::diagnosis::rule_runner::AuditOptions;
 use kraftlens::internal::predict::upgrade::{ClusterOverrides, VoterSource};
 use kraftlens::internal::record::{Fields, RecordBuilder, fields, record};
@@ -43,12 +44,6 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![controller(3003, 3, true), controller(3003, 3, false)],
         },
         Example {
-            rule: "removable-controller",
-            violating: vec![feature("metadata.version", 33)],
-            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1"],
-            near_miss: vec![feature("metadata.version", 32)],
-        },
-        Example {
             rule: "returned-controller",
             violating: vec![controller(3001, 3, false)],
             expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 re-registered \
@@ -72,45 +67,10 @@ pub(super) fn examples() -> Vec<Example> {
             near_miss: vec![controller(3001, 3, false), leader_change(3001, &[])],
         },
         Example {
-            rule: "decommissioned-while-leading",
-            violating: vec![leader_change(3000, &[]), controller(3000, 3, true)],
-            expected: &["controller 3000: decommissioned 2023-11-14 22:13:46 3000 1"],
-            near_miss: vec![leader_change(3002, &[]), controller(3000, 3, true)],
-        },
-        Example {
-            rule: "early-decommission",
-            violating: vec![feature("metadata.version", 14), controller(3002, 3, true)],
-            expected: &["controller 3002: decommissioned 2023-11-14 22:13:46 1 3.6-IV2 14"],
-            near_miss: vec![feature("metadata.version", 15), controller(3002, 3, true)],
-        },
-        Example {
-            rule: "decommissioned-twice",
-            violating: vec![controller(3001, 3, true)],
-            expected: &[
-                "controller 3001: decommissioned 2023-11-14 22:13:26 1 2023-11-14 22:13:45",
-            ],
-            near_miss: vec![controller(3001, 3, false), controller(3001, 3, true)],
-        },
-        Example {
-            rule: "decommissioned-no-ranges",
-            violating: vec![registration(3002, &[(MARK, 1, 1)])],
-            expected: &["controller 3002: decommissioned 2023-11-14 22:13:45 1"],
-            near_miss: vec![registration(3002, &[("metadata.version", 7, 25), (MARK, 1, 1)])],
-        },
-        Example {
             rule: "open-ranges",
             violating: vec![registration(3002, &[("metadata.version", 7, i16::MAX)])],
             expected: &["controller 3002: metadata.version 7 32767"],
             near_miss: vec![registration(3002, &[("metadata.version", 7, i16::MAX), (MARK, 1, 1)])],
-        },
-        Example {
-            rule: "unknown-controller-tag",
-            violating: vec![controller(3000, 3, false).raw_tag(0, [1, 2])],
-            expected: &["controller 3000: 0 2"],
-            near_miss: vec![
-                controller(3000, 3, false).raw_tag(0, [1, 2]),
-                controller(3000, 3, false),
-            ],
         },
         Example {
             rule: "repeated-feature",
@@ -166,4 +126,34 @@ fn static_voters_are_compared_with_log() {
         find(voters_differ, &[3000, 3001], &dynamic),
         ["feature kraft.version: dynamic controller.quorum.voters"]
     );
+}
+
+#[test]
+fn decommissioned_controller_has_the_severity_of_its_worst_case() {
+    let severity = |level: i16, registrations: &[RecordBuilder]| {
+        let records = [feature("metadata.version", level), leader_change(3000, &[3000])];
+        let records = records.into_iter().chain(registrations.iter().cloned());
+        let audit =
+            audit_records(&(0..).zip(records).collect::<Vec<_>>(), &AuditOptions::default());
+        problem(&audit, "decommissioned-controller").severity
+    };
+    let marked = || registration(3001, &[("metadata.version", 7, 25), (MARK, 1, 1)]);
+    let without_ranges = registration(3002, &[(MARK, 1, 1)]);
+
+    assert_eq!(severity(32, &[marked()]), Severity::Info);
+    assert_eq!(severity(33, &[marked()]), Severity::Warning);
+    assert_eq!(severity(32, &[marked(), without_ranges]), Severity::Warning);
+}
+
+#[test]
+fn leader_that_is_decommissioned_in_its_own_epoch_is_reported() {
+    let reported = |leader: i32| {
+        let records = [leader_change(leader, &[]), controller(3000, 3, true)];
+        let audit =
+            audit_records(&(0..).zip(records).collect::<Vec<_>>(), &AuditOptions::default());
+        reported_objects("decommissioned-leader", &audit).len()
+    };
+
+    assert_eq!(reported(3000), 1);
+    assert_eq!(reported(3002), 0);
 }

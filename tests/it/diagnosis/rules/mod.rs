@@ -64,7 +64,6 @@ fn examples() -> Vec<Example> {
         brokers::examples(),
         controllers::examples(),
         configs::examples(),
-        operations::examples(),
         security::examples(),
         quorum_and_migration::examples(),
     ]

@@ -1,21 +1,12 @@
 //! Rules on what ordinary operations leave behind, and on the files of several nodes.
 
-use super::{Example, audit_records, fixes, problem};
+use super::{audit_records, fixes, problem};
 use crate::support::builder::*;
 use itertools::Itertools as _;
 use kraftlens::internal::base::problem::Severity::{self, Error, Info, Warning};
 use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::record::{RecordBuilder, record};
-
-pub(super) fn examples() -> Vec<Example> {
-    vec![Example {
-        rule: "invalid-static-config",
-        violating: vec![broker(2, 3, 33, "b", &[("num.io.threads", Some("0"))])],
-        expected: &["static config num.io.threads of broker 2: 0 1"],
-        near_miss: vec![broker(2, 3, 33, "b", &[("num.io.threads", Some("1"))])],
-    }]
-}
 
 /// Audits the base cluster and `more`, one record per second, with these `server.properties`.
 fn audit_with(more: &[RecordBuilder], files: &[String]) -> Audit {
@@ -215,7 +206,7 @@ fn registrations_show_whether_a_removed_config_freezes_its_topic() {
 fn dynamic_quorum_has_no_static_voters_to_edit() {
     let cases = [
         ("decommissioned-controller", record("NoOpRecord", 0)),
-        ("removable-controller", feature("metadata.version", 33)),
+        ("decommissioned-controller", feature("metadata.version", 33)),
         ("returned-controller", controller(3005, 3, false)),
     ];
     for (code, last) in cases {

@@ -67,7 +67,7 @@ fn cases_report_expected_problems() {
         ("security/password-from-previous-install/old-volume", &[]),
         ("security/password-from-previous-install/password-set-again", &[]),
         ("records/confluent-tags/confluent", &[]),
-        ("records/confluent-tags/unknown-fork", &[(Warning, "unknown-controller-tag")]),
+        ("records/confluent-tags/unknown-fork", &[]),
         ("brokers/advertise-localhost/localhost", &[(Warning, "under-replicated-partition")]),
         ("brokers/advertise-localhost/real-names", &[(Warning, "under-replicated-partition")]),
         ("brokers/advertise-localhost/localhost-in-sync", &[]),
@@ -198,9 +198,6 @@ fn fixes_match_what_kafka_accepts() {
     );
     let real = advice("brokers/advertise-localhost/real-names", "under-replicated-partition");
     assert!(!real.contains("localhost") && !real.contains("disk"), "{real}");
-
-    let fork = audit_case("records/confluent-tags/unknown-fork");
-    assert!(problem(&fork, "unknown-controller-tag").fixes.iter().all(|fix| fix.command.is_none()));
 }
 
 #[test]
