@@ -17,6 +17,8 @@ mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{HumanTime, TimeZone, escape_keeping_shell_quotes};
+use crate::kafka::levels::NEXT_RELEASE;
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::Moment;
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
@@ -32,6 +34,7 @@ use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
 
 /// Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down
@@ -39,7 +42,7 @@ use std::sync::atomic::Ordering;
 #[command(
     name = "kraftlens",
     version,
-    long_version = LONG_VERSION,
+    long_version = LONG_VERSION.as_str(),
     disable_help_subcommand = true,
     subcommand_precedence_over_arg = true,
     term_width = 80,
@@ -59,14 +62,16 @@ struct Cli {
     global: GlobalArgs,
 }
 
-const LONG_VERSION: &str = concat!(
-    env!("CARGO_PKG_VERSION"),
-    env!("KRAFTLENS_COMMIT"),
-    "\nreads metadata of Apache Kafka 3.3 to 4.4, and the drafts of 4.5",
-    "\n(metadata.version 3.3-IV3 to 4.5-IV1)",
-    "\ndrafts that may still change: RegisterBrokerRecord version 5 (static configs),",
-    "\nMirrorTopicStateChangeRecord and metadata.version 4.5-IV1",
-);
+static LONG_VERSION: LazyLock<String> = LazyLock::new(|| {
+    format!(
+        "{}{}\nreads metadata of Apache Kafka 3.3 to {NEWEST_RELEASE}, and the drafts of \
+         {NEXT_RELEASE}\n(metadata.version 3.3-IV3 to 4.5-IV1)\n\
+         drafts that may still change: RegisterBrokerRecord version 5 (static configs),\n\
+         MirrorTopicStateChangeRecord and metadata.version 4.5-IV1",
+        env!("CARGO_PKG_VERSION"),
+        env!("KRAFTLENS_COMMIT"),
+    )
+});
 
 /// The definitions of all commands and their arguments.
 pub fn command() -> clap::Command {

@@ -6,6 +6,7 @@ use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 use crate::evidence::Cluster;
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::predict::{Loss, MessageLoss, Outcome, ReplicaFate};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -129,11 +130,10 @@ impl Diagnosis {
             events.find(|event| matches!(event.code, Code::DraftVersion | Code::UnsupportedLevel));
 
         match refusal {
-            Some(event) if event.code == Code::DraftVersion => Some(
-                "Only a development build can load this log. Controllers up to Kafka 4.4 would \
-                 fail to start."
-                    .to_owned(),
-            ),
+            Some(event) if event.code == Code::DraftVersion => Some(format!(
+                "Only a development build can load this log. Controllers up to Kafka \
+                 {NEWEST_RELEASE} would fail to start."
+            )),
             Some(_) => Some(
                 "Kafka 4.x cannot start on this log until a snapshot covers its old \
                      metadata.version."

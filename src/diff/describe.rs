@@ -412,13 +412,15 @@ impl Describer<'_> {
                     .map(|broker| describe_new_status(broker).to_owned()),
             );
         }
-        if difference.field("decommissioned").is_some() {
+        // The patch rewrites the feature ranges as part of its mark.
+        let is_mark_changed = difference.field("decommissioned").is_some();
+        if is_mark_changed {
             let no_longer =
                 if difference.became_true("decommissioned") { "" } else { "no longer " };
             parts.push(format!("{no_longer}decommissioned"));
         }
         let status_parts = parts.len();
-        if let [Some(old), Some(new)] = old_and_new_releases(difference) {
+        if !is_mark_changed && let [Some(old), Some(new)] = old_and_new_releases(difference) {
             parts.push(if old == new {
                 format!("Kafka {new}")
             } else {
@@ -428,7 +430,8 @@ impl Describer<'_> {
         for field in &difference.fields {
             match &*field.name {
                 "fenced" | "inControlledShutdown" | "decommissioned" => {}
-                name if name.starts_with("features.") && parts.len() > status_parts => {}
+                name if name.starts_with("features.")
+                    && (is_mark_changed || parts.len() > status_parts) => {}
                 "logDirs" => parts.push("different log directories".to_owned()),
                 name => parts.push(
                     self.describe_field(name.strip_prefix("endpoints.").unwrap_or(name), field),

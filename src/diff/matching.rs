@@ -2,6 +2,7 @@
 
 use crate::base::ids::Uuid;
 use crate::image::{Image, KRAFT_VERSION, Topic};
+use crate::kafka::codes::ZkMigrationState;
 use crate::model::{Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, ids_in_image};
 use crate::record::{Frame, MetadataRecord};
 use itertools::merge_join_by;
@@ -49,11 +50,26 @@ impl<'a> ObjectPair<'a> {
     }
 }
 
-/// A static quorum may or may not have a record that sets kraft.version to 0, and that is no
-/// difference.
-pub(super) fn is_unset_kraft_version(id: &Id, part: Option<ObjectData<'_>>) -> bool {
-    let Id::Feature(name) = id else { return false };
-    **name == *KRAFT_VERSION && matches!(part, Some(ObjectData::FeatureLevel(None | Some(0), _)))
+/// Whether a record only says what its absence says too: that kraft.version is 0, or that there is
+/// no migration from ZooKeeper.
+pub(super) fn is_unset(id: &Id, part: Option<ObjectData<'_>>) -> bool {
+    match (id, part) {
+        (_, None) => true,
+        (Id::Feature(name), Some(ObjectData::FeatureLevel(None | Some(0), _))) => {
+            **name == *KRAFT_VERSION
+        }
+        (_, Some(ObjectData::ZkMigration(state, _))) => state == ZkMigrationState::NONE,
+        _ => false,
+    }
+}
+
+/// Whether both sides mean the same, although only one of them may have a record.
+fn is_only_written_differently(pair: &ObjectPair<'_>) -> bool {
+    match (pair.before, pair.after) {
+        // Kafka: 4.0 and later leave the state out of their snapshots.
+        (Some(ObjectData::ZkMigration(ZkMigrationState::POST_MIGRATION, _)), None) => true,
+        (before, after) => is_unset(&pair.id, before) && is_unset(&pair.id, after),
+    }
 }
 
 impl<'a> ImagePair<'a> {
@@ -69,6 +85,7 @@ impl<'a> ImagePair<'a> {
                 Kind::Partition if topics => Box::new(std::iter::empty()),
                 Kind::Partition => Box::new(self.topic_and_partition_pairs(false, true)),
                 Kind::Acl => Box::new(self.acl_pairs()),
+                Kind::Voter => Box::new(self.voter_pairs().into_iter()),
                 kind => Box::new(self.pairs_of_kind(kind)),
             }
         })
@@ -105,10 +122,38 @@ impl<'a> ImagePair<'a> {
         let pairs = pairs
             .map(|sides| sides.left_and_right())
             .filter_map(|(old, new)| ObjectPair::from_sides(old, new));
-        pairs.filter(|pair| {
-            !(is_unset_kraft_version(&pair.id, pair.before)
-                && is_unset_kraft_version(&pair.id, pair.after))
-        })
+        pairs.filter(|pair| !is_only_written_differently(pair))
+    }
+
+    /// When a quorum becomes dynamic, Kafka writes its static voters into the log. Only those that
+    /// joined or left have changed.
+    fn voter_pairs(self) -> Vec<ObjectPair<'a>> {
+        let mut pairs: Vec<_> = self.pairs_of_kind(Kind::Voter).collect();
+        let is_static = |image: &Image| image.quorum().voters().is_none();
+        if is_static(self.before) == is_static(self.after) {
+            return pairs;
+        }
+
+        let was_static = is_static(self.before);
+        let static_side = if was_static { self.before } else { self.after };
+        let static_ids = static_side.quorum().voter_ids();
+        let mut unmatched: BTreeSet<i32> = static_ids.iter().map(|id| id.0).collect();
+        pairs.retain(|pair| {
+            let Id::Voter(id) = pair.id else { return true };
+            if static_ids.is_empty() {
+                // A snapshot does not name static voters, so any registered controller may be one.
+                return !static_side.cluster().controllers().contains_key(&id);
+            }
+            !unmatched.remove(&id)
+        });
+
+        for id in unmatched {
+            let voter = Some((Id::Voter(id), ObjectData::StaticVoter(None)));
+            let (before, after) = if was_static { (voter, None) } else { (None, voter) };
+            pairs.extend(ObjectPair::from_sides(before, after));
+        }
+        pairs.sort_by(|a, b| a.id.cmp(&b.id));
+        pairs
     }
 
     /// Pairs ACLs by id, then pairs removed and added ACLs that have the same rule.

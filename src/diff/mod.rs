@@ -51,9 +51,9 @@ named! {
         Recreated = "recreated" => "deleted and recreated",
         /// The same ACL under another id: no permission changed.
         IdChanged = "renumbered" => "unchanged except for its ID",
-        /// A static config of a broker that reported none in the first state. It may not be new.
+        /// A static config that its broker did not report in the first state. It may not be new.
         Reported = "reported" => "reported for the first time",
-        /// A static config of a broker that reports none in the second state. It may still be set.
+        /// A static config that its broker does not report in the second state. It may still be set.
         Unreported = "unreported" => "no longer reported",
     }
 }
@@ -251,7 +251,12 @@ fn compare_pair<T>(
             _ => Action::Changed,
         },
     };
-    let fields = model::diff_fields(id.kind(), old.as_ref(), new.as_ref());
+    let mut fields = model::diff_fields(id.kind(), old.as_ref(), new.as_ref());
+    if id.kind() == Kind::Broker && action == Action::Changed {
+        for field in &mut fields {
+            field.is_volatile |= is_only_newly_reported(field);
+        }
+    }
     if action == Action::Changed && fields.is_empty() {
         return None;
     }
@@ -268,4 +273,15 @@ fn compare_pair<T>(
         id: pair.id,
     };
     map(difference, object)
+}
+
+/// From metadata.version 4.3-IV0 on, brokers report an empty list of cordoned directories where
+/// they reported none.
+fn is_only_newly_reported(field: &FieldChange) -> bool {
+    let is_empty = |value: &Option<Value>| match value {
+        None | Some(Value::Null) => true,
+        Some(Value::List(items)) => items.is_empty(),
+        Some(_) => false,
+    };
+    field.name == "cordonedLogDirs" && is_empty(&field.before) && is_empty(&field.after)
 }

@@ -1,6 +1,6 @@
 //! A state as sorted lines, one fact each, for version control.
 
-use super::matching::is_unset_kraft_version;
+use super::matching::is_unset;
 use super::selection::compared_kinds;
 use super::{Action, Difference, Selection};
 use crate::base::sort::sorted_by_key;
@@ -78,8 +78,7 @@ fn object_lines(
     selection: &Selection,
     reveal: bool,
 ) -> Option<Vec<String>> {
-    let part =
-        find_data_in_image(image, id).filter(|part| !is_unset_kraft_version(id, Some(*part)))?;
+    let part = find_data_in_image(image, id).filter(|part| !is_unset(id, Some(*part)))?;
     let object = Object::new(image.log(), id.clone(), part);
     let fields = || diff_fields(id.kind(), None, Some(&object));
     let added = Difference {

@@ -335,3 +335,8 @@ pub(crate) fn format_storage_command(
     }
     Command::needing_no_cluster(argv)
 }
+
+/// Runs a node in the foreground.
+pub(crate) fn start_server_command(config: &std::path::Path) -> Command {
+    Command::needing_no_cluster(["kafka-server-start.sh".to_owned(), config.display().to_string()])
+}

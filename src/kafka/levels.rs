@@ -248,11 +248,11 @@ pub(crate) fn latest_levels_with_upcoming() -> impl Iterator<Item = (Release, i1
         .chain(NEXT_RELEASE_MAX_LEVELS.last().map(|&level| (NEXT_RELEASE, level)))
 }
 
-/// The lowest level above `target` and up to `current` that changed metadata records and so blocks
-/// the downgrade. Returns `None` if the downgrade would be accepted.
+/// The level at which a downgrade from `current` to `target` has to stop, because metadata changed
+/// there; `None` if it can reach `target`.
 // Kafka: MetadataVersion.checkIfMetadataChanged.
 pub(crate) fn downgrade_blocker(current: i16, target: i16) -> Option<&'static Level> {
-    LEVELS.iter().find(|l| l.level > target && l.level <= current && l.changes_metadata)
+    LEVELS.iter().rfind(|l| l.level > target && l.level <= current && l.changes_metadata)
 }
 
 /// The level of any feature as readable text. Only those of metadata.version have names.
@@ -426,7 +426,10 @@ mod tests {
             [33, 34, 35, 36].map(first_production_release),
             [Some(Release::new(4, 4)), Some(NEXT_RELEASE), Some(NEXT_RELEASE), None]
         );
-        assert_eq!(latest_level_by_release().last(), Some((Release::new(4, 4), 33)));
+        assert_eq!(
+            latest_level_by_release().last(),
+            Some((crate::kafka::releases::NEWEST_RELEASE, 33))
+        );
         assert_eq!(first_production_release(0), None);
         assert_eq!(MetadataVersionText(33).to_string(), "4.4-IV2 (33)");
         assert_eq!(MetadataVersionText(99).to_string(), "unknown level (99)");
@@ -464,7 +467,7 @@ mod tests {
     fn downgrades_stop_at_changes_of_metadata() {
         assert_eq!(downgrade_blocker(29, 23), None);
         assert_eq!(downgrade_blocker(30, 29).map(|l| l.level), Some(30));
-        assert_eq!(downgrade_blocker(33, 14).map(|l| l.level), Some(15));
+        assert_eq!(downgrade_blocker(29, 14).map(|l| l.level), Some(23));
         assert_eq!(downgrade_blocker(23, 30), None);
     }
 }

@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+/// The newest release that kraftlens knows. Later ones are treated like it.
+pub(crate) const NEWEST_RELEASE: Release = Release::new(4, 4);
+
 /// A Kafka release, such as `4.4`. The patch version does not affect which metadata it reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]

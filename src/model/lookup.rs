@@ -5,7 +5,9 @@ use super::{DerivedState, Id, Kind, Object, ObjectData, SideFile};
 use crate::base::ids::NodeId;
 use crate::base::sort::sorted_by_key;
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
+use crate::kafka::features;
 use itertools::Itertools;
+use std::collections::BTreeSet;
 
 impl<'a> Object<'a> {
     /// Looks up an object in `state`.
@@ -101,6 +103,30 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
 }
 
 impl DerivedState<'_> {
+    /// Like [`Self::ids`], with the features that a node supports but that are not enabled.
+    pub(crate) fn table_ids(&self, kind: Kind) -> Vec<Id> {
+        let mut ids = self.ids(kind);
+        if kind != Kind::Feature {
+            return ids;
+        }
+
+        let nodes = [Kind::Broker, Kind::Controller].into_iter().flat_map(|kind| self.ids(kind));
+        let mut disabled = BTreeSet::new();
+        for node in nodes.filter_map(|id| self.object(id)) {
+            for (name, _, max) in node.feature_ranges() {
+                // The open ranges of a decommissioned controller say nothing about the cluster.
+                if (1..i16::MAX).contains(&max)
+                    && let Some(known) = features::feature(&name.to_str())
+                {
+                    disabled.insert(Id::Feature(known.name.into()));
+                }
+            }
+        }
+        disabled.retain(|id| !ids.contains(id));
+        ids.extend(disabled);
+        ids
+    }
+
     /// Like [`ids`], with the configs of any `server.properties` files.
     pub(crate) fn ids(&self, kind: Kind) -> Vec<Id> {
         let state = self.state();

@@ -188,9 +188,9 @@ pub(crate) fn run(
     }
     let mut outcome = Outcome::from_verdict(
         state.defects(),
-        preflight.accepted.is_some() && !preflight.can_proceed(),
+        !preflight.is_incomplete && !preflight.can_proceed(),
     );
-    outcome.has_failed |= preflight.accepted.is_none();
+    outcome.has_failed |= preflight.is_incomplete;
     Ok(outcome)
 }
 

@@ -9,9 +9,8 @@ use crate::diagnosis::rule_runner::{AuditOptions, check_config_mismatch, check_s
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::NEWEST_SAMPLED_RELEASE;
 use crate::kafka::configs::checks::Settings;
-use crate::kafka::releases::Release;
+use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::{Log, STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
@@ -40,8 +39,7 @@ impl ConfigFilesAudit {
     /// Checks each file, and all against each other. Without a release, it is for the newest.
     pub(crate) fn new(files: &[ServerProperties], options: &AuditOptions) -> Result<Self> {
         let mut options = options.clone();
-        let release =
-            *options.overrides.active_controller_release.get_or_insert(NEWEST_SAMPLED_RELEASE);
+        let release = *options.overrides.active_controller_release.get_or_insert(NEWEST_RELEASE);
         options.node_configs = files.to_vec();
         let state = State::read(Arc::new(Log::empty()?));
         let all: Vec<_> = files.iter().collect();

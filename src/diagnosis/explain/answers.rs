@@ -14,10 +14,8 @@ use crate::diagnosis::rules::{RULES_NEEDING_STATIC_CONFIGS, find_rule};
 use crate::evidence::log_dirs::{METADATA_TOPIC, WrongOwner};
 use crate::evidence::{Cluster, Node};
 use crate::kafka::configs::checks::{Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
-use crate::kafka::configs::{
-    NEWEST_SAMPLED_RELEASE, SAMPLED_RELEASES, Scope, Type, exact_definition,
-};
-use crate::kafka::releases::Release;
+use crate::kafka::configs::{SAMPLED_RELEASES, Scope, Type, exact_definition};
+use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::{ServerProperties, file_name};
 use crate::source::FilePermissions;
 use serde::Serialize;
@@ -77,7 +75,7 @@ impl<'a> LogWitness<'a> {
             let releases = match release {
                 Some(release) => vec![release],
                 // A setting's name is too little to conclude that the node runs an older release.
-                None if self.failure.message.is_none() => vec![NEWEST_SAMPLED_RELEASE.max(oldest)],
+                None if self.failure.message.is_none() => vec![NEWEST_RELEASE.max(oldest)],
                 None => SAMPLED_RELEASES.into_iter().map(|it| it.max(oldest)).rev().collect(),
             };
             let settings = Settings::from_file(file);

@@ -12,6 +12,7 @@ use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
 use crate::image::{Provenance, RecordResolver};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{Batch, Record, RecordErrorKind};
 use crate::record::{
     self, ControlRecord, FeatureLevelRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord,
@@ -284,7 +285,7 @@ impl<'a> ReplayContext<'a> {
             && self.result.reported_too_new_versions.insert((api_key, version, i16::MAX))
         {
             let message = format!(
-                "{} version {version} is a draft that no release up to 4.4 can read",
+                "{} version {version} is a draft that no release up to {NEWEST_RELEASE} can read",
                 type_name(api_key)
             );
             let mut defect =

@@ -13,6 +13,7 @@ use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::image::state_machine::topics::DeferredPartitionChange;
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
 use crate::image::{Image, Provenance};
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::Log;
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};
 use crate::source::RecordRef;
@@ -277,8 +278,9 @@ impl ImageBuilder {
                 let level = version.kraft_version;
                 // Kafka: KRaftVersion.fromFeatureLevel.
                 if !(0..=1).contains(&level) {
-                    let message =
-                        format!("kraft.version {level} is not supported by any release up to 4.4");
+                    let message = format!(
+                        "kraft.version {level} is not supported by any release up to {NEWEST_RELEASE}"
+                    );
                     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
                         .expected_found("0 or 1", level);
                     context.report_conflict(

@@ -6,6 +6,7 @@ use crate::image::conflict::Conflict;
 use crate::kafka::distribution::Distribution;
 use crate::kafka::features;
 use crate::kafka::levels::{self, MetadataVersionText};
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::record::FeatureLevelRecord;
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
@@ -166,9 +167,13 @@ fn check_level_supported(handle: RecordRef, name: &str, level: i16) -> Option<Co
     }
     let message = match known {
         Some(_) => {
-            format!("level {level} of feature {name:?} is not supported by any release up to 4.4")
+            format!(
+                "level {level} of feature {name:?} is not supported by any release up to {NEWEST_RELEASE}"
+            )
         }
-        None => format!("feature {name:?} (level {level}) is unknown to every release up to 4.4"),
+        None => format!(
+            "feature {name:?} (level {level}) is unknown to every release up to {NEWEST_RELEASE}"
+        ),
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
         .expected_found(format!("0 to {highest}"), level)

@@ -18,7 +18,7 @@ pub(crate) use valid_values::{
 };
 
 use super::codes::ConfigResourceType;
-use super::releases::Release;
+use super::releases::{NEWEST_RELEASE, Release};
 use crate::base::text::{JavaDouble, named};
 use itertools::Itertools as _;
 use serde::Deserialize;
@@ -107,10 +107,8 @@ pub struct ConfigKey {
     dynamic: Option<dynamic::UpdateMode>,
 }
 
-/// The newest sampled release. For 4.5, only the new draft definitions (KIP-1279) are included.
-const LATEST_RELEASE: &str = "4.4.0";
-
-/// The releases from which the definitions were taken.
+/// The releases from which the definitions were taken. Of the next one, only the draft
+/// definitions of KIP-1279 are included.
 pub(crate) const SAMPLED_RELEASES: [Release; 8] = [
     Release::new(3, 3),
     Release::new(3, 6),
@@ -119,11 +117,8 @@ pub(crate) const SAMPLED_RELEASES: [Release; 8] = [
     Release::new(4, 1),
     Release::new(4, 2),
     Release::new(4, 3),
-    Release::new(4, 4),
+    NEWEST_RELEASE,
 ];
-
-/// Later releases are treated like this one.
-pub(crate) const NEWEST_SAMPLED_RELEASE: Release = SAMPLED_RELEASES[SAMPLED_RELEASES.len() - 1];
 
 impl ConfigKey {
     /// Whether a release has this config. Releases between sampled ones are inferred from their
@@ -185,7 +180,7 @@ impl ConfigKey {
 
     /// Whether the newest sampled release has this config.
     pub fn is_in_latest_release(&self) -> bool {
-        self.last_release >= LATEST_RELEASE
+        self.last_release.parse().is_ok_and(|last: Release| last >= NEWEST_RELEASE)
     }
 }
 

@@ -50,7 +50,7 @@ const DIFFERS_FROM_DEFAULT: Field =
 const FIRST_RELEASE: Field = Field::text("firstRelease", "first release since 3.3 that defines it")
     .derive(|o, to| to.put(definition(o).map(|known| known.first_release)));
 
-const LAST_RELEASE: Field = Field::text("lastRelease", "last release up to 4.4 that defines it")
+const LAST_RELEASE: Field = Field::text("lastRelease", "last known release that defines it")
     .derive(|o, to| to.put(definition(o).map(|known| known.last_release)));
 
 pub(super) static CONFIG: &[Field] = &[

@@ -33,12 +33,7 @@ const FEATURE_RANGES: Field = Field::new(
 
 const RELEASE: Field =
     Field::text("release", "Kafka release, inferred from the supported metadata.version range")
-        .derive(|o, to| {
-            to.put(
-                metadata_version_range(o)
-                    .and_then(|(_, max_level)| NodeRelease { max_level }.describe()),
-            )
-        });
+        .derive(|o, to| to.put(registered_release(o)));
 
 const METADATA_VERSION_MIN: Field =
     Field::number("metadataVersionMin", "level", "lowest metadata.version it supports")
@@ -155,7 +150,17 @@ pub(super) static CONTROLLER: &[Field] = &[
     .derive_from_state(|o, d, to| {
         to.put(lifecycle(o, d).and_then(|lifecycle| lifecycle.state_since))
     }),
-    RELEASE.default_column(),
+    Field::text("release", "Kafka release with which it last registered by itself")
+        .default_column()
+        .derive_from_state(|o, d, to| {
+            // A decommission replaces the ranges that show the release.
+            let before_mark = || {
+                let max_level =
+                    d.node_history().self_reported_max_metadata_version(controller(o)?.id)?;
+                NodeRelease { max_level }.describe()
+            };
+            to.put(registered_release(o).or_else(before_mark));
+        }),
     Field::text("upgrades", "the upgrades that it blocks or blocked; null for a voter")
         .default_column()
         .derive_from_state(|o, d, to| {
@@ -261,6 +266,11 @@ fn write_features(object: &Object<'_>, to: &mut dyn ValueSink) {
     to.put_named(
         ranges.into_iter().map(|(name, min, max)| (name.to_str(), Value::LevelRange(min, max))),
     );
+}
+
+fn registered_release(object: &Object<'_>) -> Option<String> {
+    let (_, max_level) = metadata_version_range(object)?;
+    NodeRelease { max_level }.describe()
 }
 
 /// The levels of metadata.version that a node supports.

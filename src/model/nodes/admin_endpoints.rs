@@ -16,7 +16,8 @@ pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
     Endpoints { broker, controllers }
 }
 
-fn voter_address(image: &Image, id: NodeId) -> Option<String> {
+/// The `host:port` of a voter's first listener.
+pub(crate) fn voter_address(image: &Image, id: NodeId) -> Option<String> {
     let voter =
         image.quorum().voters().and_then(|set| set.voters.iter().find(|voter| voter.id == id));
     if let Some(endpoint) = voter.and_then(|voter| voter.endpoints.first()) {

@@ -5,7 +5,7 @@ mod config_route;
 mod controllers;
 mod node_history;
 
-pub(crate) use admin_endpoints::admin_endpoints;
+pub(crate) use admin_endpoints::{admin_endpoints, voter_address};
 pub(crate) use config_route::ConfigRoute;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
 pub use node_history::{ControllerEvent, NodeHistory};

@@ -65,7 +65,7 @@ impl RevertPlanner<'_> {
             Some(Some(Value::Secret(_))) if !self.reveals_secrets => {
                 "the value is a secret; add --reveal to restore it"
             }
-            Some(Some(_)) if !known => "Kafka 4.4 rejects this config as unknown",
+            Some(Some(_)) if !known => "the newest Kafka release rejects this config as unknown",
             Some(Some(Value::Text(value) | Value::Secret(value))) => {
                 let has_data = kind != ConfigResourceType::TOPIC
                     || self.after.topics().by_name(&resource.name).is_some();
@@ -107,7 +107,7 @@ impl RevertPlanner<'_> {
             ]
         };
         if !known.contains(&&**key) {
-            return self.add_note(Quotas, difference, "Kafka 4.4 has no such quota");
+            return self.add_note(Quotas, difference, "Kafka has no such quota");
         }
         match difference.field("value").map(|field| &field.before) {
             Some(None) => self.add_config_edit(Quotas, target, key, None),

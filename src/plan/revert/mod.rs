@@ -1,7 +1,7 @@
 //! Generates the admin commands that revert a cluster from the second state to the first, and lists
 //! what cannot be restored.
 //!
-//! Commands target Kafka 4.4's tools. Anything a tool cannot accept, such as a name it would
+//! Commands target the newest release's tools. Anything a tool cannot accept, such as a name it would
 //! misparse, becomes a note rather than a guess.
 
 mod configs;
@@ -13,6 +13,7 @@ use crate::base::text::{escape, named, shell_quote};
 use crate::diff::{Action, Difference};
 use crate::image::{Image, State};
 use crate::kafka::admin_commands::{AdminCommand, Endpoints};
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::model::{Id, Value};
 use RevertPhase::Unrestorable;
 use configs::{ConfigEdits, ConfigEntity};
@@ -74,7 +75,11 @@ named! {
         RaiseFeatures = "feature levels to raise",
         DeleteTopics = "topics to delete",
         CreateTopics = "topics and partitions to create",
+        // Kafka: while eligible leader replicas are enabled, ConfigurationControlManager refuses to
+        // delete the default min.insync.replicas, or to change that of a single broker.
+        DisableElr = "eligible leader replicas to disable",
         Configs = "configs",
+        EnableElr = "eligible leader replicas to enable",
         Quotas = "quotas",
         AddAcls = "ACLs to add",
         RemoveAcls = "ACLs to remove",
@@ -144,7 +149,7 @@ impl<'a> RevertPlanner<'a> {
                     self.add_note(
                         Unrestorable,
                         difference,
-                        "its cluster mirror, which no tool of Kafka 4.4 sets",
+                        format!("its cluster mirror, which no tool of Kafka {NEWEST_RELEASE} sets"),
                     );
                 }
                 self.topics.add_topic(difference, *id);

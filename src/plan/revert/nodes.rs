@@ -1,13 +1,15 @@
 //! Restore steps for feature levels, brokers, controllers, voters and static configs.
 
 use super::RevertPhase::{
-    LowerFeatures, RaiseFeatures, RestoreNodesByHand, UnregisterNodes, Unrestorable, Voters,
+    DisableElr, EnableElr, LowerFeatures, RaiseFeatures, RestoreNodesByHand, UnregisterNodes,
+    Unrestorable, Voters,
 };
 use super::{Difference, RevertPlanner, RevertStep, describe_former_values, format_manual_command};
 use crate::base::ids::NodeId;
 use crate::diff::Action;
 use crate::image::{KRAFT_VERSION, Voter};
 use crate::kafka::admin_commands::{AdminCommand, UpgradeType};
+use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{
     CONTROLLER_UNREGISTRATION, METADATA_VERSION, MetadataVersionText, downgrade_blocker,
 };
@@ -30,6 +32,10 @@ impl RevertPlanner<'_> {
         // Kafka: FeatureCommand splits at the equals sign.
         if name.contains('=') || name.is_empty() {
             self.add_note(Unrestorable, difference, "Kafka's tools do not accept this name");
+        } else if name == ELR_VERSION && old > new {
+            self.add_step(EnableElr, update(UpgradeType::Upgrade));
+        } else if name == ELR_VERSION {
+            self.add_step(DisableElr, update(UpgradeType::SafeDowngrade));
         } else if old > new {
             self.add_step(RaiseFeatures, update(UpgradeType::Upgrade));
         } else if name == KRAFT_VERSION {
@@ -93,14 +99,19 @@ impl RevertPlanner<'_> {
     /// Whether all voters of the first state still are. Otherwise removing the new ones may leave
     /// no majority.
     fn keeps_all_former_voters(&self) -> bool {
-        let [before, after] = [self.before, self.after]
-            .map(|image| image.quorum().voters().map_or(&[][..], |set| &set.voters));
-        let is_still_voter = |voter: &Voter| {
-            after
-                .iter()
-                .any(|other| (other.id, other.directory_id) == (voter.id, voter.directory_id))
+        let Some(after) = self.after.quorum().voters() else { return false };
+        let Some(before) = self.before.quorum().voters() else {
+            // Static voters have no directory IDs.
+            let ids = self.before.quorum().voter_ids();
+            let is_still_voter = |id: &NodeId| after.voters.iter().any(|other| other.id == *id);
+            return !ids.is_empty() && ids.iter().all(is_still_voter);
         };
-        !before.is_empty() && before.iter().all(is_still_voter)
+
+        let is_still_voter = |voter: &Voter| {
+            let mut others = after.voters.iter();
+            others.any(|other| other.id == voter.id && other.directory_id == voter.directory_id)
+        };
+        !before.voters.is_empty() && before.voters.iter().all(is_still_voter)
     }
 
     pub(super) fn restore_controller(&mut self, difference: &Difference, id: i32) {
@@ -142,8 +153,9 @@ impl RevertPlanner<'_> {
                     let message =
                         format!("it was decommissioned before; on patched Kafka run {command}");
                     self.add_note(RestoreNodesByHand, difference, message);
+                } else {
+                    self.add_registration_note(difference);
                 }
-                self.add_registration_note(difference);
             }
         }
     }

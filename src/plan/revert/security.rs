@@ -71,7 +71,7 @@ fn acl_binding(image: &Image, record: RecordRef) -> Result<AclBinding, &'static 
     let kind = AclResourceType(rule.resource_type);
     let operation = AclOperation(rule.operation);
     let operation = supported_operation_name(kind, operation)
-        .ok_or("Kafka 4.4 does not support this operation on this resource type")?;
+        .ok_or("Kafka does not support this operation on this resource type")?;
     let is_prefixed = match AclPatternType(rule.pattern_type) {
         AclPatternType::LITERAL => false,
         AclPatternType::PREFIXED => true,

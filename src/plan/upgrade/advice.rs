@@ -1,16 +1,22 @@
 //! Turns refusals and remedies into sentences and commands. Nothing is escaped here.
 
 use super::remedy::{Remedy, RemedyAction, simulate_actions};
+use super::step::UpgradeStep;
+use super::temporary_node::register_again;
 use crate::base::ids::NodeId;
 use crate::base::problem::{Command, Fix};
 use crate::base::text::counted;
 use crate::image::{BrokerList, Image};
-use crate::kafka::admin_commands::{AdminCommand, Endpoints};
+use crate::kafka::admin_commands::{AdminCommand, ConfigChange, Endpoints};
 use crate::kafka::features::{self, KRAFT_VERSION};
-use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION, format_level};
+use crate::kafka::levels::{
+    CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, METADATA_VERSION, format_level,
+};
+use crate::kafka::releases::Release;
+use crate::model::availability::MIN_ISR_KEY;
 use crate::predict::upgrade::{
-    BlockingNode, ClusterFeatures, DowngradeLoss, FeatureChange, FeatureVerdict, Refusal, Request,
-    Retirement, RetirementKind, RetirementOutcome, UpgradeType, format_nodes,
+    BlockingNode, ClusterFeatures, FeatureChange, FeatureVerdict, MinIsrRewrite, Refusal, Request,
+    Retirement, RetirementKind, RetirementOutcome, UpgradeType, VoterSource, format_nodes,
 };
 use std::collections::BTreeMap;
 
@@ -18,7 +24,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum NodeTask {
     Upgrade,
-    StartOnceToReregister,
+    RegisterAgain,
     StartToRegister,
     UnregisterBroker,
     UnregisterController,
@@ -48,10 +54,10 @@ impl FeatureVerdict {
                 Refusal::IsDowngrade => format!("{feature} is at {from}, so {to} is a downgrade"),
                 Refusal::IsUpgrade => format!("{feature} is at {from}, so {to} is an upgrade"),
                 Refusal::NotALevel => format!("{feature} has no level {}", self.change.level),
-                Refusal::CrossesMetadataChange { .. } => format!(
+                Refusal::CrossesMetadataChange { level } => format!(
                     "{feature} cannot be downgraded from {from} to {to}. Metadata records \
                      changed at {}, and no release can downgrade past that",
-                    DowngradeLoss::lowest_downgrade_target(self.current_level)?
+                    format_level(feature, *level)
                 ),
                 Refusal::DowngradeUnsupported => format!("{KRAFT_VERSION} cannot be downgraded"),
                 Refusal::NotAFeature => format!("Kafka has no feature {feature}"),
@@ -121,11 +127,12 @@ impl Adviser<'_> {
     }
 
     /// The remedy's actions in order, with one fix for those that differ only in the node.
-    pub(super) fn fixes(&self, remedy: &Remedy, verdicts: &[FeatureVerdict]) -> Vec<Fix> {
+    pub(super) fn fixes(&self, remedy: &Remedy, verdicts: &[FeatureVerdict]) -> Vec<UpgradeStep> {
         if remedy.changes_request_to_downgrade() {
-            return vec![Fix::new(
-                "add --downgrade to see whether that is possible, and what would be lost",
-            )];
+            return vec![
+                Fix::new("add --downgrade to see whether that is possible, and what would be lost")
+                    .into(),
+            ];
         }
         let cluster = self.cluster;
         let mut fixes = Vec::new();
@@ -133,12 +140,12 @@ impl Adviser<'_> {
         let mut add = |task, node| {
             tasks.entry(task).or_default().push(cluster.resolve_active_controller(node))
         };
-        let mut needed_release = String::new();
+        let mut needed_release = None;
         let voters = cluster.all_voters();
         for action in &remedy.actions {
             match action {
                 RemedyAction::RunRelease { node, release } => {
-                    needed_release = format!("Kafka {release} or later");
+                    needed_release = Some(*release);
                     match *node {
                         BlockingNode::ActiveController if cluster.is_leader_check_redundant() => {}
                         BlockingNode::Controller(_) if cluster.registered_node(*node).is_none() => {
@@ -147,7 +154,7 @@ impl Adviser<'_> {
                         BlockingNode::Controller(id)
                             if !voters.is_empty() && !voters.contains(&id) =>
                         {
-                            add(NodeTask::StartOnceToReregister, *node);
+                            add(NodeTask::RegisterAgain, *node);
                         }
                         _ => add(NodeTask::Upgrade, *node),
                     }
@@ -209,33 +216,83 @@ impl Adviser<'_> {
                 }
             }
         }
-        fixes.extend(
-            tasks.iter().flat_map(|(task, nodes)| self.task_fixes(*task, nodes, &needed_release)),
-        );
-        fixes
+
+        let mut steps: Vec<UpgradeStep> = fixes.into_iter().map(UpgradeStep::from).collect();
+        for (task, nodes) in &tasks {
+            steps.extend(self.task_steps(*task, nodes, needed_release));
+        }
+        steps
     }
 
-    fn task_fixes(&self, task: NodeTask, nodes: &[BlockingNode], release: &str) -> Vec<Fix> {
+    fn task_steps(
+        &self,
+        task: NodeTask,
+        nodes: &[BlockingNode],
+        release: Option<Release>,
+    ) -> Vec<UpgradeStep> {
         let names = format_nodes(nodes.iter().copied());
-        let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
-        let action = match task {
-            NodeTask::Upgrade => format!("upgrade {names} to {release}"),
-            NodeTask::StartOnceToReregister => {
-                format!(
-                    "start {names} once on {release}, on any machine, so that {registers} again"
-                )
+        let action = match (task, release) {
+            (NodeTask::Upgrade, Some(release)) => {
+                format!("upgrade {names} to Kafka {release} or later")
             }
-            NodeTask::StartToRegister => format!("start {names} on {release}, so that {registers}"),
-            NodeTask::LeaveStaticVoters => {
-                format!("remove {names} from controller.quorum.voters on every node")
+            (NodeTask::RegisterAgain, Some(release)) => {
+                let ids: Vec<i32> = nodes.iter().filter_map(|node| node.id()).collect();
+                return Vec::from_iter(register_again(self.image, self.cluster, &ids, release));
             }
-            NodeTask::UnregisterBroker
-            | NodeTask::UnregisterController
-            | NodeTask::Decommission => {
-                return self.removal_fixes(task, nodes);
+            (NodeTask::StartToRegister, Some(release)) => {
+                let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
+                format!("start {names} on Kafka {release} or later, so that {registers}")
+            }
+            (NodeTask::LeaveStaticVoters, _) => format!(
+                "remove {names} from controller.quorum.voters on every node, and restart the \
+                 controllers one at a time"
+            ),
+            _ => {
+                return self
+                    .removal_fixes(task, nodes)
+                    .into_iter()
+                    .map(UpgradeStep::from)
+                    .collect();
             }
         };
-        vec![Fix::new(action)]
+        vec![Fix::new(action).into()]
+    }
+
+    /// The step that keeps the brokers' min.insync.replicas from being replaced.
+    pub(super) fn keep_min_isr(&self, rewrite: &MinIsrRewrite) -> Option<Fix> {
+        let (&value, _) = rewrite.replaced_values().next()?;
+        if rewrite.brokers_by_present_value.len() > 1 {
+            return Some(Fix::new(format!(
+                "choose one {MIN_ISR_KEY} for all brokers, and set it as the cluster-wide default"
+            )));
+        }
+
+        let change = ConfigChange::set("brokers", None, MIN_ISR_KEY, &value.to_string());
+        let action = format!("keep {MIN_ISR_KEY} at {value} by setting a cluster-wide default");
+        Some(self.fix_with_command(action, AdminCommand::AlterConfigs(change)))
+    }
+
+    /// The steps that delete the registrations of retired controllers, if the request makes that
+    /// possible. Otherwise they would block the next upgrade again.
+    pub(super) fn cleanup_steps(&self, remedy: &Remedy) -> Vec<Fix> {
+        let allows_it = self.request.changes.iter().any(|change| {
+            change.feature == METADATA_VERSION && change.level >= CONTROLLER_UNREGISTRATION
+        });
+        let voters = self.cluster.all_voters();
+        if !allows_it || voters.is_empty() {
+            return Vec::new();
+        }
+
+        let mut retired = Vec::new();
+        for action in &remedy.actions {
+            if let RemedyAction::Decommission { id }
+            | RemedyAction::RunRelease { node: BlockingNode::Controller(id), .. } = action
+                && !voters.contains(id)
+            {
+                retired.push(BlockingNode::Controller(*id));
+            }
+        }
+        self.removal_fixes(NodeTask::UnregisterController, &retired)
     }
 
     /// A command for each of the first few nodes.
@@ -276,9 +333,15 @@ impl Adviser<'_> {
         if outcome == RetirementOutcome::LevelTooLow
             && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION)
         {
-            steps.push(Fix::new(format!(
-                "patched Kafka can decommission it instead. To check that, pass --decommission {id}"
-            )));
+            let mut advice =
+                "upgrade metadata.version first. To check that, pass 4.4-IV2 as the target"
+                    .to_owned();
+            if self.cluster.controllers.get(&id).is_some_and(|it| !it.decommissioned) {
+                advice += &format!(
+                    ". Until then, patched Kafka can decommission it (--decommission {id})"
+                );
+            }
+            steps.push(Fix::new(advice));
         }
         if retirement.is_impossible() {
             return steps;
@@ -299,11 +362,22 @@ impl Adviser<'_> {
                     },
                 )
             }));
-            let edit = format!(
-                "remove controller {id} from controller.quorum.voters on every node, and stop it"
-            );
-            if self.cluster.static_voters.ids.contains(&id) {
-                steps.push(Fix::new(edit));
+
+            let static_voters = &self.cluster.static_voters;
+            if static_voters.ids.contains(&id) {
+                // With it stopped first, each restart would cost a quorum of three its majority.
+                steps.push(Fix::new(format!(
+                    "remove controller {id} from controller.quorum.voters on every other node, \
+                     restart those controllers one at a time, and stop controller {id}"
+                )));
+            } else if static_voters.source == VoterSource::Unknown
+                && kind == RetirementKind::Decommission
+                && self.cluster.is_voter(id)
+            {
+                steps.push(Fix::new(format!(
+                    "if controller.quorum.voters is still set, remove {id} from it on every node, \
+                     and restart the controllers one at a time"
+                )));
             }
         }
         if outcome != RetirementOutcome::Unchanged {

@@ -5,33 +5,42 @@
 mod advice;
 mod remedy;
 mod side_effects;
+mod step;
+mod temporary_node;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use remedy::RemedyAction;
+pub(crate) use step::UpgradeStep;
 
 use crate::base::problem::{Command, Fix};
+use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rules::voters::unregistered_voter;
 use crate::image::State;
 use crate::kafka::features::KRAFT_VERSION;
 use crate::log::ServerProperties;
+use crate::model::availability::MIN_ISR_KEY;
 use crate::model::nodes::admin_endpoints;
 use crate::predict::upgrade::{
-    Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FeatureChange, FeatureVerdict,
-    KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, Note, Request, Retirement, StaticConfigCheck,
-    UpgradeType, collect_notes, decide_updates, find_blockers, find_downgrade_losses,
+    Aftermath, Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FeatureChange,
+    FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note, Request,
+    Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates, find_blockers,
+    find_downgrade_losses,
 };
 use advice::Adviser;
-use remedy::{Remedy, find_remedy};
+use remedy::{Remedy, find_remedy, simulate_actions};
 use serde::Serialize;
 
 /// The answer to a request.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Preflight {
-    /// Whether Kafka carries out the whole request, by the first of `variants`; null if records
-    /// that could not be applied may change a yes.
+    /// Whether Kafka carries out the whole request, by the first of `variants`; null if the files
+    /// cannot decide.
     pub accepted: Option<bool>,
+    /// Whether records that could not be applied may change a yes.
+    #[serde(skip)]
+    pub is_incomplete: bool,
     /// False if a voter would be retired, a node would not start on the target release, the request
     /// breaks something, or the cluster must not be started at all.
     #[serde(rename = "safe")]
@@ -47,13 +56,15 @@ pub(crate) struct Preflight {
     pub configs: StaticConfigCheck,
     /// What stops working although Kafka accepts the request, each as a clause.
     pub breaks: Vec<String>,
+    /// What the commands in `steps` change besides the levels.
+    pub afterwards: Aftermath,
     /// One per downgraded feature.
     pub losses: Vec<DowngradeLoss>,
     /// Notes for the operator that do not affect the decision.
     pub notes: Vec<Note>,
     /// Everything to do, in order. A step that only stock or only patched Kafka needs says so in
     /// `when`.
-    pub steps: Vec<Fix>,
+    pub steps: Vec<UpgradeStep>,
 }
 
 /// What stock or patched Kafka answers to the feature changes.
@@ -70,10 +81,10 @@ pub(crate) struct VariantVerdict {
     /// The decommissioned controllers that were ignored, by ascending id.
     #[serde(rename = "skipped")]
     pub ignored_decommissioned_ids: Vec<i32>,
-    /// How to get the request accepted; null if it already is.
+    /// How to get the request accepted once the retirements are carried out; null if it then is.
     pub remedy: Option<Remedy>,
     /// The remedy as instructions.
-    pub fixes: Vec<Fix>,
+    pub fixes: Vec<UpgradeStep>,
     /// The commands that send the request afterwards; empty if they would fail or change nothing.
     pub commands: Vec<Command>,
 }
@@ -92,8 +103,8 @@ impl Preflight {
             && self.cluster.ignores_kraft_version_raise()
     }
 
-    /// Whether the request turns a static quorum into a dynamic one.
-    pub(crate) fn raises_kraft_version(&self) -> bool {
+    /// Whether the request asks to turn a static quorum into a dynamic one.
+    fn raises_kraft_version(&self) -> bool {
         let is_raise = |c: &FeatureChange| {
             c.feature == KRAFT_VERSION && c.level == 1 && c.kind == UpgradeType::Upgrade
         };
@@ -101,34 +112,55 @@ impl Preflight {
     }
 
     /// The steps that prepare and send the feature changes.
-    fn feature_update_steps(&self) -> Vec<Fix> {
+    fn feature_update_steps(&self, adviser: &Adviser<'_>) -> Vec<UpgradeStep> {
         let Some(first) = self.variant_verdicts.first() else { return Vec::new() };
-        let mut steps = Vec::new();
+        let mut steps: Vec<UpgradeStep> = Vec::new();
         if self.is_kraft_version_ignored() {
-            steps.push(Fix::new(format!(
-                "upgrade every node to Kafka {KRAFT_VERSION_UPGRADE_SINCE} or later"
-            )));
+            let upgrade =
+                format!("upgrade every node to Kafka {KRAFT_VERSION_UPGRADE_SINCE} or later");
+            steps.push(Fix::new(upgrade).into());
         }
-        let is_shared =
-            |fix: &&Fix| self.variant_verdicts.iter().all(|answer| answer.fixes.contains(fix));
+
+        let is_shared = |step: &&UpgradeStep| {
+            self.variant_verdicts.iter().all(|answer| answer.fixes.contains(step))
+        };
         steps.extend(first.fixes.iter().filter(is_shared).cloned());
-        for answer in &self.variant_verdicts {
-            let specific = answer.fixes.iter().filter(|fix| !is_shared(fix));
+        // The patch's way is much shorter, so it comes first.
+        for answer in self.variant_verdicts.iter().rev() {
             let condition = match answer.variant {
                 KafkaVariant::Stock => "with stock Kafka",
-                KafkaVariant::Patched => "with patched Kafka",
+                KafkaVariant::Patched => "with Aiven's patch for KAFKA-20295",
             };
-            steps.extend(specific.map(|fix| fix.clone().when(condition)));
+            for step in answer.fixes.iter().filter(|step| !is_shared(step)) {
+                steps.push(UpgradeStep { fix: step.fix.clone().when(condition), ..step.clone() });
+            }
         }
-        if self.accepted.is_some() {
-            steps.extend(
-                first
-                    .commands
-                    .iter()
-                    .map(|command| Fix::new("update the features").command(command.clone())),
-            );
+        if self.is_incomplete || first.commands.is_empty() {
+            return steps;
+        }
+
+        for command in &first.commands {
+            steps.push(Fix::new("update the features").command(command.clone()).into());
+        }
+        if let Some(remedy) = &first.remedy {
+            steps.extend(adviser.cleanup_steps(remedy).into_iter().map(UpgradeStep::from));
         }
         steps
+    }
+
+    /// Adds what breaks although Kafka accepts the request, with the steps that prevent it.
+    fn add_side_effects(&mut self, state: &State, overrides: &ClusterOverrides) {
+        for problem in side_effects::find_side_effects(state, self, overrides) {
+            self.breaks.push(format!("afterwards, {}", problem.summary));
+            // The steps remove a voter from the quorum first, so it is not left without a
+            // registration.
+            if problem.code == unregistered_voter::RULE.code() && !self.retirements.is_empty() {
+                continue;
+            }
+            // What would mend it also prevents it, unless that is for when the quorum is down.
+            let fixes = problem.fixes.into_iter().filter(|fix| !fix.is_for_lost_quorum);
+            self.steps.extend(fixes.map(UpgradeStep::from));
+        }
     }
 }
 
@@ -146,74 +178,128 @@ pub(crate) fn preflight(
     let image = state.image();
     let endpoints = &admin_endpoints(image);
     let mut cluster = ClusterFeatures::from_image(image, overrides);
-    let request = request.clone().adjust_for_features_tool(cluster.active_controller.release);
-    let retirements: Vec<_> = request
-        .retirements
-        .iter()
-        .map(|&(kind, id)| Retirement::decide(kind, id, &mut cluster))
-        .collect();
-    let adviser = Adviser { image, cluster: &cluster, request: &request, endpoints };
-    let steps =
-        retirements.iter().flat_map(|retirement| adviser.retirement_steps(retirement)).collect();
-    let notes = collect_notes(image, &cluster, &request, variants);
-    let variants: Vec<_> =
-        variants.iter().map(|&variant| decide_for_variant(&adviser, variant)).collect();
-    let configs = StaticConfigCheck::new(image, &cluster, &request, files);
+    let request = &request.clone().adjust_for_features_tool(cluster.active_controller.release);
 
-    let accepted = retirements.iter().all(Retirement::is_accepted)
-        && variants.first().is_none_or(|a| a.accepted);
-    let keeps_nodes_running =
-        configs.refused.is_empty() && !retirements.iter().any(Retirement::retires_voter);
-    let losses = find_downgrade_losses(image, &cluster, &request);
+    // Kafka's answers are about the cluster as it is, whereas each step is planned in the state
+    // that the earlier ones leave.
+    let mut prepared = cluster.clone();
+    let mut retirements = Vec::new();
+    let mut steps = Vec::new();
+    for &(kind, id) in &request.retirements {
+        let retirement = Retirement::decide(kind, id, &mut cluster);
+        let adviser = Adviser { image, cluster: &prepared, request, endpoints };
+        steps.extend(adviser.retirement_steps(&retirement).into_iter().map(UpgradeStep::from));
+        retirement.carry_out(&mut prepared);
+        retirements.push(retirement);
+    }
+
+    let adviser = Adviser { image, cluster: &prepared, request, endpoints };
+    let variant_verdicts: Vec<_> =
+        variants.iter().map(|&variant| decide_for_variant(&cluster, &adviser, variant)).collect();
+    let is_possible = !retirements.iter().any(Retirement::is_impossible);
+    let afterwards = match variant_verdicts.first() {
+        Some(verdict) if is_possible => predict_aftermath(&adviser, verdict, files),
+        _ => Aftermath::default(),
+    };
     let mut preflight = Preflight {
         accepted: None,
-        keeps_nodes_running,
-        request,
+        is_incomplete: false,
+        keeps_nodes_running: false,
+        request: request.clone(),
+        configs: StaticConfigCheck::new(image, &cluster, request, files),
+        breaks: Vec::new(),
+        afterwards,
+        losses: find_downgrade_losses(image, &cluster, request),
+        notes: collect_notes(image, &cluster, request, variants),
         cluster,
         retirements,
-        variant_verdicts: variants,
-        configs,
-        breaks: Vec::new(),
-        losses,
-        notes,
+        variant_verdicts,
         steps,
     };
-    let accepted = accepted && !preflight.is_kraft_version_ignored();
-    preflight.accepted = (!accepted || state.newer_kafka_records().count == 0).then_some(accepted);
-    for problem in side_effects::find_side_effects(state, &preflight, overrides) {
-        preflight.keeps_nodes_running = false;
-        preflight.breaks.push(format!("afterwards, {}", problem.summary));
-        // The steps remove a voter from the quorum first, so it is not left without a registration.
-        if problem.code == unregistered_voter::RULE.code() && !preflight.retirements.is_empty() {
-            continue;
-        }
-        // What would mend it also prevents it, unless that is for when the quorum is down.
-        let fixes = problem.fixes.into_iter().filter(|fix| !fix.is_for_lost_quorum);
-        preflight.steps.extend(fixes);
+
+    let is_refused = preflight.retirements.iter().any(Retirement::is_refused)
+        || preflight.variant_verdicts.first().is_some_and(|verdict| !verdict.accepted)
+        || preflight.is_kraft_version_ignored();
+    if is_refused {
+        preflight.accepted = Some(false);
+    } else if state.newer_kafka_records().count > 0 {
+        preflight.is_incomplete = true;
+    } else if preflight.retirements.iter().all(Retirement::is_accepted) {
+        preflight.accepted = Some(true);
     }
-    if !preflight.retirements.iter().any(Retirement::is_impossible) {
-        preflight.steps.extend(preflight.feature_update_steps());
+
+    if let Some(rewrite) = &preflight.afterwards.min_isr
+        && let Some(fix) = adviser.keep_min_isr(rewrite)
+    {
+        preflight.breaks.push(describe_replaced_min_isr(rewrite));
+        preflight.steps.push(fix.into());
+    }
+    if preflight.retirements.iter().all(Retirement::is_accepted) {
+        preflight.add_side_effects(state, overrides);
+    }
+    preflight.keeps_nodes_running = preflight.configs.refused.is_empty()
+        && preflight.breaks.is_empty()
+        && !preflight.retirements.iter().any(Retirement::retires_voter);
+
+    if is_possible {
+        preflight.steps.extend(preflight.feature_update_steps(&adviser));
     }
     preflight
 }
 
-fn decide_for_variant(adviser: &Adviser<'_>, variant: KafkaVariant) -> VariantVerdict {
-    let Adviser { image, cluster, request, .. } = *adviser;
+/// Kafka's answer in `cluster`, and the remedy in the adviser's.
+fn decide_for_variant(
+    cluster: &ClusterFeatures,
+    adviser: &Adviser<'_>,
+    variant: KafkaVariant,
+) -> VariantVerdict {
+    let Adviser { image, cluster: prepared, request, .. } = *adviser;
     let verdicts = decide_updates(cluster, &request.changes, variant);
-    let accepted = verdicts.iter().all(FeatureVerdict::is_accepted);
     let skips = variant == KafkaVariant::Patched && cluster.checks_controller_ranges();
     let leader = cluster.active_controller.id();
     let skipped =
         cluster.controllers.values().filter(|c| skips && c.decommissioned && Some(c.id) != leader);
-    let remedy = (!accepted).then(|| find_remedy(cluster, request, variant));
+
+    let later = decide_updates(prepared, &request.changes, variant);
+    let needs_remedy = !later.iter().all(FeatureVerdict::is_accepted);
+    let remedy = needs_remedy.then(|| find_remedy(prepared, request, variant));
     VariantVerdict {
         variant,
-        accepted,
+        accepted: verdicts.iter().all(FeatureVerdict::is_accepted),
         blockers: find_blockers(image, cluster, variant, &verdicts),
         ignored_decommissioned_ids: skipped.map(|controller| controller.id).collect(),
-        fixes: remedy.as_ref().map(|remedy| adviser.fixes(remedy, &verdicts)).unwrap_or_default(),
-        commands: adviser.feature_commands(remedy.as_ref(), &verdicts),
+        fixes: remedy.as_ref().map(|remedy| adviser.fixes(remedy, &later)).unwrap_or_default(),
+        commands: adviser.feature_commands(remedy.as_ref(), &later),
         verdicts,
         remedy,
     }
+}
+
+/// What the verdict's commands do once its remedy is carried out.
+fn predict_aftermath(
+    adviser: &Adviser<'_>,
+    verdict: &VariantVerdict,
+    files: &[ServerProperties],
+) -> Aftermath {
+    if verdict.commands.is_empty() {
+        return Aftermath::default();
+    }
+    let actions = verdict.remedy.as_ref().map_or(&[][..], |remedy| &remedy.actions);
+    let (cluster, changes) = simulate_actions(actions, adviser.cluster, &adviser.request.changes);
+    Aftermath::new(adviser.image, &cluster, &changes, files)
+}
+
+fn describe_replaced_min_isr(rewrite: &MinIsrRewrite) -> String {
+    let present = rewrite.replaced_values();
+    let present = join_and(
+        present.map(|(value, ids)| format!("{value} on {}", join_with_noun("broker", ids))),
+    );
+    let replacement = if rewrite.is_assumed {
+        format!("the active controller's value, which is {} by default", rewrite.default)
+    } else if rewrite.writes_default {
+        format!("the active controller's value, {}", rewrite.default)
+    } else {
+        format!("the cluster-wide default, {}", rewrite.default)
+    };
+    format!("Kafka would replace {MIN_ISR_KEY} ({present}) with {replacement}")
 }

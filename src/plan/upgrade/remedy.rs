@@ -357,9 +357,7 @@ impl RemedyAction {
             Self::FinishMigration => cluster.has_unfinished_migration = false,
             Self::UnregisterBroker { id } => drop(cluster.brokers.remove(id)),
             Self::UnregisterController { id } => drop(cluster.controllers.remove(id)),
-            Self::Decommission { id } => {
-                cluster.controllers.entry(*id).or_default().decommissioned = true
-            }
+            Self::Decommission { id } => cluster.controllers.entry(*id).or_default().decommission(),
             Self::LeaveStaticVoters { id } => cluster.static_voters.ids.retain(|i| i != id),
             Self::ChangeUpgradeType { feature, kind } => {
                 for change in changes.iter_mut().filter(|c| c.feature == *feature) {

@@ -6,11 +6,13 @@ use crate::base::ids::Uuid;
 use crate::base::problem::{Problem, Severity};
 use crate::diagnosis::rule_runner::{AuditOptions, check_state};
 use crate::image::{Image, State};
+use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
 use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, first_production_release};
 use crate::kafka::releases::Release;
-use crate::predict::upgrade::{ClusterOverrides, Retirement, RetirementOutcome};
+use crate::model::availability::MIN_ISR_KEY;
+use crate::predict::upgrade::{ClusterOverrides, MinIsrRewrite, Retirement, RetirementOutcome};
 use crate::record::{ControllerEndpoint, Fields, RecordBuilder, fields, record};
 
 /// The problems that are new or worse after a request.
@@ -19,6 +21,10 @@ pub(super) fn find_side_effects(
     preflight: &Preflight,
     overrides: &ClusterOverrides,
 ) -> Vec<Problem> {
+    // What a new min.insync.replicas changes depends on files that the rules do not get here, so it
+    // is judged separately, and both states have it.
+    let records = preflight.afterwards.min_isr.as_ref().map(min_isr_records).unwrap_or_default();
+    let Some(state) = &state.with_records(&records) else { return Vec::new() };
     let Some(edited) = state.with_records(&records_written(state.image(), preflight)) else {
         return Vec::new();
     };
@@ -64,9 +70,23 @@ fn records_written(image: &Image, preflight: &Preflight) -> Vec<RecordBuilder> {
             records.push(feature.set("FeatureLevel", change.level));
         }
     }
-    if preflight.raises_kraft_version() && !preflight.cluster.ignores_kraft_version_raise() {
+    if preflight.afterwards.makes_quorum_dynamic && !image.quorum().voter_ids().is_empty() {
         records.push(record("KRaftVersionRecord", 0).set("KRaftVersion", 1));
         records.push(voters_record(image));
+    }
+    records
+}
+
+fn min_isr_records(rewrite: &MinIsrRewrite) -> Vec<RecordBuilder> {
+    let config = |broker: &str| {
+        record("ConfigRecord", 0)
+            .set("ResourceType", ConfigResourceType::BROKER.0)
+            .set("ResourceName", broker)
+            .set("Name", MIN_ISR_KEY)
+    };
+    let mut records = vec![config("").set("Value", &*rewrite.default.to_string())];
+    for broker in &rewrite.deleted_from {
+        records.push(config(&broker.to_string()).set("Value", None::<&str>));
     }
     records
 }

@@ -4,7 +4,7 @@ use super::cluster_features::ClusterFeatures;
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::features::ELR_VERSION;
-use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
+use crate::kafka::levels::{self, METADATA_VERSION};
 use serde::Serialize;
 
 /// What downgrading one feature removes.
@@ -73,15 +73,6 @@ fn count_partitions_with_elr(image: &Image) -> Option<LostObjects> {
     let count = partitions.filter(|partition| partition.has_elr_or_last_known()).count();
     (count > 0)
         .then_some(LostObjects { description: "partitions with eligible leader replicas", count })
-}
-
-impl DowngradeLoss {
-    /// The lowest metadata.version reachable by a downgrade from `from`.
-    pub(crate) fn lowest_downgrade_target(from: i16) -> Option<MetadataVersionText> {
-        let mut levels = levels::LEVELS.iter().rev();
-        let blocker = levels.find(|l| l.level <= from && l.changes_metadata)?;
-        Some(MetadataVersionText(blocker.level))
-    }
 }
 
 /// What a request adds: new kinds of metadata, and the levels of other features.

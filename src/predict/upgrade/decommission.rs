@@ -26,6 +26,9 @@ pub(crate) enum RetirementOutcome {
     ActiveController,
     /// Refused by patched Kafka: the id is in `controller.quorum.voters`.
     StaticVoter,
+    /// It is a voter of a dynamic quorum. Patched Kafka refuses only if the active controller still
+    /// has the id in `controller.quorum.voters`, and that file was not given.
+    Unknown,
 }
 
 /// The answer to one request.
@@ -55,11 +58,14 @@ impl Retirement {
             CONTROLLER_UNREGISTRATION
         };
         let is_static_voter = cluster.static_voters.ids.contains(&id);
+        let may_be_static_voter =
+            cluster.static_voters.source == VoterSource::Unknown && cluster.is_voter(id);
         let outcome = match cluster.controllers.get(&id) {
             _ if level < needed => Outcome::LevelTooLow,
             _ if cluster.active_controller.id() == Some(id) => Outcome::ActiveController,
             _ if is_static_voter && kind == RetirementKind::Decommission => Outcome::StaticVoter,
             None => Outcome::NotRegistered,
+            _ if may_be_static_voter && kind == RetirementKind::Decommission => Outcome::Unknown,
             Some(_) if level >= CONTROLLER_UNREGISTRATION => Outcome::Unregisters,
             Some(controller) if controller.decommissioned => Outcome::Unchanged,
             Some(_) => Outcome::Decommissions,
@@ -77,6 +83,7 @@ impl Retirement {
             Outcome::NotRegistered => "it is not registered".to_owned(),
             Outcome::ActiveController => "it is the active controller".to_owned(),
             Outcome::StaticVoter => "it is in controller.quorum.voters".to_owned(),
+            Outcome::Unknown => "it is a voter".to_owned(),
             _ if is_static_voter => {
                 "it is a static voter: upgrades would fail until it registers again".to_owned()
             }
@@ -94,12 +101,32 @@ impl Retirement {
                 "it is already decommissioned, so nothing would be written".to_owned()
             }
         };
-        match (outcome, cluster.controllers.get_mut(&id)) {
-            (Outcome::Decommissions, Some(controller)) => controller.decommissioned = true,
-            (Outcome::Unregisters, _) => drop(cluster.controllers.remove(&id)),
-            _ => {}
+        if matches!(outcome, Outcome::Decommissions | Outcome::Unregisters) {
+            retire(id, cluster);
         }
         Self { kind, id, outcome, is_voter: voter, message }
+    }
+
+    /// Applies it to `cluster` as an operator would, who first takes the controller out of the
+    /// quorum.
+    pub(crate) fn carry_out(&self, cluster: &mut ClusterFeatures) {
+        if self.is_impossible() {
+            return;
+        }
+
+        cluster.static_voters.ids.retain(|id| *id != self.id);
+        if let Some(voters) = &mut cluster.live_voters {
+            voters.retain(|id| *id != self.id);
+        }
+        if cluster.active_controller.id() == Some(self.id) {
+            cluster.active_controller.leader = None;
+        }
+        retire(self.id, cluster);
+    }
+
+    /// Whether Kafka is known to refuse the request.
+    pub(crate) fn is_refused(&self) -> bool {
+        !self.is_accepted() && self.outcome != RetirementOutcome::Unknown
     }
 
     /// Whether Kafka accepts the request.
@@ -113,8 +140,18 @@ impl Retirement {
         matches!(self.outcome, RetirementOutcome::LevelTooLow | RetirementOutcome::NotRegistered)
     }
 
-    /// Whether Kafka accepts the request although the controller is a voter.
+    /// Whether Kafka may accept the request although the controller is a voter.
     pub(crate) fn retires_voter(&self) -> bool {
-        self.is_accepted() && self.is_voter == Some(true)
+        !self.is_refused() && self.is_voter == Some(true)
+    }
+}
+
+fn retire(id: i32, cluster: &mut ClusterFeatures) {
+    if cluster.metadata_version >= Some(CONTROLLER_UNREGISTRATION) {
+        cluster.controllers.remove(&id);
+    } else if let Some(controller) = cluster.controllers.get_mut(&id)
+        && !controller.decommissioned
+    {
+        controller.decommission();
     }
 }

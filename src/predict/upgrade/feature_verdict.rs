@@ -64,7 +64,7 @@ pub enum Refusal {
     /// Metadata records changed at this level, which the downgrade would cross.
     #[serde(rename = "crosses-change")]
     CrossesMetadataChange {
-        /// The lowest such level.
+        /// The highest such level, which is the lowest that a downgrade can reach.
         level: i16,
     },
     /// kraft.version cannot go down.

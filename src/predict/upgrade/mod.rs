@@ -9,6 +9,7 @@
 //! Models both stock and patched Kafka. Only the latter ignores the registrations of decommissioned
 //! controllers.
 
+mod aftermath;
 mod blocker;
 mod capabilities;
 mod cluster_features;
@@ -22,6 +23,7 @@ mod static_configs;
 pub(crate) mod tests;
 
 pub use crate::kafka::admin_commands::UpgradeType;
+pub(crate) use aftermath::{Aftermath, MinIsrRewrite};
 pub(crate) use blocker::{Blocker, BlockerCause, NodeStatus, find_blockers};
 pub(crate) use capabilities::{DowngradeLoss, find_downgrade_losses, gained_capabilities};
 pub(crate) use cluster_features::KRAFT_VERSION_UPGRADE_SINCE;

@@ -37,6 +37,13 @@ impl RegisteredNode {
         self.supported_ranges.values().any(|(_, max)| *max == i16::MAX)
     }
 
+    /// Marks it as the patch does, which also opens its ranges for stock Kafka.
+    pub(crate) fn decommission(&mut self) {
+        let names = features::FEATURES.iter().map(|feature| feature.name).chain([METADATA_VERSION]);
+        self.supported_ranges = Arc::new(names.map(|name| (name.into(), (0, i16::MAX))).collect());
+        self.decommissioned = true;
+    }
+
     /// The range of a feature.
     pub(crate) fn supported_range(&self, feature: &str) -> (i16, i16) {
         supported_range(&self.supported_ranges, feature)

@@ -7,9 +7,8 @@ use super::request::Request;
 use crate::base::text::Thousands;
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
-use crate::kafka::features::{self, ELR_VERSION};
+use crate::kafka::features;
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
-use crate::model::availability::MIN_ISR_KEY;
 use serde::Serialize;
 
 /// Something to know about a request. `audit` reports what is wrong with the registrations
@@ -115,9 +114,6 @@ pub(crate) fn collect_notes(
         {
             add("refused-topic-config", message);
         }
-        if feature == ELR_VERSION && change.level > 0 && cluster.level(feature) == 0 {
-            add("writes-min-isr", describe_min_isr_changes(image));
-        }
         if feature != METADATA_VERSION
             && features::feature(feature).is_none()
             && cluster.level(feature) != 0
@@ -144,28 +140,6 @@ fn describe_invalid_topic_configs(image: &Image) -> Option<String> {
          refused-topic-config` lists them",
         first.key, first.resource.name
     ))
-}
-
-/// Describes the config changes that Kafka makes when eligible leader replicas are enabled.
-// Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
-fn describe_min_isr_changes(image: &Image) -> String {
-    let with_min_isr =
-        image.configs().for_brokers().filter(|(_, keys)| keys.contains_key(MIN_ISR_KEY));
-    let names = with_min_isr.map(|(resource, _)| &*resource.name);
-    let (cluster_default, brokers): (Vec<&str>, Vec<&str>) =
-        names.partition(|name| name.is_empty());
-    let default = if !cluster_default.is_empty() {
-        format!("the cluster's {MIN_ISR_KEY} stays")
-    } else {
-        format!("the active controller's {MIN_ISR_KEY} becomes the cluster's")
-    };
-    let removed = match brokers.as_slice() {
-        [] => String::new(),
-        brokers => {
-            format!(", and the value set on these brokers is removed: {}", brokers.join(", "))
-        }
-    };
-    format!("enabling eligible leader replicas: {default}{removed}")
 }
 
 /// Reports the outcome for the other levels that an upcoming release may end up with.

@@ -6,9 +6,9 @@ use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
-use crate::kafka::configs::{self, NEWEST_SAMPLED_RELEASE, Scope};
+use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
-use crate::kafka::releases::Release;
+use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::kafka::secrets::{REDACTED, is_secret_property, is_secret_static_config};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::BrokerConfigs;
@@ -158,7 +158,7 @@ impl StaticConfigCheck {
                 reported.iter().filter_map(|(key, it)| Some((&**key, it.value.as_deref()?)));
             let node = Some(BlockingNode::Broker(broker.id));
             let settings = Settings::from_report(values);
-            let running = broker.inferred_release().unwrap_or(NEWEST_SAMPLED_RELEASE);
+            let running = broker.inferred_release().unwrap_or(NEWEST_RELEASE);
             if release != running {
                 let mistakes = find_new_mistakes(&settings, running, release);
                 check.check_configs(node, None, release, &settings, mistakes);

@@ -215,8 +215,6 @@ fn downgrade_cannot_cross_metadata_changes() {
     assert_eq!(stock(29, 29, K::UnsafeDowngrade), NO_REFUSALS);
     let refusal = Refusal::Unsupported { node: BlockingNode::ActiveController, range: (7, 33) };
     assert_eq!(stock(33, 34, K::Upgrade).first(), Some(&refusal));
-    assert_eq!(DowngradeLoss::lowest_downgrade_target(29).map(|l| l.0), Some(23));
-    assert_eq!(DowngradeLoss::lowest_downgrade_target(33).map(|l| l.0), Some(33));
 }
 
 #[test]

@@ -58,7 +58,7 @@ impl<'a> Table<'a> {
             });
             table.first_rows_and_topics = topics.collect();
         } else {
-            table.ids = table.derived.ids(kind);
+            table.ids = table.derived.table_ids(kind);
             table.len = table.ids.len() as RowIndex;
         }
         table

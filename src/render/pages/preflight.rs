@@ -1,17 +1,19 @@
 //! The page of `preflight`: yes or no, what blocks it, and what to type.
 
 use super::whatif::capped_rows;
-use crate::base::problem::Fix;
-use crate::base::text::{Thousands, ZonedRfc3339, capitalize, join_and, to_sentence};
+use crate::base::text::{
+    Thousands, ZonedRfc3339, capitalize, join_and, join_with_noun, to_sentence,
+};
 use crate::kafka::features::KRAFT_VERSION;
-use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
+use crate::kafka::levels::METADATA_VERSION;
+use crate::model::availability::MIN_ISR_KEY;
 use crate::model::nodes::EventTime;
-use crate::plan::upgrade::{Preflight, RemedyAction, VariantVerdict};
+use crate::plan::upgrade::{Preflight, RemedyAction, UpgradeStep, VariantVerdict};
 use crate::plan::with_condition;
 use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Caveat, ConfigProblem, FeatureVerdict,
-    KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, NodeStatus, RangeSource, Retirement, RetirementKind,
-    VoterSource, format_nodes, gained_capabilities,
+    KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, NodeStatus, RangeSource, Retirement,
+    RetirementKind, VoterSource, format_nodes, gained_capabilities,
 };
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
@@ -60,7 +62,14 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         other_breaks.map(|text| Row::prose("warning:", to_sentence(text)).with_tone(Tone::Error)),
     );
     rows.extend(others.iter().filter_map(|other| layout.differing_variant_row(other)));
-    rows.extend(step_rows(&preflight.steps));
+
+    if preflight.steps.iter().all(|step| step.steps.is_empty()) {
+        rows.extend(step_rows(&preflight.steps));
+    } else {
+        page.paragraph(std::mem::take(&mut rows));
+        add_step_paragraphs(&mut page, &preflight.steps);
+    }
+
     let effects = preflight
         .retirements
         .iter()
@@ -69,6 +78,7 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     if preflight.can_proceed() {
         rows.extend(layout.gain_and_loss_rows());
     }
+    rows.extend(layout.aftermath_rows());
     rows.extend(layout.note_rows());
     page.paragraph(rows);
     if verbose {
@@ -78,21 +88,51 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
 }
 
 /// The ways for stock and for patched Kafka are alternatives, so they get no number.
-fn step_rows(steps: &[Fix]) -> Vec<Row> {
+fn step_rows(steps: &[UpgradeStep]) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut is_after_alternative = false;
-    for (number, fix) in (1..).zip(steps) {
-        let commands = fix.command.iter().map(ToString::to_string).collect();
-        let text = match fix.when {
-            Some(condition) => with_condition(condition, &fix.action),
-            None if is_after_alternative => with_condition("after that", &fix.action),
-            None => fix.action.clone(),
-        };
-        is_after_alternative |= fix.when.is_some();
+    for (number, step) in (1..).zip(steps) {
+        let text = describe_step(step, is_after_alternative);
+        is_after_alternative |= step.fix.when.is_some();
         let marker = if is_after_alternative { "help:".to_owned() } else { format!("{number}.") };
-        rows.extend(Row::instruction(&marker, &text, commands));
+
+        let mut lines: Vec<String> = step.fix.command.iter().map(ToString::to_string).collect();
+        if let Some(file) = &step.file {
+            lines.extend(file.lines.iter().cloned());
+        }
+        rows.extend(Row::instruction(&marker, &text, lines));
+        if let Some(file) = &step.file {
+            rows.push(Row { prose_indent: Some(marker.len() + 1), ..Row::new("", &file.caution) });
+        }
     }
     rows
+}
+
+/// A paragraph for each step, with its own steps below it.
+fn add_step_paragraphs(page: &mut Page, steps: &[UpgradeStep]) {
+    for (index, step) in steps.iter().enumerate() {
+        let mut sentence = to_sentence(&describe_step(step, index > 0));
+        let mut rows = step_rows(&step.steps);
+        if let Some(command) = &step.fix.command {
+            rows.push(Row { prose_indent: Some(0), ..Row::command("", command) });
+        }
+        if !rows.is_empty() {
+            sentence.pop();
+            sentence.push(':');
+        }
+        page.blank_line();
+        page.line(sentence, None);
+        page.rows(rows);
+    }
+}
+
+fn describe_step(step: &UpgradeStep, follows_another: bool) -> String {
+    let action = &step.fix.action;
+    match step.fix.when {
+        Some(condition) => with_condition(condition, action),
+        None if follows_another => format!("then {action}"),
+        None => action.clone(),
+    }
 }
 
 struct PreflightPageBuilder<'a> {
@@ -106,15 +146,20 @@ impl PreflightPageBuilder<'_> {
     fn headline(&self) -> (String, Subject) {
         let Self { preflight, main_verdict } = self;
         let retirements = &preflight.retirements;
-        let headline = if preflight.accepted.is_none() {
+        let headline = if preflight.is_incomplete {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
-        } else if let Some(refused) =
-            retirements.iter().find(|retirement| !retirement.is_accepted())
+        } else if let Some(refused) = retirements.iter().find(|retirement| retirement.is_refused())
         {
             let Retirement { kind, id, message, .. } = refused;
             format!(
                 "No: {} would refuse to {kind} controller {id}, because {message}.",
                 required_kafka_label(*kind)
+            )
+        } else if let Some(unknown) = retirements.iter().find(|it| !it.is_accepted()) {
+            format!(
+                "Unsafe: controller {} is a voter. Patched Kafka would decommission it anyway, \
+                 unless it is still in controller.quorum.voters.",
+                unknown.id
             )
         } else if let Some(voter) = retirements.iter().find(|retirement| retirement.retires_voter())
         {
@@ -327,7 +372,7 @@ impl PreflightPageBuilder<'_> {
         Some(Row::note(&format!("{} {text}", other.variant.label())))
     }
 
-    /// What an accepted request brings and loses, and whether it can be undone.
+    /// What an accepted request brings and loses.
     fn gain_and_loss_rows(&self) -> Vec<Row> {
         let Preflight { cluster, request, losses, .. } = self.preflight;
         let gains = Some(gained_capabilities(cluster, request)).filter(|gains| !gains.is_empty());
@@ -335,21 +380,6 @@ impl PreflightPageBuilder<'_> {
             .map(|gains| Row::note(&format!("This enables {}", gains.join(", "))))
             .into_iter()
             .collect();
-        let from = cluster.level(METADATA_VERSION);
-        let raised = request
-            .changes
-            .iter()
-            .find(|change| change.feature == METADATA_VERSION && change.level > from);
-        let floor = raised.and_then(|change| downgrade_blocker(change.level, from));
-        let floor =
-            floor.map(|level| format!("Afterwards, you cannot downgrade below {}", level.name));
-        rows.extend(floor.map(|text| Row::note(&text)));
-        if self.preflight.raises_kraft_version() && !cluster.ignores_kraft_version_raise() {
-            let edit = "Afterwards, replace controller.quorum.voters with \
-                 controller.quorum.bootstrap.servers, one node at a time.";
-            rows.push(Row::prose("help:", edit));
-            rows.push(Row::note("A dynamic quorum cannot become static again"));
-        }
 
         let lost = losses.iter().flat_map(|loss| &loss.capabilities);
         rows.extend(lost.map(|capability| Row::note(&format!("You would lose {capability}"))));
@@ -357,6 +387,29 @@ impl PreflightPageBuilder<'_> {
             let text =
                 format!("This would delete {} {}.", Thousands(lost.count as u64), lost.description);
             rows.push(Row::prose("warning:", text).with_tone(Tone::Warning));
+        }
+        rows
+    }
+
+    /// What Kafka does by itself, and what cannot be undone.
+    fn aftermath_rows(&self) -> Vec<Row> {
+        let afterwards = &self.preflight.afterwards;
+        let mut rows = Vec::new();
+        if let Some(floor) = afterwards.downgrade_floor {
+            let floor = metadata_version_name(floor);
+            rows.push(Row::note(&format!("Afterwards, you cannot downgrade below {floor}")));
+        }
+        if afterwards.makes_quorum_dynamic {
+            rows.push(Row::note(
+                "The quorum becomes dynamic for good. Afterwards, replace controller.quorum.voters \
+                 with controller.quorum.bootstrap.servers, one node at a time",
+            ));
+        }
+        // Where a value is replaced, a warning has said so.
+        if let Some(rewrite) = &afterwards.min_isr
+            && rewrite.replaced_values().next().is_none()
+        {
+            rows.extend(min_isr_rows(rewrite));
         }
         rows
     }
@@ -398,8 +451,14 @@ impl PreflightPageBuilder<'_> {
         }
         let lacks_voters =
             cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
+        // The patch reads that setting in a dynamic quorum too.
+        let may_be_listed = |retirement: &Retirement| {
+            let is_checked = retirement.kind == RetirementKind::Decommission
+                && cluster.static_voters.source == VoterSource::Unknown;
+            !retirement.is_refused() && (is_checked || retirement.is_voter.is_none())
+        };
         if (lacks_voters && cluster.checks_controller_ranges())
-            || retirements.iter().any(|r| r.is_voter.is_none() && r.is_accepted())
+            || retirements.iter().any(may_be_listed)
         {
             rows.push(Row::prose(
                 "help:",
@@ -491,6 +550,27 @@ impl PreflightPageBuilder<'_> {
         );
         page.paragraph(rows);
     }
+}
+
+fn min_isr_rows(rewrite: &MinIsrRewrite) -> Vec<Row> {
+    let mut rows = Vec::new();
+    if rewrite.is_assumed {
+        rows.push(Row::note(&format!(
+            "Kafka would make the active controller's {MIN_ISR_KEY} ({} by default) the \
+             cluster-wide default, which overrides the brokers' server.properties",
+            rewrite.default
+        )));
+    } else if rewrite.writes_default {
+        rows.push(Row::note(&format!(
+            "Kafka would set the cluster-wide default {MIN_ISR_KEY}={}, from the active controller",
+            rewrite.default
+        )));
+    }
+    if !rewrite.deleted_from.is_empty() {
+        let brokers = join_with_noun("broker", &rewrite.deleted_from);
+        rows.push(Row::note(&format!("Kafka would delete the dynamic {MIN_ISR_KEY} of {brokers}")));
+    }
+    rows
 }
 
 fn required_kafka_label(kind: RetirementKind) -> &'static str {
@@ -594,9 +674,8 @@ fn describe_block_reason(group: &[&Blocker]) -> String {
                 ZonedRfc3339(since.time).to_string().chars().take(10).collect::<String>()
             };
             let when = match (times.clone().map(day).min(), times.clone().map(day).max()) {
-                (_, Some(last)) if times.clone().any(|since| !since.is_exact) => {
-                    format!(" on {last} or earlier")
-                }
+                // The time of a snapshot says little about a registration.
+                _ if times.clone().any(|since| !since.is_exact) => String::new(),
                 (Some(first), Some(last)) if first != last => {
                     format!(" between {first} and {last}")
                 }
@@ -607,8 +686,8 @@ fn describe_block_reason(group: &[&Blocker]) -> String {
                 NodeStatus::Decommissioned => "decommissioned",
                 NodeStatus::NotAVoter => by_number("no longer a voter", "no longer voters"),
             });
-            let status = status.map(|status| format!(" and {is} {status}")).unwrap_or_default();
-            format!("last registered{when} with {software}{status}")
+            let status = status.map(|status| format!("{is} {status}, and ")).unwrap_or_default();
+            format!("{status}last registered{when} with {software}")
         }
     }
 }

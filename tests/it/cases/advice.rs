@@ -60,10 +60,7 @@ fn plan_omits_steps_that_do_not_help() {
     );
     // Controllers 3, 4 and 5 are no longer static voters.
     let left = steps("upgrades/blocked-by-old-controllers", None);
-    assert!(
-        !left.contains("controller.quorum.voters") && left.contains("--controller-id 3"),
-        "{left}"
-    );
+    assert!(!left.contains("controller.quorum.voters") && left.contains("--id 3"), "{left}");
 }
 
 /// Commands name their objects instead of placeholders, so they can be pasted.

@@ -80,7 +80,7 @@ fn server_properties_replace_unreported_configs() {
     };
     assert_eq!(settings_for(1), (2, S::BrokerStatic));
     assert_eq!(settings_for(2), (3, S::File));
-    assert_eq!(settings_for(4), (1, S::Default));
+    assert_eq!(settings_for(4), (3, S::File));
 }
 
 /// A null value counts as not set, so the next synonym is tried.

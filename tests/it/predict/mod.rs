@@ -4,6 +4,7 @@ pub(crate) mod outage;
 #[cfg(feature = "cli")]
 pub(crate) mod outcome;
 #[cfg(feature = "cli")]
+mod patched_kafka;
 pub(crate) mod premises;
 pub(crate) mod real_starts;
 #[cfg(feature = "cli")]

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 
 /// Returns the JSON output of `preflight`, and asserts that it agrees with the exit status.
-fn answer(path: &Path, request: &[&str]) -> Value {
+pub(super) fn answer(path: &Path, request: &[&str]) -> Value {
     let mut args = vec!["preflight", arg(path), "--format", "json"];
     args.extend(request);
     let ran = kraftlens(&args);
@@ -366,7 +366,9 @@ fn answer_fits_one_screen() {
         let mut args = vec!["preflight", arg(&path)];
         args.extend(request);
         let out = kraftlens(&args).out;
-        assert!(request.contains(&"-v") || out.lines().count() <= 15, "{out}");
+        // The steps for a temporary node include its config file.
+        let limit = if out.contains("temporary.properties") { 32 } else { 15 };
+        assert!(request.contains(&"-v") || out.lines().count() <= limit, "{out}");
         out.replace(arg(&path), sample)
     };
     insta::assert_snapshot!("stale", text("stale-unmarked", &["metadata.version=26"]));
@@ -616,7 +618,13 @@ fn retirement_follows_stock_and_patched_rules() {
         (&marked.join("stale-unmarked"), "--decommission 3000", "decommissions", true, true),
         (&marked.join("option-a"), "--decommission 3000", "unchanged", true, true),
         (&marked.join("stale-unmarked"), "--decommission 7", "not-registered", false, true),
-        (&marked.join("stale-unmarked"), "--decommission 3003", "decommissions", true, false),
+        (
+            &marked.join("stale-unmarked"),
+            "--decommission 3003 --voters none",
+            "decommissions",
+            true,
+            false,
+        ),
         (&marked.join("stale-unmarked"), "--unregister 3000", "level-too-low", false, true),
         (&static_log, "--decommission 3001", "static-voter", false, true),
         (&static_log, "--decommission 3002", "active-controller", false, true),
@@ -657,7 +665,7 @@ fn target_is_checked_after_decommissioning() {
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn steps_for_a_voter_do_not_bring_it_back() {
-    let answer = answer(&samples().join("demo"), &["--decommission", "3001"]);
+    let answer = answer(&samples().join("demo"), &["--decommission", "3001", "--voters", "none"]);
     let steps = answer["steps"].as_array().unwrap().iter();
     let commands: Vec<String> = steps.map(|step| step["command"]["argv"].to_string()).collect();
     assert_eq!(commands.len(), 2, "{commands:?}");

@@ -4,6 +4,7 @@ use super::inputs::DiffInputs;
 use crate::base::text::{Escaped, shell_comment};
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::plan::revert::{
     RevertCommand, RevertPlanner, RevertStep, RevertSteps, TEMP_FILE_VARIABLE,
 };
@@ -19,8 +20,7 @@ const AFTER_DAMAGED_WARNING: &str = "\
 # WARNING: the files of the second state are damaged. The cluster may still have what this script
 # creates, and newer values than those it restores. `kraftlens verify` shows what is lost.";
 
-const SCRIPT_PREAMBLE: &str = r#"# Review this first. It needs the Kafka 4.4 tools on the PATH, and
-#   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]
+const SCRIPT_PREAMBLE: &str = r#"#   BOOTSTRAP=host:port [COMMAND_CONFIG=client.properties]
 set -u
 set -- --bootstrap-server "${BOOTSTRAP:?host:port of a broker}" \
   ${COMMAND_CONFIG:+--command-config "$COMMAND_CONFIG"}
@@ -112,11 +112,14 @@ fn write_header(
          of\n{after}"
     )?;
     let has_commands = !commands.is_empty();
+    let needs_tools =
+        format!("# Review this first. It needs the Kafka {NEWEST_RELEASE} tools on the PATH, and");
     let parts = [
         (inputs.before.is_damaged(), BEFORE_DAMAGED_WARNING),
         (inputs.after.is_damaged(), AFTER_DAMAGED_WARNING),
         (inputs.is_damaged(), "#"),
         (!has_commands, "# There is no command to run."),
+        (has_commands, needs_tools.as_str()),
         (has_commands, SCRIPT_PREAMBLE),
         (has_commands && inputs.compares_by_name, OTHER_CLUSTER_GUARD),
         (commands.iter().any(|command| command.file_content.is_some()), TEMP_FILE_SETUP),

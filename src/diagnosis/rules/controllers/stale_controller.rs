@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check
          upgrade.",
     advice:
         "If it is not coming back, unregister it (requires metadata.version 4.4-IV2). Below that \
-         level, stock Kafka needs the node to be started once on the newer release, while patched \
-         Kafka can decommission it.",
+         level, patched Kafka can decommission it. With stock Kafka, it has to register again from a \
+         temporary node: `kraftlens preflight` has the steps.",
     kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20295",
 });
 
@@ -58,7 +58,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add(Id::Controller(controller.id), controller.registration, detail);
         stale_ids.push(controller.id);
     }
-    add_fixes(context, &stale_ids, violations);
+    add_fixes(context, violations);
     if blocking == 0 {
         violations.set_severity(Severity::Info);
     } else if blocking == stale_ids.len() {
@@ -70,18 +70,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 }
 
 /// Adds the steps for a stale registration, which depend only on metadata.version.
-fn add_fixes(context: &Context<'_>, stale_ids: &[i32], violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
         return violations
             .add_fix_per_object(IF_NODE_GONE, |id| retire_controller_fix(context, id));
     }
-    let each = if stale_ids.len() == 1 { "ID" } else { "each of the IDs" };
-    let start = format!(
-        "start a controller with {each} {} once on the new release, so that it re-registers",
-        join_all(stale_ids)
+    violations.add_fix_when(
+        "if you run stock Kafka",
+        "see `kraftlens preflight PATH RELEASE` for the steps that unblock an upgrade",
     );
-    let start = Fix::new(start).with_nodes_to_start(stale_ids.iter().copied().map(NodeId));
-    violations.add_fix_when("if you run stock Kafka", start);
     violations
         .add_fix_per_object("if you run patched Kafka", |id| retire_controller_fix(context, id));
 }

@@ -13,10 +13,10 @@ mod sasl;
 mod values;
 mod voters;
 
-use super::{NEWEST_SAMPLED_RELEASE, Scope, exact_definition};
+use super::{Scope, exact_definition};
 use crate::base::sort::sort_by_key;
 use crate::base::text::named;
-use crate::kafka::releases::Release;
+use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::kafka::secrets::{REDACTED, is_masked_or_from_provider, mask_property};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
@@ -155,7 +155,7 @@ impl<'a> Settings<'a> {
     /// All mistakes for a node that runs `oldest` or any later release. What the newest release
     /// accepts is not certain.
     pub(crate) fn find_mistakes_since(&self, oldest: Release) -> Vec<Mistake> {
-        let in_newest = self.find_mistakes(oldest.max(NEWEST_SAMPLED_RELEASE));
+        let in_newest = self.find_mistakes(oldest.max(NEWEST_RELEASE));
         let mut refused_keys = BTreeSet::new();
         for mistake in in_newest.iter().filter(|it| it.certainty == Certainty::Certain) {
             refused_keys.insert(&mistake.key);
@@ -175,7 +175,7 @@ impl<'a> Settings<'a> {
 
     /// Whether the node uses SASL and takes its logins from a JAAS file, which is not checked.
     pub(crate) fn needs_jaas_file(&self) -> bool {
-        self.run_checks(NEWEST_SAMPLED_RELEASE).needs_jaas_file
+        self.run_checks(NEWEST_RELEASE).needs_jaas_file
     }
 
     fn run_checks(&self, release: Release) -> Checker<'a> {
