@@ -42,8 +42,8 @@ pub fn first_topic_to_expire(cluster: &Cluster, image: &Image) -> Option<TopicEx
                     topic: topic.to_owned(),
                     time: Timestamp(newest.saturating_add(millis)),
                     retention_ms: millis,
-                    is_assumed: source == ConfigSource::Default
-                        && !configs.knows_static_configs(broker),
+                    is_assumed: source != ConfigSource::Topic
+                        && configs.is_inherited_setting_assumed(broker, "retention.ms"),
                 });
             let latest = by_topic.entry(topic).or_insert_with(|| expiry.clone());
             if latest
