@@ -259,14 +259,16 @@ pub mod unstable {
         pub use crate::predict::{
             ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss, NodeStart, Obstacle,
             Outcome, PartitionOutcome, QuorumOutcome, ReplicaFate, ReplicaFault, ReplicaLoss,
-            ReplicaRecovery, StartCondition, StartupEvent, StartupPrediction, UnknownNumber,
+            ReplicaRecovery, StartCondition, StartupEvent, StartupPrediction, Unknown,
+            UnknownNumber, Verdict,
         };
     }
 
     /// Unstable: what is wrong, and which problem causes which.
     pub mod diagnosis {
         pub use crate::base::problem::{
-            AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem,
+            Command, Consequence, ConsequenceKind, Fix, FixAction, Note, Problem, Subject,
+            SubjectId, Subjects, Timing, When,
         };
         pub use crate::diagnosis::rule_runner::{Audit, AuditOptions, Baseline};
         pub use crate::diagnosis::{

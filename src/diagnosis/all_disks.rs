@@ -2,7 +2,7 @@
 
 use super::{Cause, Scope};
 use crate::base::ids::{Timestamp, Uuid};
-use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::base::problem::{Code, Fix, FixAction, Note, Problem, Severity};
 use crate::base::text::{HumanTime, Thousands, counted, join_all_with_noun};
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
 use crate::evidence::{Cluster, NodeIndex};
@@ -32,7 +32,7 @@ fn check_no_segments(cluster: &Cluster, outcome: &Outcome) -> Option<Cause> {
                 "They were probably left out of this copy, for example by a *.log ignore rule.",
             )
             .fix(Fix::new("copy the log directory again, including its .log files"))
-            .fix(Fix::new(start).when("if the originals are gone too").with_nodes_to_start([id]));
+            .fix(Fix::start([id], start).when("if the originals are gone too"));
     } else {
         let counts = outcome.loss.messages.iter().map(|loss| loss.gone.count());
         let gone = counts.fold(0, u64::saturating_add);
@@ -98,15 +98,14 @@ fn check_strayed_topics(cluster: &Cluster) -> Option<Cause> {
             "The brokers renamed {replicas} of {topics} to *-stray. They hold {messages} from \
              before the new log."
         );
-        problem.labeled_facts.push(("set aside".to_owned(), evidence));
+        problem.notes.push(Note::Remark(evidence));
         let mut keep = "do not remove the *-stray directories".to_owned();
         if !all_exist {
             keep += " or recreate the topics";
         }
         problem.fixes = vec![Fix::new(keep), Fix::new(advise_against_next_loss(cluster))];
     }
-    let restore = Fix::new(advise_restoring(cluster, &strays));
-    problem.fixes.push(restore.needing_outage().running_recover());
+    problem.fixes.push(FixAction::Recover(advise_restoring(cluster, &strays)).into());
     Some(cause_on(problem, nodes))
 }
 
@@ -179,7 +178,7 @@ pub(super) fn explain_failed_starts(mut problem: Problem, cluster: &Cluster) -> 
          Windows and on network shares.",
         dir.name
     );
-    problem.labeled_facts.push(("likely cause".to_owned(), cause));
+    problem.notes.push(Note::Remark(cause));
     let action = format!(
         "move the directories of topic {} out of the log directory of each stopped node",
         dir.topic()

@@ -16,14 +16,16 @@ pub(crate) fn describe_consequences(
         if consequence.kind == ConsequenceKind::Offline {
             count = count.max(total_offline_partitions);
         }
-        let Some(predicate) = predicate(consequence.kind, count) else { continue };
+        // One name is enough for a sentence.
+        let name = if clauses.is_empty() { example(consequence, count) } else { None };
+        let Some(predicate) = predicate(consequence.kind, count, name) else { continue };
 
         let subject = if clauses.is_empty() {
             counted(Thousands(count), "partition", "partitions")
         } else {
             Thousands(count).to_string()
         };
-        clauses.push(format!("{subject} {predicate}{}", example(consequence, count)));
+        clauses.push(format!("{subject} {predicate}"));
     }
     (!clauses.is_empty()).then(|| to_sentence(&join_and(clauses)))
 }
@@ -32,19 +34,25 @@ pub(crate) fn describe_consequences(
 pub(crate) fn describe_consequence(consequence: &Consequence) -> String {
     let count = consequence.partition_count;
     let partitions = counted(Thousands(count), "partition", "partitions");
-    let example = example(consequence, count);
-    to_sentence(&match predicate(consequence.kind, count) {
-        Some(predicate) => format!("{partitions} {predicate}{example}"),
-        None => format!("this affects {partitions} {}{example}", consequence.kind.label()),
-    })
+    let name = example(consequence, count);
+    let other = || {
+        let name = name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
+        format!("this affects {partitions} {}{name}", consequence.kind.label())
+    };
+    let predicate = predicate(consequence.kind, count, name.clone());
+    to_sentence(&predicate.map_or_else(other, |predicate| format!("{partitions} {predicate}")))
 }
 
-fn predicate(kind: ConsequenceKind, count: u64) -> Option<String> {
+fn predicate(kind: ConsequenceKind, count: u64, example: Option<String>) -> Option<String> {
     let be = if count == 1 { "is" } else { "are" };
     let have = if count == 1 { "has" } else { "have" };
-    Some(match kind {
+    let mut remarks = Vec::from_iter(example);
+    let text = match kind {
         ConsequenceKind::Offline => format!("{be} offline"),
-        ConsequenceKind::UnderMinIsr => format!("{be} under min ISR (writes with acks=all fail)"),
+        ConsequenceKind::UnderMinIsr => {
+            remarks.push("writes with acks=all fail".to_owned());
+            format!("{be} under min ISR")
+        }
         ConsequenceKind::UnderReplicated => format!("{be} under-replicated"),
         ConsequenceKind::LeaderDown => format!("{have} a leader that is not running"),
         ConsequenceKind::ReplicasBelowMinIsr => {
@@ -52,15 +60,13 @@ fn predicate(kind: ConsequenceKind, count: u64) -> Option<String> {
         }
         ConsequenceKind::ReplicaDown => format!("{have} a replica on a broker that is down"),
         ConsequenceKind::Custom(_) => return None,
-    })
+    };
+    Some(if remarks.is_empty() { text } else { format!("{text} ({})", remarks.join("; ")) })
 }
 
-fn example(consequence: &Consequence, count: u64) -> String {
-    match &consequence.first_partition {
-        Some(name) if count == 1 => format!(" ({name})"),
-        Some(name) => format!(" (including {name})"),
-        None => String::new(),
-    }
+fn example(consequence: &Consequence, count: u64) -> Option<String> {
+    let name = consequence.first_partition.as_ref()?;
+    Some(if count == 1 { name.clone() } else { format!("including {name}") })
 }
 
 /// Names the topics and users among objects such as `topic:orders`, and counts the rest, whose

@@ -33,8 +33,9 @@ use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snap
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
 use crate::image::{Progress, State};
-use crate::predict::{Outcome, QuorumElection, Scenario};
-use causes::{cause, disproved, severity_ranking};
+use crate::predict::{Outcome, QuorumElection, Scenario, Verdict};
+pub(crate) use causes::start_verdict::needs_absent_votes;
+use causes::{cause, disproved, severity_ranking, start_verdict, subjects};
 pub(crate) use consequences::{describe_consequence, describe_consequences, describe_objects};
 pub(crate) use cross_node::config_files;
 use cross_node::too_new_records::TooNewRecord;
@@ -95,6 +96,8 @@ pub struct Diagnosis {
     pub(crate) unchecked_data_lines: Option<[String; 2]>,
     /// What happens if all nodes are started as they are.
     pub outcome: Outcome,
+    /// Whether that is safe. If it forbids a start, one of the causes is an error.
+    pub verdict: Verdict,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
     /// were before.
     pub audited_state: State,
@@ -140,14 +143,18 @@ pub fn diagnose(
     let mut of_nodes =
         check_nodes(&election, &outcome, &audit, replayed.as_ref(), too_new.as_ref(), options);
     let situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
-    of_nodes.extend(too_new.map(|record| record.to_cause(cluster)));
+    of_nodes.extend(too_new.map(|record| record.to_cause(cluster).with_subjects(cluster)));
     of_nodes.extend(of_rules);
     of_cluster.extend(denied::check_denied_paths(cluster, &of_nodes));
 
     // Which problem follows from which, and which comes first. Nothing in the files explains a
     // silent node, and it explains nothing in them.
     let mut causes = causes::group(cluster, of_cluster, of_nodes);
-    causes.extend(liveness::check_liveness(cluster, options.max_age));
+    let verdict = start_verdict::judge(&election, scenario, &outcome, &causes);
+    start_verdict::grade_lost_directories(&mut causes, &verdict, &outcome);
+    let mut others = Vec::from_iter(start_verdict::check_unsafe_start(cluster, &verdict, &causes));
+    others.extend(liveness::check_liveness(cluster, options.max_age));
+    causes.extend(others.into_iter().map(|cause| cause.with_subjects(cluster)));
     severity_ranking::sort_by_harm(&mut causes, &outcome);
 
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
@@ -162,6 +169,7 @@ pub fn diagnose(
         not_checked: not_checked::find_not_checked(cluster, &audit, &outcome, options),
         unchecked_data_lines: not_checked::describe_unchecked_data(cluster),
         outcome,
+        verdict,
         audited_state: audit.audited_state().clone(),
         shutdown: audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found.last_event),
         ends_without_leader: liveness::ends_without_leader(cluster),
@@ -248,7 +256,9 @@ fn node_causes(
             .into_iter();
     let file_causes = in_files.into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
     let mut causes = cause::group_by_cause(
-        file_causes.chain(in_dirs.map(|p| Cause::new(p, Scope::Node, [node]))),
+        file_causes
+            .chain(in_dirs.map(|p| Cause::new(p, Scope::Node, [node])))
+            .map(|cause| cause.with_subjects(election.cluster)),
     );
     for problems in [file_problems, dir_problems] {
         for (code, severity, _) in problems.counts() {
@@ -282,6 +292,12 @@ impl Diagnosis {
         self.actionable_causes().map(|cause| cause.problem.severity).max()
     }
 
+    /// Whether an error keeps a majority of the voters from coming up.
+    pub(crate) fn has_no_majority(&self) -> bool {
+        self.outcome.quorum.has_majority == Some(false)
+            && self.worst_severity() == Some(Severity::Error)
+    }
+
     /// Whether a problem with this code was found, as a cause or as a symptom.
     pub fn has_code(&self, code: Code) -> bool {
         self.causes.iter().flat_map(Cause::problems).any(|problem| problem.code == code)
@@ -289,9 +305,7 @@ impl Diagnosis {
 
     /// Whether the files have errors, and copying running nodes one by one would explain them all.
     pub(crate) fn may_be_due_to_copying(&self) -> bool {
-        let errors = self.causes.iter().filter(|cause| {
-            cause.scope != Scope::State && cause.problem.severity == Severity::Error
-        });
+        let errors = self.causes.iter().filter(|cause| cause.is_error_on_disk());
         errors.map(|cause| cause.may_be_due_to_copying).all_equal_value() == Ok(true)
     }
 

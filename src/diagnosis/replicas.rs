@@ -6,9 +6,9 @@ use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{AffectedObject, AffectedObjects, Code, Fix, Problem, Severity};
+use crate::base::problem::{Code, Fix, Note, Problem, Severity, Subject, SubjectId, Subjects};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Thousands, counted, join_and, join_with_noun, tree_path};
+use crate::base::text::{Thousands, counted, join_and, join_with_noun};
 use crate::evidence::{Assumption, Cluster};
 use crate::predict::{IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, ReplicaRecovery};
 use itertools::Itertools as _;
@@ -16,7 +16,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The outcome has all of them.
-const MAX_LISTED_PARTITIONS: usize = 20;
+const MAX_LISTED_PARTITIONS: usize = 100;
 
 pub(super) fn describe_incomplete_replicas(cluster: &Cluster, outcome: &Outcome) -> Vec<Cause> {
     let mut groups: BTreeMap<(ReplicaFault, Harm), Vec<Entry<'_>>> = BTreeMap::new();
@@ -86,7 +86,7 @@ impl Entry<'_> {
         path.map(Location::file).unwrap_or_default()
     }
 
-    fn to_object(&self) -> AffectedObject {
+    fn to_object(&self) -> Subject {
         let ids: Vec<i32> = self.replicas.iter().map(|replica| replica.broker).sorted().collect();
         let offsets = self.lacks().union(&self.endangered());
         let mut description = format!("on {}", join_with_noun("broker", &ids));
@@ -94,11 +94,13 @@ impl Entry<'_> {
             description = format!("{} {description}", offsets.describe());
         }
 
-        let mut path = "/image/topics/byName".to_owned();
-        tree_path::push(&mut path, &self.partition.topic);
-        tree_path::push(&mut path, &self.partition.partition.to_string());
-        let name = self.partition.name();
-        AffectedObject { name, tree_path: path, description, location: self.location() }
+        let id = SubjectId::Replicas {
+            topic: self.partition.topic.clone(),
+            partition: self.partition.partition,
+            brokers: ids.into_iter().map(NodeId).collect(),
+        };
+        let event = offsets.ranges().last().map(|range| range.end.plus(-1));
+        Subject { event, description, location: self.location(), ..Subject::new(id) }
     }
 }
 
@@ -127,13 +129,12 @@ impl Group<'_> {
             .severity(severity)
             .kafka_behavior(behavior);
         problem.fixes = self.fixes();
-        problem.labeled_facts.extend(self.describe_last_copies());
+        problem.notes.extend(self.describe_last_copies());
         let listed = self.entries.iter().take(MAX_LISTED_PARTITIONS);
-        problem.affected = Some(AffectedObjects {
+        problem.subjects = Subjects {
             count: self.entries.len() as u64,
-            first_objects: listed.map(Entry::to_object).collect(),
-            is_described_by_summary: false,
-        });
+            listed: listed.map(Entry::to_object).collect(),
+        };
 
         let nodes = self.replicas().map(|replica| replica.node).sorted().dedup();
         let mut cause = Cause::new(problem, Scope::Node, nodes);
@@ -309,7 +310,7 @@ impl Group<'_> {
     }
 
     /// Says why a broker whose own replicas are fine must stay down, as a labeled fact.
-    fn describe_last_copies(&self) -> Option<(String, String)> {
+    fn describe_last_copies(&self) -> Option<Note> {
         let endangered = self.entries.iter().filter(|entry| !entry.endangered().is_empty());
         let copies: Vec<_> = endangered.flat_map(|entry| &entry.partition.last_copies).collect();
         if copies.is_empty() {
@@ -320,7 +321,7 @@ impl Group<'_> {
              after startup.",
             join_and(copies.iter().map(|(_, path)| path.display()))
         );
-        Some(("last copy".to_owned(), text))
+        Some(Note::Remark(text))
     }
 
     fn describe_holders(&self) -> String {
@@ -422,8 +423,9 @@ impl Group<'_> {
         let are_all_lost = self.replicas().all(|replica| replica.recovery == ReplicaRecovery::Lost);
         if self.harm == Harm::Loss && are_all_lost && self.fault != ReplicaFault::NoDisk {
             let brokers = self.replicas().map(|replica| NodeId(replica.broker)).unique();
-            let accept = Fix::new("accept the loss. Using these replicas causes no further loss");
-            fixes.push(accept.when("if there is no other copy").with_nodes_to_start(brokers));
+            let accept =
+                Fix::start(brokers, "accept the loss. Using these replicas causes no further loss");
+            fixes.push(accept.when("if there is no other copy"));
         }
         fixes
     }

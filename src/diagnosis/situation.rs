@@ -3,7 +3,8 @@
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::Code;
 use crate::base::text::{HumanTime, counted};
-use crate::diagnosis::rule_runner::{Audit, means_no_quorum_leader};
+use crate::diagnosis::rule_runner::Audit;
+use crate::diagnosis::rules::Property;
 use crate::history::PointInTime;
 use crate::history::shutdown::{NodeExit, StopKind, restarted_combined_nodes};
 use crate::log::{FileKind, Log, METADATA_DIR, SINGLE_FILES_SUFFIX, file_name};
@@ -91,7 +92,7 @@ impl Situation {
         if is_truncated && !log.has_records_past_cutoff() {
             return known.map_or(Self::LogMissing, |last| Self::LogTruncated { last });
         }
-        if audit.rule_problems.iter().any(|problem| means_no_quorum_leader(problem.code)) {
+        if audit.rule_problems.iter().any(|problem| problem.code.has(Property::MeansNoLeader)) {
             return Self::NoLeader { last: known };
         }
         // The end offset of a renamed snapshot is unknown.

@@ -1,7 +1,7 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
 use super::{Action, Assessment, Condition, FileEdit, Plan, Preparation, Safety, Step};
-use crate::base::problem::{Code, Command, Fix};
+use crate::base::problem::{Code, Command};
 use crate::base::text::{
     Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause, shell_quote,
 };
@@ -54,7 +54,7 @@ impl Step {
 
     pub(super) fn describe_condition(&self) -> Option<String> {
         match &self.action {
-            Action::Fix { fix: Fix { when: Some(when), .. }, .. } => Some((*when).to_owned()),
+            Action::Fix { fix, .. } if fix.when.is_some() => fix.condition().map(str::to_owned),
             action if action.undeletes() => Some("if the deletion was a mistake".to_owned()),
             _ => self.only_if.as_ref().map(Condition::describe),
         }
@@ -117,10 +117,10 @@ impl Action {
                 )
             }
             Self::Fix { fix, nodes, .. } if nodes.is_empty() || cluster.nodes.len() == 1 => {
-                fix.action.clone()
+                fix.text()
             }
             Self::Fix { fix, nodes, .. } => {
-                with_condition(&format!("on {}", cluster.all_node_names(nodes)), &fix.action)
+                with_condition(&format!("on {}", cluster.all_node_names(nodes)), &fix.text())
             }
         }
     }
@@ -135,7 +135,7 @@ impl Action {
     pub(crate) fn command(&self) -> Option<&Command> {
         match self {
             Self::WaitForLeader { command, .. } => Some(command),
-            Self::Fix { fix, .. } => fix.command.as_ref(),
+            Self::Fix { fix, .. } => fix.command_to_run(),
             _ => None,
         }
     }
@@ -227,6 +227,38 @@ impl Condition {
 }
 
 impl Assessment {
+    /// `Do not start node 1.`, if the verdict forbids a start on these files. Nodes that run have
+    /// started already.
+    pub(crate) fn verdict_warning(&self) -> Option<String> {
+        if !self.diagnosis.verdict.forbids_start() {
+            return None;
+        }
+        let warning = self.plan.do_not_start_warning(&self.cluster);
+        if warning.is_none() && !self.cluster.has_running_node() {
+            return Some("Do not start Kafka on these files.".to_owned());
+        }
+        warning
+    }
+
+    /// What matters most about the steps, in a sentence or two that follow the headline. `None` if
+    /// the steps speak for themselves.
+    pub(crate) fn plan_summary(&self) -> Option<String> {
+        let mut sentences = Vec::new();
+        let warning = self.plan.do_not_start_warning(&self.cluster);
+        let has_warning = warning.is_some();
+        let (needs_warning, prospect) = self.plan.describe_prospect(&self.cluster, has_warning);
+        if needs_warning && self.verdict_warning().is_none() {
+            sentences.extend(warning);
+        }
+        sentences.extend(prospect);
+        if sentences.is_empty() {
+            return None;
+        }
+
+        sentences.extend(self.plan.running_cluster_note().map(str::to_owned));
+        Some(sentences.join(" "))
+    }
+
     /// One phrase for each kind of loss in the plan. Each completes "You could lose". A deletion
     /// that is taking its course is none, unless a problem says that it may be a mistake.
     pub(crate) fn describe_loss(&self) -> Vec<String> {
@@ -301,15 +333,6 @@ enum Preserved {
 }
 
 impl Plan {
-    /// What matters most, in a sentence or two. `None` if the steps speak for themselves.
-    pub(crate) fn summary(&self, cluster: &Cluster) -> Option<String> {
-        let summary = self.summary_for_files(cluster)?;
-        match self.running_cluster_note() {
-            Some(note) => Some(format!("{summary} {note}")),
-            None => Some(summary),
-        }
-    }
-
     /// The answer for the cluster, if the steps are only for starting Kafka on what may be copies.
     pub(crate) fn running_cluster_note(&self) -> Option<&'static str> {
         let note = "If these files are copies of a cluster that is still running, this loss does \
@@ -321,14 +344,13 @@ impl Plan {
         self.steps.iter().any(|step| step.only_if == Some(Condition::NotCopies))
     }
 
-    fn summary_for_files(&self, cluster: &Cluster) -> Option<String> {
-        let warning = self.do_not_start_warning(cluster);
+    /// What the steps achieve, and whether the warning not to start has to come before that.
+    fn describe_prospect(&self, cluster: &Cluster, has_warning: bool) -> (bool, Option<String>) {
         let Some(is_lossless) = self.is_recovery_lossless() else {
-            let warning = warning?;
-            if cluster.has_unfinished_recovery() {
-                return Some(warning);
+            if !has_warning || cluster.has_unfinished_recovery() {
+                return (true, None);
             }
-            return Some(format!("{warning} {}", self.describe_safety(cluster)));
+            return (true, Some(self.describe_safety(cluster).to_owned()));
         };
 
         let repair = if is_lossless {
@@ -336,13 +358,13 @@ impl Plan {
         } else {
             "`kraftlens recover` can restore what is left"
         };
-        Some(match warning {
-            None if self.has_step_for_running_cluster() => {
-                format!("If the cluster is already down, {repair}.")
-            }
-            Some(warning) if self.safety == Safety::DoNotStart => format!("{warning} {repair}."),
-            _ => format!("With all nodes stopped, {repair}."),
-        })
+        if has_warning && self.safety == Safety::DoNotStart {
+            (true, Some(format!("{repair}.")))
+        } else if !has_warning && self.has_step_for_running_cluster() {
+            (false, Some(format!("If the cluster is already down, {repair}.")))
+        } else {
+            (false, Some(format!("With all nodes stopped, {repair}.")))
+        }
     }
 
     /// The line above the steps.
@@ -401,7 +423,7 @@ impl Plan {
     fn describe_safety(&self, cluster: &Cluster) -> &'static str {
         match (self.safety, self.preserved()) {
             (Safety::DoNotStart, _) if self.loss.is_empty() => "There is no safe startup order.",
-            (Safety::DoNotStart, _) => "Doing so would lose data.",
+            (Safety::DoNotStart, _) => "No startup order avoids the loss.",
             (Safety::Unknown, _) if Self::lacks_only_deep_check(cluster) => {
                 "Follow the steps in order."
             }

@@ -329,7 +329,18 @@ pub(crate) fn assess_by_hand(
 impl Assessment {
     /// The answer in a few sentences: the worst problem, or the situation.
     pub fn headline(&self) -> String {
-        self.diagnosis.headline_lines(&self.cluster).join(" ")
+        self.headline_lines().join(" ")
+    }
+
+    /// The same in lines. If the verdict forbids a start, the first one begins with that.
+    pub(crate) fn headline_lines(&self) -> Vec<String> {
+        let mut lines = self.diagnosis.headline_lines(&self.cluster);
+        if let Some(warning) = self.verdict_warning()
+            && let Some(first) = lines.first_mut()
+        {
+            *first = format!("{warning} {first}");
+        }
+        lines
     }
 
     /// The steps that follow the advice of one cause, given by its index. The advice of a note is
@@ -347,7 +358,7 @@ impl Assessment {
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
         let advice = note.into_iter().flat_map(|cause| &cause.problem.fixes);
         let may_start = self.plan.safety != Safety::DoNotStart;
-        let advice = advice.filter(move |fix| may_start || fix.nodes_to_start.is_empty());
+        let advice = advice.filter(move |fix| may_start || fix.nodes_to_start().is_empty());
         steps.chain(advice.map(|fix| (fix, None)))
     }
 
@@ -359,7 +370,7 @@ impl Assessment {
                 .iter()
                 .find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
         };
-        self.plan.summary(&self.cluster).or_else(|| Some(self.describe_next_step(first()?)))
+        self.plan_summary().or_else(|| Some(self.describe_next_step(first()?)))
     }
 
     fn describe_next_step(&self, step: &Step) -> String {

@@ -1,6 +1,6 @@
 //! What a question about a planned step takes from the assessment of the same files.
 
-use super::{Assessment, Safety};
+use super::Assessment;
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::{Diagnosis, Situation};
 use crate::history::PointInTime;
@@ -40,7 +40,7 @@ pub(crate) struct Premises {
 impl Premises {
     /// The `given` files may be those of any nodes.
     pub(crate) fn new(assessment: &Assessment, given: &[ServerProperties]) -> Self {
-        let Assessment { cluster, diagnosis, plan } = assessment;
+        let Assessment { cluster, diagnosis, .. } = assessment;
         let outcome = &diagnosis.outcome;
 
         let mut server_properties = given.to_vec();
@@ -59,12 +59,7 @@ impl Premises {
             diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some());
 
         let has_error = diagnosis.worst_severity() == Some(Severity::Error);
-        let is_unsafe = plan.safety == Safety::DoNotStart
-            || outcome.endangers_messages()
-            || (has_error && outcome.quorum.has_majority == Some(false))
-            || (has_error
-                && !outcome.loss.offsets.is_empty()
-                && cluster.absent_voters().is_empty());
+        let is_unsafe = diagnosis.verdict.endangers_data() || diagnosis.has_no_majority();
         Self {
             unsafe_because: is_unsafe.then(|| assessment.headline()),
             not_checked,

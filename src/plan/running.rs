@@ -2,20 +2,17 @@
 //! that `whatif` says it cannot do without.
 
 use super::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step};
-use crate::base::problem::{Code, Fix};
+use crate::base::problem::{Code, Fix, FixAction, Timing};
 use crate::diagnosis::{Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, NodeIndex, reread_mismatches};
 use crate::log::LogOptions;
 use crate::predict::outage::{
     Component, FailedComponents, Impact, Outage, Readiness, ServingCluster,
 };
-use crate::predict::verdict;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
-
-const IN_AN_OUTAGE: &str = "during a planned outage only";
 
 /// Calls `read_and_assess`, and calls it again for as long as it shows new problems in the files of
 /// a cluster that is running on them. `assessments` finds the answers in its result.
@@ -179,12 +176,12 @@ fn avoid_outage(
     let repair =
         Fix::new(format!("stop {names}, and run `kraftlens audit` again for the next steps"));
     steps.insert(0, Step::advice(keep));
-    steps.push(Step::advice(repair.when(IN_AN_OUTAGE)));
+    steps.push(Step::advice(repair.when(Fix::IN_AN_OUTAGE)));
     plan.steps = steps;
 
     // What was judged safe was a start on the edited files, and these steps edit none.
     if plan.safety == Safety::Safe {
-        plan.safety = verdict(&diagnosis.outcome).safety();
+        plan.safety = diagnosis.verdict.safety();
         plan.loss = diagnosis.outcome.loss.clone();
     }
 }
@@ -236,8 +233,8 @@ fn restrict_fixes(plan: &mut Plan, diagnosis: &Diagnosis, whatif: &WhatIf<'_>) {
     let cluster = whatif.cluster;
     for step in &mut plan.steps {
         let Action::Fix { cause_index, nodes, fix } = &mut step.action else { continue };
-        if fix.needs_outage {
-            fix.action = format!("{IN_AN_OUTAGE}: {}", fix.action);
+        if matches!(fix.action, FixAction::ChangeStaticVoters(_) | FixAction::Recover(_)) {
+            fix.timing = Some(Timing::InOutage);
             continue;
         }
 
@@ -248,9 +245,9 @@ fn restrict_fixes(plan: &mut Plan, diagnosis: &Diagnosis, whatif: &WhatIf<'_>) {
         }
         let running = nodes.iter().copied().filter(|&node| cluster.nodes[node].is_running());
         if let Some(cost) = running.clone().find_map(|node| whatif.cost_of_stopping(&[node])) {
-            fix.action += &format!(", but {IN_AN_OUTAGE}, because {cost}");
+            fix.timing = Some(Timing::InOutageBecause(cost));
         } else if running.count() > 1 {
-            fix.action += ", one broker at a time, and wait until each is back in the ISR";
+            fix.timing = Some(Timing::OneBrokerAtATime);
         }
     }
 }

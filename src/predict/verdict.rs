@@ -117,6 +117,27 @@ pub enum Safety {
 }
 
 impl Verdict {
+    /// Whether a start on these files would lose data.
+    pub fn forbids_start(&self) -> bool {
+        self.safety() == Safety::DoNotStart
+    }
+
+    /// Whether data would be lost at a start, or at an election among nodes that run already.
+    pub(crate) fn endangers_data(&self) -> bool {
+        self.forbids_start() || *self == Self::Unknown(Unknown::AlreadyRunning)
+    }
+
+    /// A stable code for why it is not safe.
+    pub(crate) fn reason(&self) -> Option<&'static str> {
+        match self {
+            Self::Safe => None,
+            Self::Unknown(unknown) => Some(unknown.code_and_clause().0),
+            Self::LosesMessages(_) => Some("loses-messages"),
+            Self::LosesMetadata => Some("loses-metadata"),
+            Self::UnfinishedRecovery => Some("unfinished-recovery"),
+        }
+    }
+
     /// The verdict without its reason.
     pub fn safety(&self) -> Safety {
         match self {
@@ -124,6 +145,28 @@ impl Verdict {
             Self::Unknown(_) => Safety::Unknown,
             Self::LosesMessages(_) | Self::LosesMetadata | Self::UnfinishedRecovery => {
                 Safety::DoNotStart
+            }
+        }
+    }
+}
+
+impl Unknown {
+    /// Its code in JSON, and a clause that follows "because".
+    pub(crate) fn code_and_clause(self) -> (&'static str, &'static str) {
+        match self {
+            Self::NoSegments => ("no-segments", "the .log files may have been left out"),
+            Self::AbsentVoters => ("absent-voters", "that depends on voters that you did not pass"),
+            Self::AlreadyRunning => {
+                ("already-running", "a broker with an incomplete replica is already running")
+            }
+            Self::Unproven(_) => ("unproven", "an incomplete replica may or may not be harmless"),
+            Self::UnreadablePaths => ("unreadable-paths", "some files could not be read"),
+            Self::Backups => ("backups", "these are backups, not the nodes' current files"),
+            Self::Contradiction => ("contradiction", "the nodes have different histories"),
+            Self::MissingLogEnd => ("missing-end", "even the best log may have lost its end"),
+            Self::EmptyVolume => ("empty-volume", "an empty volume shows nothing of its cluster"),
+            Self::UncheckedData => {
+                ("unchecked-data", "the segments that a broker checks after a crash were not read")
             }
         }
     }
@@ -163,8 +206,7 @@ impl StartContext {
             broker.is_some_and(|broker| broker.fenced)
         });
 
-        let may_have_absent_voters =
-            original.voters().ids.is_empty() || !original.absent_voters().is_empty();
+        let may_have_absent_voters = original.may_have_absent_voters();
         let has_leader = election.newest_usable_node().is_some()
             && (may_have_absent_voters || !quorum.possible_leaders.is_empty());
         let had_log = edited.one_copy_per_node().into_iter().any(|index| {

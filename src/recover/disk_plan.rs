@@ -10,8 +10,7 @@ use crate::evidence::log_dirs::{CLEAN_SHUTDOWN_FILE, LogDir, read_offset_checkpo
 use crate::log::writer::segment_name;
 use crate::log::{LOG_DIR_ONLY_FILES, METADATA_DIR, ReadDepth, file_name};
 use crate::plan::repair::{
-    Disk, DiskEdits, META_PROPERTIES, PartitionEdits, identity_lines, refuse_link,
-    refuse_unreadable,
+    Disk, DiskEdits, META_PROPERTIES, PartitionEdits, refuse_link, refuse_unreadable,
 };
 use crate::source::{LinkError, Links};
 
@@ -28,7 +27,7 @@ impl DiskPlan {
         };
 
         if let Some(identity) = &edits.identity {
-            let text = format!("version=1\n{}\n", identity_lines(identity).join("\n"));
+            let text = identity.lines().join("\n") + "\n";
             plan.files.insert(META_PROPERTIES.to_owned(), text);
         }
         plan.add_offset_checkpoints(dir, edits)?;

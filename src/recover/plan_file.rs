@@ -8,9 +8,7 @@ use crate::base::ids::{Epoch, Offset};
 use crate::base::text::Hex;
 use crate::log::writer::snapshot_name;
 use crate::log::{DAMAGED_PLAN_MESSAGE, Log, PlanContainer};
-use crate::plan::repair::{
-    META_PROPERTIES, escape_cluster_id, name_without_suffix, refuse_unreadable,
-};
+use crate::plan::repair::{META_PROPERTIES, name_without_suffix, refuse_unreadable};
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -164,8 +162,9 @@ impl DiskPlan {
     /// node and a directory.
     fn writes_other_identity(&self, cluster_id: &str) -> bool {
         let Some(text) = self.files.get(META_PROPERTIES) else { return false };
-        let cluster_id = escape_cluster_id(cluster_id);
-        let expected = format!("version=1\ncluster.id={cluster_id}\nnode.id={}\n", self.node);
+        let node_id = Some(crate::base::ids::NodeId(self.node));
+        let lines = crate::log::MetaProperties::lines_for(Some(cluster_id), node_id, None);
+        let expected = lines.join("\n") + "\n";
         let Some(rest) = text.strip_prefix(&expected) else { return true };
         !rest.split_terminator(['\n', '\r']).all(|line| line.starts_with("directory.id="))
     }

@@ -97,7 +97,7 @@ fn reported_acls(records: &[RecordBuilder]) -> Vec<(&'static str, Uuid)> {
     let log = builder::LogBuilder::from_timed(timed).open();
     let mut reported = Vec::new();
     for problem in audit(&log, &AuditOptions::default()).rule_problems {
-        for object in problem.affected.iter().flat_map(|affected| &affected.first_objects) {
+        for object in problem.subjects.listed.iter() {
             if let Some(id) = object.name.strip_prefix("ACL ") {
                 reported.push((problem.code.as_str(), id.parse().unwrap()));
             }

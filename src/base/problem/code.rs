@@ -293,6 +293,8 @@ codes! {
     WrongMode = "wrong-mode", Error;
 
     [Quorum]
+    /// A start that would lose data, although no single file has an error.
+    UnsafeStart = "unsafe-start", Error;
     /// A recovery plan that is applied only on some nodes, or only in part.
     PartlyAppliedPlan = "partly-applied-plan", Error;
     /// Two groups of nodes that each continued with their own log.

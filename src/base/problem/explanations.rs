@@ -616,6 +616,14 @@ impl Code {
                  holds the metadata log, the node stops.",
                 "Run chmod -R u+rwX on the log directory. Do not delete anything.",
             ),
+            Self::UnsafeStart => help(
+                "Together, these files have data that would be gone after a start. They may be \
+                 from different clusters, or from different times.",
+                "Kafka continues from the log of the voter that it elects, and discards whatever \
+                 does not match that log.",
+                "Check that you passed only the current directories of one cluster. If you did, \
+                 follow the steps of `kraftlens audit` before you start any node.",
+            ),
             Self::PartlyAppliedPlan => help(
                 "`kraftlens apply` was interrupted, has not run on every node, or was undone on \
                  some.",

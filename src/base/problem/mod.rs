@@ -5,26 +5,28 @@
 mod code;
 mod diagnosed;
 mod explanations;
+mod fix;
 mod list;
+mod subject;
 
 pub(crate) use code::Layer;
 pub use code::{Code, RuleCode};
-pub use diagnosed::{
-    AffectedObject, AffectedObjects, Command, Consequence, ConsequenceKind, Fix, Problem,
-};
+pub use diagnosed::{Consequence, ConsequenceKind, Note, Problem};
+pub use fix::{Command, Fix, FixAction, Timing, When};
 pub(crate) use list::Problems;
 pub use list::{BoundedProblemList, Defects};
+pub use subject::{Subject, SubjectId, Subjects};
 
 use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::text::named;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 named! {
     /// How serious a problem is.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
     #[cfg_attr(test, derive(schemars::JsonSchema))]
     #[serde(rename_all = "lowercase")]
     pub enum Severity {

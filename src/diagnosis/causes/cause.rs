@@ -1,9 +1,10 @@
 //! Groups problems under their causes, so that one fault raises one alarm.
 
-use crate::base::ids::Offset;
-use crate::base::problem::{Code, DataLoss, Problem, Severity};
+use crate::base::ids::{NodeId, Offset};
+use crate::base::problem::{Code, DataLoss, Problem, Severity, SubjectId};
 use crate::base::text::to_sentence;
-use crate::diagnosis::{Impact, describe_consequences};
+use crate::diagnosis::rules::Property;
+use crate::diagnosis::{Impact, describe_consequences, subjects};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::history::Contradiction;
 use crate::log::{FileKind, file_name};
@@ -86,6 +87,33 @@ impl Cause {
         self.problem.severity > Severity::Info
     }
 
+    /// Gives its problems their subjects on the nodes.
+    pub(crate) fn with_subjects(mut self, cluster: &Cluster) -> Self {
+        let event = self.contradiction.as_ref().map(|it| it.first_offset);
+        subjects::add_nodes_and_file(&mut self.problem, cluster, &self.nodes, event);
+        self
+    }
+
+    /// The IDs of the nodes that it is about, sorted. Symptoms count too.
+    pub fn node_ids(&self, cluster: &Cluster) -> Vec<NodeId> {
+        let mut ids: Vec<NodeId> = self.subject_ids().flat_map(SubjectId::nodes).copied().collect();
+        // A setting is the same subject on every node.
+        ids.extend(self.nodes.iter().filter_map(|&node| cluster.nodes[node].id()));
+        ids.sort_unstable();
+        ids.dedup();
+        ids
+    }
+
+    /// The listed subjects of the problem and its symptoms.
+    pub fn subject_ids(&self) -> impl Iterator<Item = &SubjectId> {
+        self.problems().flat_map(|problem| problem.subjects.ids())
+    }
+
+    /// Whether it is an error in the files, as opposed to one in the state that they describe.
+    pub(crate) fn is_error_on_disk(&self) -> bool {
+        self.scope != Scope::State && self.problem.severity == Severity::Error
+    }
+
     /// Whether it is the one problem for all paths that this user may not read.
     pub(crate) fn lists_denied_paths(&self) -> bool {
         self.problem.code == Code::NotPermitted && self.nodes.is_empty()
@@ -101,13 +129,13 @@ impl Cause {
     /// Whether it is an only node without any segment, which its own advice may start.
     pub(crate) fn leaves_nothing_to_protect(&self) -> bool {
         self.problem.code == Code::NoSegments
-            && self.problem.fixes.iter().any(|fix| !fix.nodes_to_start.is_empty())
+            && self.problem.fixes.iter().any(|fix| !fix.nodes_to_start().is_empty())
     }
 
     /// Its error about a dynamic config that keeps nodes from starting, if it has one.
     pub(crate) fn fatal_config(&self) -> Option<&Problem> {
         self.problems().find(|problem| {
-            Code::FATAL_CONFIG_CODES.contains(&problem.code) && problem.severity == Severity::Error
+            problem.code.has(Property::FatalConfig) && problem.severity == Severity::Error
         })
     }
 
@@ -121,10 +149,10 @@ impl Cause {
         self.with_nodes(&self.problem.summary, cluster)
     }
 
-    /// The title for places that show nothing below it.
+    /// The title for a first line, or a row.
     pub(crate) fn standalone_title(&self, cluster: &Cluster) -> String {
         const MAX_NAMED_NODES: usize = 3;
-        let summary = self.problem.standalone_summary.as_ref().unwrap_or(&self.problem.summary);
+        let summary = &self.problem.summary;
 
         // A first line has no room for a long list of nodes.
         let count = self.nodes.len();
@@ -211,6 +239,15 @@ impl Cause {
         (own.code, own.severity, &own.summary) == (other.code, other.severity, &other.summary)
     }
 
+    /// Makes its heading stand for the same problem on another node too.
+    fn add_subjects_of(&mut self, other: &Problem) {
+        if !other.has_itemized_subjects() {
+            for subject in &other.subjects.listed {
+                self.problem.subjects.add(subject.clone());
+            }
+        }
+    }
+
     /// Takes over another cause and its symptoms.
     pub(crate) fn add_as_symptom(&mut self, mut other: Self) {
         self.symptoms.push(other.problem);
@@ -229,6 +266,7 @@ impl Cause {
             format!("the end of the log is missing (at least offsets {first}-{last})");
         self.problem.lost = Some(DataLoss::from_offsets(first..last.plus(1)));
         self.nodes.extend(&other.nodes);
+        self.add_subjects_of(&other.problem);
         self.add_as_symptom(other.clone());
         true
     }
@@ -253,8 +291,8 @@ impl Cause {
 
         // A rule reports all its objects in one problem, and what needs no action explains nothing
         // that does.
-        if problem.affected.is_some()
-            || other.affected.is_some()
+        if problem.has_itemized_subjects()
+            || other.has_itemized_subjects()
             || self.needs_action() != (other.severity > Severity::Info)
         {
             return false;
@@ -305,7 +343,12 @@ pub(crate) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
     for mut next in all {
         if let Some(cause) = causes.iter_mut().find(|cause| cause.has_same_heading(&next.problem)) {
             cause.nodes.append(&mut next.nodes);
-            if cause.problem != next.problem {
+            let is_repeat = cause.problem.defect == next.problem.defect
+                && cause.problem.fixes == next.problem.fixes
+                && cause.problem.notes == next.problem.notes
+                && (!next.problem.has_itemized_subjects() || cause.problem == next.problem);
+            cause.add_subjects_of(&next.problem);
+            if !is_repeat {
                 cause.add_as_symptom(next);
             }
         } else if !causes.iter_mut().any(|cause| cause.merge_missing_end(&next)) {

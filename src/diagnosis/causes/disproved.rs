@@ -114,5 +114,5 @@ fn find_disproof(
 /// Whether it comes from the disks of all brokers together.
 fn is_about_replicas(cause: &Cause) -> bool {
     cause.summary_names_nodes
-        && (cause.problem.affected.is_some() || cause.problem.code == Code::NoSegments)
+        && (cause.problem.has_itemized_subjects() || cause.problem.code == Code::NoSegments)
 }

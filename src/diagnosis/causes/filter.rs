@@ -1,12 +1,10 @@
 //! Selects the causes that a command shows. A filter hides problems; it never changes the plan.
 
-use crate::base::problem::{Code, Consequence, Problem, Severity};
+use crate::base::problem::{Code, Consequence, Severity};
 use crate::diagnosis::rule_runner::Baseline;
 use crate::diagnosis::rules::voters::static_voters;
 use crate::diagnosis::{Cause, Scope};
-use crate::evidence::Cluster;
 use std::collections::BTreeSet;
-use std::path::Path;
 
 /// Which causes to show. The default shows all.
 #[derive(Clone, Debug, Default)]
@@ -24,10 +22,10 @@ pub(crate) struct CauseFilter {
 }
 
 impl CauseFilter {
-    pub(crate) fn selects(&self, cause: &Cause, cluster: &Cluster) -> bool {
+    pub(crate) fn selects(&self, cause: &Cause) -> bool {
         // What a filter looks for may be in the records or files that these are about.
         if matches!(cause.problem.code, Code::OldLastRecord | Code::NotPermitted) {
-            return !self.is_suppressed(cause, cluster);
+            return !self.is_suppressed(cause);
         }
 
         let consequences = cause.problem.consequences.iter().filter_map(Consequence::code);
@@ -35,22 +33,17 @@ impl CauseFilter {
         (self.scopes.is_empty() || self.scopes.contains(&cause.scope) || endangers_start(cause))
             && (self.only_codes.is_empty()
                 || codes.any(|code| self.only_codes.contains(code.as_str())))
-            && !self.is_suppressed(cause, cluster)
+            && !self.is_suppressed(cause)
     }
 
     /// Whether the user has said that they know of this cause.
-    pub(crate) fn is_suppressed(&self, cause: &Cause, cluster: &Cluster) -> bool {
-        self.ignored_codes.contains(cause.problem.code.as_str())
-            || self.is_in_baseline(cause, cluster)
+    pub(crate) fn is_suppressed(&self, cause: &Cause) -> bool {
+        self.ignored_codes.contains(cause.problem.code.as_str()) || self.is_in_baseline(cause)
     }
 
     /// Whether the baseline has the cause with all its symptoms.
-    pub(crate) fn is_in_baseline(&self, cause: &Cause, cluster: &Cluster) -> bool {
-        let is_listed = |problem: &Problem| {
-            self.baseline.accepts_problem_key(problem.code, &baseline_key(problem, cause, cluster))
-        };
-        cause.problem.affected.is_none()
-            && cause.problems().filter(|problem| problem.affected.is_none()).all(is_listed)
+    pub(crate) fn is_in_baseline(&self, cause: &Cause) -> bool {
+        cause.problems().all(|problem| self.baseline.accepts(problem))
     }
 }
 
@@ -64,38 +57,10 @@ fn endangers_start(cause: &Cause) -> bool {
 
 /// Accepts these causes with their symptoms. The rules should list up to
 /// [`Baseline::MAX_OBJECTS_PER_PROBLEM`] objects each.
-pub(crate) fn to_baseline<'a>(
-    causes: impl IntoIterator<Item = (&'a Cluster, &'a Cause)>,
-) -> Baseline {
+pub(crate) fn to_baseline<'a>(causes: impl IntoIterator<Item = &'a Cause>) -> Baseline {
     let mut baseline = Baseline::default();
-    for (cluster, cause) in causes {
-        for problem in cause.problems() {
-            match &problem.affected {
-                Some(evidence) => baseline.add_objects(problem.code, evidence),
-                None => {
-                    baseline.accept_problem_key(problem.code, baseline_key(problem, cause, cluster))
-                }
-            }
-        }
+    for problem in causes.into_iter().flat_map(Cause::problems) {
+        baseline.add(problem);
     }
     baseline
-}
-
-/// What identifies a problem on another machine and another day. The same damage on another node is
-/// a new problem.
-fn baseline_key(problem: &Problem, cause: &Cause, cluster: &Cluster) -> String {
-    let mut location = problem.location.clone();
-    location.file = location.file.and_then(|file| Some(Path::new(file.file_name()?).into()));
-    let ids: Vec<String> = cause
-        .nodes
-        .iter()
-        .filter_map(|&node| Some(cluster.nodes[node].id()?.to_string()))
-        .collect();
-    if cause.scope == Scope::Quorum || location.file.is_none() {
-        problem.summary.clone()
-    } else if problem.code.is_data_damage() && !ids.is_empty() {
-        format!("node {}, {location}", ids.join(" and "))
-    } else {
-        location.to_string()
-    }
 }

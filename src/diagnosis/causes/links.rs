@@ -4,6 +4,7 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
 use crate::diagnosis::causes::cause::{Cause, Scope};
+use crate::diagnosis::rules::Property;
 use crate::predict::ReplicaFault;
 
 /// Causes, their symptoms, and when one follows from the other. An empty list stands for any code.
@@ -30,7 +31,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
             covers_symptom_objects,
         ),
         (
-            &[Code::LOST_DIRECTORY, Code::REMOVED_DIRECTORY],
+            &[Code::FAILED_DIRECTORY, Code::REMOVED_DIRECTORY],
             &[Code::UNDER_REPLICATED_PARTITION, Code::OFFLINE_PARTITION],
             covers_symptom_objects,
         ),
@@ -77,7 +78,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
         // Between files, log directories and the state.
         (&[MissingLogDir, NoTopicId], &[MissingLogDir, NoTopicId], |cause, symptom| {
             cause.problem.code == symptom.problem.code
-                && cause.problem.affected.is_some()
+                && cause.problem.has_itemized_subjects()
                 && covers_symptom_nodes(cause, symptom)
         }),
         (&[MissingLogDir], &[NoMetaProperties, UnregisteredDirectory], |cause, symptom| {
@@ -101,9 +102,11 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (&[NoSegments], &[MissingLogEnd], |cause, symptom| {
             !is_error(symptom) || cause.leaves_nothing_to_protect()
         }),
-        (&[Code::REMOVED_DIRECTORY], &[UnregisteredDirectory], |_, symptom| {
-            symptom.problem.caused_by.is_some()
-        }),
+        (
+            &[Code::FAILED_DIRECTORY, Code::REMOVED_DIRECTORY],
+            &[UnregisteredDirectory],
+            |_, symptom| symptom.problem.caused_by.is_some(),
+        ),
         (&[StrayDirectory], &[StrayDirectory], |cause, symptom| {
             cause.summary_names_nodes && symptom.needs_action()
         }),
@@ -117,16 +120,6 @@ const CAUSAL_LINKS: &[CausalLink] = {
         }),
     ]
 };
-
-/// Rules about transient conditions, which are unreliable if the end of the log is missing.
-const TRANSIENT_CODES: [Code; 6] = [
-    Code::BROKER_DOWN,
-    Code::OFFLINE_PARTITION,
-    Code::UNDER_MIN_ISR,
-    Code::UNDER_REPLICATED_PARTITION,
-    Code::STOPPING_BROKER,
-    Code::FLAPPING_NODE,
-];
 
 /// The kinds of consequence under which a cause counts the partitions of another rule.
 const CONSEQUENCE_CODES: [(ConsequenceKind, Code); 4] = [
@@ -159,17 +152,14 @@ fn covers_symptom_nodes(cause: &Cause, symptom: &Cause) -> bool {
 fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
     let led =
         cause.problem.find_consequence(ConsequenceKind::LeaderDown).map(|led| led.partition_count);
-    led.is_some() && led == symptom.problem.affected.as_ref().map(|affected| affected.count)
+    led == Some(symptom.problem.subjects.count)
 }
 
 fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
-    let Some(all) = &cause.problem.affected else { return false };
-    let Some(some) = &symptom.problem.affected else { return false };
-
+    let all = &cause.problem.subjects;
+    let some = &symptom.problem.subjects;
     some.count <= all.count
-        && some.first_objects.iter().all(|object| {
-            all.first_objects.iter().any(|covered| covered.tree_path == object.tree_path)
-        })
+        && some.listed.iter().all(|it| all.listed.iter().any(|one| one.tree_path == it.tree_path))
 }
 
 fn link_applies(
@@ -230,7 +220,7 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
         .find(|defect| defect.code == Code::MissingLogEnd && defect.lost.is_some());
     for problem in &mut problems {
         if let Some(end) = missing_end
-            && TRANSIENT_CODES.contains(&problem.code)
+            && problem.code.has(Property::Transient)
         {
             demote_to_symptom(
                 problem,
@@ -240,13 +230,12 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
         }
         // No release writes such a record at this level, so it does not reflect a controller's
         // decision.
-        let listed =
-            problem.affected.as_ref().filter(|all| all.count == all.first_objects.len() as u64);
+        let subjects = &problem.subjects;
         let mut early =
             defects.stored().iter().filter(|defect| defect.code == Code::PrematureRecordVersion);
         let early = early.find(|defect| {
-            listed
-                .is_some_and(|all| all.first_objects.iter().all(|o| o.location == defect.location))
+            subjects.are_all_listed()
+                && subjects.listed.iter().all(|it| it.location == defect.location)
         });
         if let Some(defect) = early
             && problem.severity == Severity::Warning
@@ -262,10 +251,9 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
 fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
     let kind =
         CONSEQUENCE_CODES.iter().find(|(_, code)| *code == symptom.code).map(|(kind, _)| *kind);
-    if let Some((kind, affected)) =
-        kind.filter(|kind| cause.find_consequence(*kind).is_none()).zip(symptom.affected.as_ref())
-    {
-        let first_partition = affected.first_objects.first().map(|object| object.name.clone());
+    if let Some(kind) = kind.filter(|kind| cause.find_consequence(*kind).is_none()) {
+        let affected = &symptom.subjects;
+        let first_partition = affected.listed.first().map(|object| object.name.clone());
         cause.consequences.push(Consequence {
             kind,
             partition_count: affected.count,

@@ -5,6 +5,8 @@ pub(super) mod disproved;
 pub(super) mod filter;
 pub(super) mod links;
 pub(super) mod severity_ranking;
+pub(super) mod start_verdict;
+pub(super) mod subjects;
 
 use crate::base::problem::Code;
 use crate::evidence::Cluster;
@@ -12,7 +14,7 @@ use cause::{Cause, Scope};
 
 /// Turns all that the stages have found into one cause for each fault.
 pub(super) fn group(cluster: &Cluster, of_cluster: Vec<Cause>, of_nodes: Vec<Cause>) -> Vec<Cause> {
-    let mut all = of_cluster;
+    let mut all: Vec<Cause> = of_cluster.into_iter().map(|it| it.with_subjects(cluster)).collect();
     all.extend(cause::merge_across_nodes(cause::group_by_cause(of_nodes)));
 
     // What was concluded from the half-moved files of an interrupted `apply` is wrong. Above all,

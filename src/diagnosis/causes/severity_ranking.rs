@@ -2,14 +2,15 @@
 
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sort_by_key;
-use crate::diagnosis::{Cause, Scope, rule_runner};
+use crate::diagnosis::rules::Property;
+use crate::diagnosis::{Cause, Scope};
 use crate::predict::Outcome;
 use std::cmp::Reverse;
 
 /// Nothing in the state can be fixed without a leader, so even a warning about that stands among
 /// the errors.
 fn severity_for_sorting(cause: &Cause) -> Severity {
-    if cause.needs_action() && rule_runner::means_no_quorum_leader(cause.problem.code) {
+    if cause.needs_action() && cause.problem.code.has(Property::MeansNoLeader) {
         Severity::Error
     } else {
         cause.problem.severity
@@ -66,7 +67,7 @@ fn rank(cause: &Cause, loses_metadata: bool) -> Rank {
         Scope::Quorum => Rank::Quorum,
         Scope::Files | Scope::Node if cause.problem.startup_effect.is_some() => Rank::StopsNode,
         Scope::Files | Scope::Node => Rank::Files,
-        Scope::State if rule_runner::means_no_quorum_leader(code) => Rank::NoQuorumLeader,
+        Scope::State if code.has(Property::MeansNoLeader) => Rank::NoQuorumLeader,
         Scope::State => Rank::State,
     }
 }

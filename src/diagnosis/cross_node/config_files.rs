@@ -69,10 +69,11 @@ impl ConfigFilesAudit {
 /// No node stands for the file, and several files may have the same name.
 fn name_file(problem: &mut Problem, file: &ServerProperties) {
     problem.location = Location::file(&*file.path);
-    let Some(affected) = &mut problem.affected else { return };
     let name = crate::log::file_name(&file.path);
-    for object in &mut affected.first_objects {
-        object.name = object.name.replacen(&*name, &file.path.to_string_lossy(), 1);
+    for object in &mut problem.subjects.listed {
+        if let Some(line) = object.name.strip_prefix(&*name) {
+            object.name = format!("{}{line}", file.path.display());
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Problems with the past: files that contradict each other, and logs that were given up.
 
-use crate::base::problem::{Code, Problem};
-use crate::base::text::join_with_noun;
+use crate::base::problem::{Code, Note, Problem, Subject, SubjectId};
+use crate::base::text::{Rfc3339, join_with_noun};
 use crate::diagnosis::{Cause, Diagnosis, Scope};
 use crate::evidence::series::Findings;
 use crate::evidence::{Cluster, NodeIndex};
@@ -11,7 +11,7 @@ use crate::log::Reset;
 pub(super) fn contradiction_cause(contradiction: &Contradiction, nodes: &[NodeIndex]) -> Cause {
     let mut problem = Problem::without_location(Code::Contradiction, contradiction.title());
     let versions = format!("{}.", contradiction.describe_versions());
-    problem.labeled_facts.push(("differs".to_owned(), versions));
+    problem.notes.push(Note::Remark(versions));
 
     let mut cause = Cause::new(problem, Scope::Quorum, nodes.iter().copied());
     cause.contradiction = Some(Box::new(contradiction.clone()));
@@ -19,7 +19,10 @@ pub(super) fn contradiction_cause(contradiction: &Contradiction, nodes: &[NodeIn
 }
 
 fn reset_problem(reset: &Reset, cluster: &Cluster) -> Problem {
-    let mut problem = Problem::without_location(Code::LogReset, reset.to_string());
+    let mut subject =
+        Subject::new(SubjectId::Cluster).named(format!("the log from {}", Rfc3339(reset.to)));
+    subject.event = Some(reset.first_offset);
+    let mut problem = Problem::without_location(Code::LogReset, reset.to_string()).about(subject);
 
     let mut behind = Vec::new();
     for (id, (last, _)) in &cluster.superseded_nodes {
@@ -33,7 +36,7 @@ fn reset_problem(reset: &Reset, cluster: &Cluster) -> Problem {
              former log.",
             join_with_noun("node", &behind)
         );
-        problem.labeled_facts.push(("former log".to_owned(), text));
+        problem.notes.push(Note::Remark(text));
     }
     problem
 }
@@ -53,7 +56,7 @@ impl Diagnosis {
         for new in &findings.contradictions {
             let mut known = self.causes.iter().chain(&causes).flat_map(|it| &it.contradiction);
             if !known.any(|it| (it.kind, it.from, it.to) == (new.kind, new.from, new.to)) {
-                causes.push(contradiction_cause(new, &[]));
+                causes.push(contradiction_cause(new, &[]).with_subjects(cluster));
             }
         }
         for reset in resets {

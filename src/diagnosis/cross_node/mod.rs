@@ -12,7 +12,9 @@ use super::{Cause, Scope};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset};
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{Code, DataLoss, Fix, Problem, Severity, StartupEffect};
+use crate::base::problem::{
+    Code, DataLoss, Fix, FixAction, Note, Problem, Severity, StartupEffect,
+};
 use crate::base::text::{
     HumanTime, Thousands, counted, join_and, join_with_noun, shell_quote, to_sentence,
 };
@@ -142,9 +144,8 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
                     format!("split brain: {winning_names} and {names} {how}"),
                 )
                 .fix(
-                    Fix::new(action)
-                        .when("if you would rather keep the other side")
-                        .running_recover(),
+                    Fix::from(FixAction::Recover(action))
+                        .when("if you would rather keep the other side"),
                 )
             }
             ForkKind::Reformatted => {
@@ -179,13 +180,11 @@ fn check_forks(QuorumElection { cluster, .. }: &QuorumElection<'_>) -> Vec<Cause
                     .kafka_behavior("On startup, Kafka would truncate them.")
             }
         };
-        problem
-            .labeled_facts
-            .extend(fork.reasons.iter().map(|reason| ("because".to_owned(), to_sentence(reason))));
+        problem.notes.extend(fork.reasons.iter().map(|reason| Note::Remark(to_sentence(reason))));
 
         if fork.kind != ForkKind::UncommittedTail {
-            problem.labeled_facts.extend(describe_changes_of_side(cluster, fork, &winning, &other));
-            problem.labeled_facts.extend(describe_changes_of_side(cluster, fork, &other, &winning));
+            problem.notes.extend(describe_changes_of_side(cluster, fork, &winning, &other));
+            problem.notes.extend(describe_changes_of_side(cluster, fork, &other, &winning));
         }
         Some(quorum_cause(cluster, &other, problem))
     };
@@ -198,13 +197,13 @@ fn describe_changes_of_side(
     fork: &Fork,
     side: &[NodeIndex],
     other_side: &[NodeIndex],
-) -> Option<(String, String)> {
+) -> Option<Note> {
     let other_state = cluster.nodes[other_side[0]].state();
     let objects = list_admin_changes(&cluster.nodes[side[0]], fork.offset, Some(other_state))?;
 
     let names = cluster.node_names(side);
     let text = format!("The log of {names} has changes to {objects}.");
-    Some((format!("changed on {names}"), text))
+    Some(Note::Remark(text))
 }
 
 // Checked with Kafka 4.4.0: it elects itself, and a healthy voter that follows it truncates its
@@ -380,7 +379,11 @@ fn check_voter_list_mismatches(
     let problem = Problem::without_location(Code::VoterListsDiffer, summary).kafka_behavior(
         "Kafka could elect two leaders at once, because each list has its own majority.",
     );
-    vec![quorum_cause(cluster, &nodes, problem.fix(Fix::new(fix).needing_outage()))]
+    vec![quorum_cause(
+        cluster,
+        &nodes,
+        problem.fix(FixAction::ChangeStaticVoters(fix.to_owned()).into()),
+    )]
 }
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
@@ -438,13 +441,13 @@ fn check_records_at_risk(election: &QuorumElection<'_>) -> Vec<Cause> {
         cluster.node_names(&nodes)
     );
     let mut problem = Problem::without_location(Code::RecordsAtRisk, summary).kafka_behavior(kafka);
-    problem.labeled_facts.extend(at_risk_objects_fact(&cluster.nodes[source], from));
+    problem.notes.extend(at_risk_objects_fact(&cluster.nodes[source], from));
     problem.lost = Some(DataLoss::from_offsets(from..last.plus(1)));
     let may_be_due_to_copying = nodes.iter().all(|&node| may_be_earlier_copy(cluster, node));
     if may_be_due_to_copying {
         let remark = "This is harmless if the nodes were copied one after another while Kafka was \
             running. Bundles would show whether they were.";
-        problem.labeled_facts.push(("harmless if".to_owned(), remark.to_owned()));
+        problem.notes.push(Note::Remark(remark.to_owned()));
     }
     vec![Cause { may_be_due_to_copying, ..quorum_cause(cluster, &nodes, problem) }]
 }
@@ -615,7 +618,7 @@ fn check_differing_snapshots(QuorumElection { cluster, .. }: &QuorumElection<'_>
                 );
         let objects =
             format!("The differences include {}.", join_and(&mismatch.first_object_paths));
-        problem.labeled_facts.push(("differs".to_owned(), objects));
+        problem.notes.push(Note::Remark(objects));
         Cause::new(problem, Scope::Quorum, [*one, *other])
     });
     mismatches.collect()

@@ -6,6 +6,7 @@ use crate::base::problem::{Code, Problem, Severity};
 use crate::diagnosis::all_disks::explain_failed_starts;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
+use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::quorum::failed_starts;
 use crate::diagnosis::{Cause, DiagnoseOptions, Scope};
 use crate::evidence::{Cluster, Node, RunState};
@@ -26,7 +27,7 @@ pub(in crate::diagnosis) fn check_rules(
         }
     }
 
-    if !causes.iter().any(|cause| rule_runner::means_no_quorum_leader(cause.problem.code)) {
+    if !causes.iter().any(|cause| cause.problem.code.has(Property::MeansNoLeader)) {
         causes.extend(find_isolated_voter(cluster, options));
     }
     add_problems_of_other_copies(cluster, options, &mut causes);

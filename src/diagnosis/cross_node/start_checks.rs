@@ -2,13 +2,10 @@
 
 use super::too_new_records::TooNewRecord;
 use crate::base::problem::{Code, Severity};
-use crate::diagnosis::rules::features::{old_metadata_version, unsupported_feature};
+use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, DiagnoseOptions};
 use crate::evidence::Cluster;
 use crate::predict::{StartChecks, StartCondition};
-
-const RELEASE_CODES: [Code; 2] =
-    [old_metadata_version::RULE.code(), unsupported_feature::RULE.code()];
 
 pub(in crate::diagnosis) fn collect(
     cluster: &Cluster,
@@ -25,7 +22,7 @@ pub(in crate::diagnosis) fn collect(
             for &node in &cause.nodes {
                 refusals.push((node, StartCondition::Configuration, problem.defect.clone()));
             }
-        } else if is_release_checked && RELEASE_CODES.contains(&problem.code) {
+        } else if is_release_checked && problem.code.has(Property::RefusedByRelease) {
             for node in cluster.node_indexes() {
                 refusals.push((node, StartCondition::Release, problem.defect.clone()));
             }

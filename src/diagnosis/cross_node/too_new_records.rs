@@ -1,6 +1,6 @@
 //! Compares records that are ahead of metadata.version with the releases that the nodes run.
 
-use crate::base::problem::{Defect, Fix, Problem, Severity};
+use crate::base::problem::{Defect, Fix, Note, Problem, Severity};
 use crate::base::text::{join_with_noun, to_sentence};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, Node, NodeIndex};
@@ -110,7 +110,7 @@ fn describe(defect: &Defect, nodes: &[i32], needed: Release) -> Problem {
     problem.summary = format!(
         "the log contains a record from Kafka {needed}, but {names} {verb} an older release"
     );
-    problem.labeled_facts.push(("record".to_owned(), to_sentence(&defect.summary)));
+    problem.notes.push(Note::Remark(to_sentence(&defect.summary)));
     problem
         .severity(Severity::Warning)
         .kafka_behavior(

@@ -10,7 +10,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Command, Fix, Problem};
 use crate::diagnosis::config_files::hidden_keys;
 use crate::diagnosis::rules::static_configs::server_properties::oldest_release;
-use crate::diagnosis::rules::{RULES_NEEDING_STATIC_CONFIGS, find_rule};
+use crate::diagnosis::rules::{Property, find_rule};
 use crate::evidence::log_dirs::{METADATA_TOPIC, WrongOwner};
 use crate::evidence::{Cluster, Node};
 use crate::kafka::configs::checks::{Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
@@ -183,7 +183,7 @@ impl<'a> LogWitness<'a> {
         if find_rule(code).is_some() {
             let best = cluster.best_node();
             // They would need the files of all nodes, and nothing shows that none is missing.
-            let needs_configs = RULES_NEEDING_STATIC_CONFIGS.iter().any(|it| it.code() == code);
+            let needs_configs = code.has(Property::NeedsStaticConfigs);
             return !needs_configs && best.has_records() && !best.has_damaged_records();
         }
 

@@ -6,8 +6,8 @@
 use super::catalog::{KnownMessage, MessageKind};
 use super::server_log::{LoggedFailure, Subjects, partition_dir};
 use crate::base::ids::NodeId;
-use crate::base::problem::{AffectedObject, Code, Problem};
-use crate::diagnosis::rules::static_configs::{config_mismatch, setting_of};
+use crate::base::problem::{Code, Problem, Subject, SubjectId};
+use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::diagnosis::rules::topics::no_offsets_topic;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
 use crate::evidence::{Cluster, Node};
@@ -87,7 +87,8 @@ fn is_in_other_file(problem: &Problem, subjects: &Subjects) -> bool {
     let Some(found) = &problem.location.file else { return false };
 
     // A rule points at the record that it judged, and a wrong owner is reported for many files.
-    if problem.affected.is_some() || matches!(problem.code, Code::WrongOwner | Code::WrongMode) {
+    if problem.has_itemized_subjects() || matches!(problem.code, Code::WrongOwner | Code::WrongMode)
+    {
         return false;
     }
     if let Some(logged_dir) = partition_dir(logged)
@@ -106,23 +107,29 @@ fn is_in_other_file(problem: &Problem, subjects: &Subjects) -> bool {
 }
 
 fn is_about_other_objects(problem: &Problem, subjects: &Subjects, image: &Image) -> bool {
-    let brokers = affected_names(problem, "broker ");
-    let nodes = [brokers.clone(), affected_names(problem, "controller ")].concat();
+    if !problem.has_itemized_subjects() || !problem.subjects.are_all_listed() {
+        return false;
+    }
+    let mut nodes = Vec::new();
+    for id in problem.subjects.ids() {
+        if let SubjectId::Node(node) = id {
+            nodes.push(*node);
+        }
+    }
     if let Some(node) = subjects.node
         && subjects.topic.is_none()
         && !nodes.is_empty()
     {
-        return !nodes.contains(&node.to_string().as_str());
+        return !nodes.contains(&node);
     }
 
     let Some(topic) = subjects.topic.as_ref().and_then(|name| image.topics().by_name(name)) else {
         return false;
     };
-    let partitions = affected_names(problem, "partition ");
-    if !partitions.is_empty() {
-        let mut affected = partitions.iter().filter_map(|name| name.rsplit_once('-'));
-        return !affected.any(|(name, index)| {
-            name == &**topic.name() && subjects.partition.is_none_or(|id| index.parse() == Ok(id))
+    let mut partitions = problem.subjects.ids().filter_map(SubjectId::partition).peekable();
+    if partitions.peek().is_some() {
+        return !partitions.any(|(name, index)| {
+            name == &**topic.name() && subjects.partition.is_none_or(|id| index == id)
         });
     }
 
@@ -130,17 +137,9 @@ fn is_about_other_objects(problem: &Problem, subjects: &Subjects, image: &Image)
     let Some(partition) = subjects.partition.and_then(|index| topic.partition(index)) else {
         return false;
     };
+    nodes.retain(|node| image.cluster().brokers().contains_key(&node.0));
     let replicas = image.partition_view(partition).replicas;
-    !brokers.is_empty() && !replicas.iter().any(|id| brokers.contains(&id.to_string().as_str()))
-}
-
-/// The affected objects of one kind. Empty if the problem does not list them all.
-fn affected_names<'a>(problem: &'a Problem, kind: &str) -> Vec<&'a str> {
-    let Some(affected) = &problem.affected else { return Vec::new() };
-    if affected.count > affected.first_objects.len() as u64 {
-        return Vec::new();
-    }
-    affected.first_objects.iter().filter_map(|object| object.name.strip_prefix(kind)).collect()
+    !nodes.is_empty() && !replicas.iter().any(|id| nodes.contains(&NodeId(id)))
 }
 
 /// One code covers many settings, so the setting has to agree too.
@@ -150,29 +149,25 @@ fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &S
         if message.settings.is_empty() && message.checks.is_empty() && subjects.config.is_none() {
             return false;
         }
-        if problem.affected.is_some() {
-            return find_named_setting(problem, message, subjects).is_none();
-        }
-        let Some(key) = &problem.setting else { return true };
-        return !is_about_setting(message, subjects, key);
+        return find_named_setting(problem, message, subjects).is_none();
+    }
+    if !problem.has_itemized_subjects() {
+        return false;
     }
 
-    let Some(affected) = &problem.affected else { return false };
     // Kafka: the message about too few brokers is the same for every topic.
+    let mut ids = problem.subjects.ids();
     if problem.code == no_offsets_topic::RULE.code() {
-        let names = || affected.first_objects.iter().map(|object| &object.name);
         return match &subjects.topic {
-            Some(topic) => !names().any(|name| name == topic),
+            Some(topic) => !ids.any(|id| id.topic() == Some(topic)),
             None => message.kind == MessageKind::Refusal,
         };
     }
 
     let Some(setting) = &subjects.config else { return false };
-    if affected.count > affected.first_objects.len() as u64 {
-        return false;
-    }
-    // The path of a config ends with its key.
-    !affected.first_objects.iter().any(|object| object.tree_path.ends_with(setting))
+    // Kafka leaves out the prefix of a listener.
+    problem.subjects.are_all_listed()
+        && !ids.filter_map(SubjectId::config_key).any(|key| key.ends_with(setting))
 }
 
 /// The first of a problem's mistakes that is about a setting of the message.
@@ -180,9 +175,11 @@ pub(crate) fn find_named_setting<'a>(
     problem: &'a Problem,
     message: &KnownMessage,
     subjects: &Subjects,
-) -> Option<&'a AffectedObject> {
-    let mut objects = problem.affected.as_ref()?.first_objects.iter();
-    objects.find(|it| setting_of(it).is_some_and(|key| is_about_setting(message, subjects, key)))
+) -> Option<&'a Subject> {
+    problem.subjects.listed.iter().find(|subject| match &subject.id {
+        SubjectId::Setting(key) => is_about_setting(message, subjects, key),
+        _ => false,
+    })
 }
 
 pub(super) fn is_about_setting(message: &KnownMessage, subjects: &Subjects, key: &str) -> bool {

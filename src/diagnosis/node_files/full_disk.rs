@@ -1,6 +1,6 @@
 //! Says what fills a disk. Kafka's error names only the file that it wrote next.
 
-use crate::base::problem::{Command, Fix, Problem};
+use crate::base::problem::{Command, Fix, Note, Problem};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{ByteSize, Thousands, counted};
 use crate::evidence::Node;
@@ -79,12 +79,12 @@ pub(super) fn explain_full_disk(
         }
     }
 
-    let facts = &mut problem.labeled_facts;
+    let facts = &mut problem.notes;
     let notable_bytes = volume.used_bytes / NOTABLE_FRACTION;
     let mut known_bytes = total.bytes.saturating_add(leftovers.bytes);
     for (bytes, name) in find_large_files(full, notable_bytes) {
         let text = format!("The file {name} uses {}.", ByteSize(bytes));
-        facts.push((format!("file {name}"), text));
+        facts.push(Note::Remark(text));
         known_bytes = known_bytes.saturating_add(bytes);
     }
     if leftovers.bytes > 0 {
@@ -92,35 +92,35 @@ pub(super) fn explain_full_disk(
             "Leftover files, such as .deleted and .cleaned segments, use {}.",
             leftovers.describe()
         );
-        facts.push(("leftover files".to_owned(), text));
+        facts.push(Note::Remark(text));
     }
 
     let largest = sorted_by_key(by_topic, |(_, usage)| Reverse(usage.bytes));
     for (topic, usage) in largest.iter().take(MAX_NAMED_TOPICS) {
         let text = format!("Topic {topic} uses {}.", describe_topic(topic, usage, node, image));
-        facts.push((format!("topic {topic}"), text));
+        facts.push(Note::Remark(text));
     }
     if strays.replica_count > 0 {
         let text = format!(
             "The *-stray directories use {}. Retention does not apply to them.",
             strays.describe()
         );
-        facts.push(("-stray directories".to_owned(), text));
+        facts.push(Note::Remark(text));
     }
     if total.replica_count > 0 {
         let text = format!("In total, topics use {}.", total.describe());
-        facts.push(("all topics".to_owned(), text));
+        facts.push(Note::Remark(text));
     }
     let mut disks = node.log_dirs.iter();
     if disks.any(|disk| disk.metadata_dir.is_some() && disk.volume == full.volume) {
         let size = ByteSize(log_and_snapshots_size(&node.log));
-        facts.push(("the metadata".to_owned(), format!("The metadata uses {size}.")));
+        facts.push(Note::Remark(format!("The metadata uses {size}.")));
         known_bytes = known_bytes.saturating_add(size.0);
     }
     let rest = ByteSize(volume.used_bytes.saturating_sub(known_bytes));
     if rest.0 > notable_bytes {
         let text = format!("Other files on the volume use {rest}. To find them, run `du -x`.");
-        facts.push(("the rest".to_owned(), text));
+        facts.push(Note::Remark(text));
     }
 
     problem.fixes.push(Fix::new(

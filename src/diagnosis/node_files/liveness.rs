@@ -2,7 +2,7 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Timestamp};
-use crate::base::problem::{Code, Fix, Problem};
+use crate::base::problem::{Code, Fix, Note, Problem};
 use crate::base::text::{HumanDuration, HumanTime, capitalize, counted};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, Node, NodeIndex, RunState, state_changing_records};
@@ -101,7 +101,7 @@ impl MaxAge {
         let mut problem = Problem::new(Code::OldLastRecord, Location::file(path), summary);
         if let Some(last) = last {
             let written = format!("The last record was written at {}.", HumanTime(last));
-            problem.labeled_facts.push(("written".to_owned(), written));
+            problem.notes.push(Note::Remark(written));
         }
         Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, []) })
     }
@@ -148,7 +148,7 @@ fn check_stopped_majority(cluster: &Cluster) -> Option<Cause> {
             "Without an active controller, no partition can get a new leader, and no metadata can \
              change.",
         )
-        .fix(Fix::new(format!("start {names}")).with_nodes_to_start(ids));
+        .fix(Fix::start(ids, format!("start {names}")));
     Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, []) })
 }
 

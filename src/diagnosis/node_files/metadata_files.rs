@@ -2,7 +2,7 @@
 
 use crate::base::ids::Offset;
 use crate::base::problem::{
-    Code, DataLoss, Defect, Defects, Fix, Problem, Problems, Severity, StartupEffect,
+    Code, DataLoss, Defect, Defects, Fix, Note, Problem, Problems, Severity, StartupEffect,
 };
 use crate::base::sort::sort_by_key;
 use crate::base::text::to_sentence;
@@ -121,7 +121,7 @@ pub(crate) fn apply_startup_effects(
             && let Some(offset) = problem.location.offset
         {
             let record = to_sentence(&problem.summary);
-            problem.labeled_facts.push(("it is".to_owned(), record));
+            problem.notes.push(Note::Remark(record));
             problem.summary =
                 format!("the record at offset {offset} refers to a topic that does not exist");
         }
@@ -140,7 +140,7 @@ pub(crate) fn apply_startup_effects(
                 "Keep {}, which is more complete than the newer snapshot.",
                 file_name(path)
             );
-            problem.labeled_facts.push(("keep".to_owned(), keep));
+            problem.notes.push(Note::Remark(keep));
         }
         for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
             other.caused_by = Some((problem.location.clone(), problem.summary.clone()));
@@ -163,7 +163,7 @@ pub(crate) fn apply_startup_effects(
         let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)
             && problem.severity == Severity::Error;
         if is_truncated && let Some((from, _)) = problem.lost_offsets() {
-            problem.labeled_facts.extend(at_risk_objects_fact(&election.cluster.nodes[node], from));
+            problem.notes.extend(at_risk_objects_fact(&election.cluster.nodes[node], from));
         }
     }
     sort_by_key(&mut first, |problem| problem.code != Code::BadArchive);
@@ -171,9 +171,9 @@ pub(crate) fn apply_startup_effects(
 }
 
 /// A note on what administrators changed in a node's records from an offset on.
-pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset) -> Option<(String, String)> {
+pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset) -> Option<Note> {
     let objects = list_admin_changes(node, from, None)?;
-    Some((Problem::AT_RISK_LABEL.to_owned(), format!("You could lose changes to {objects}.")))
+    Some(Note::AtRisk(format!("You could lose changes to {objects}.")))
 }
 
 /// Lists the objects that administrators changed from an offset on, or `None` if there are none.

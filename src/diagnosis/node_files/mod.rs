@@ -13,7 +13,7 @@ mod retention;
 
 use super::{Cause, Scope, Situation};
 use crate::base::error::Location;
-use crate::base::problem::{Code, Defect, Fix, Problem, Problems, Severity};
+use crate::base::problem::{Code, Defect, Fix, FixAction, Problem, Problems, Severity};
 use crate::base::text::{HumanTime, counted, join_with_noun};
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
 use crate::evidence::{Cluster, Node, NodeIndex, RunState};
@@ -203,10 +203,9 @@ fn check_message_times(cluster: &Cluster, node: &Node) -> Option<Problem> {
         HumanTime(newest)
     );
     let location = Location::file(disk.path.join(&*dir.name));
+    let recover = "look for a newer copy, or run `kraftlens recover`, before starting any node";
     let fix =
-        Fix::new("look for a newer copy, or run `kraftlens recover`, before starting any node")
-            .when("if the metadata is from a backup")
-            .running_recover();
+        Fix::from(FixAction::Recover(recover.to_owned())).when("if the metadata is from a backup");
     let problem = Problem::new(Code::MetadataBehindData, location, summary)
         .severity(Severity::Warning)
         .kafka_behavior(

@@ -1,7 +1,7 @@
 //! Adds advice to what keeps a node from starting.
 
 use super::full_disk::explain_full_disk;
-use crate::base::problem::{Code, Command, Defect, Fix, Problem};
+use crate::base::problem::{Code, Command, Defect, Fix, FixAction, Problem};
 use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
@@ -71,38 +71,35 @@ fn fixes_for_blank_disk(
         "audit it together with the other nodes before formatting it. Empty voters can elect a \
          leader with an empty log",
     );
-    let mut format = format_fix(disk, node, profile, image);
+    let format = |needs_second_audit| {
+        let command = format_command(node, profile, image);
+        Fix::from(FixAction::Format {
+            node: node.id(),
+            disk: disk.into(),
+            command,
+            needs_second_audit,
+        })
+    };
 
     // The blank disk is not the one that votes.
     if node.has_records() {
-        return vec![mount, format.when("if the disk is new")];
+        return vec![mount, format(false).when("if the disk is new")];
     }
     // Without its configuration and the metadata, nothing shows that it has no vote.
     let are_roles_known = profile.is_controller || node.has_kraft_config() || image.is_some();
     match are_roles_known.then_some(profile.is_controller) {
         Some(false) => {
             // Without an identity the broker's replicas are not judged, and it may be their leader.
-            format.action += ", and run `kraftlens audit` again before you start the broker. It may \
-                have had the only copy of some messages";
-            vec![mount, format.when("if the disk is new")]
+            vec![mount, format(true).when("if the disk is new")]
         }
         Some(true) if image.is_some() => vec![mount, audit_first],
-        Some(true) => vec![mount, audit_first, format.when("if the cluster is new")],
+        Some(true) => vec![mount, audit_first, format(false).when("if the cluster is new")],
         None => vec![
             mount,
             audit_first.when("if it is a controller"),
-            format.when("if it is a broker, or the cluster is new"),
+            format(false).when("if it is a broker, or the cluster is new"),
         ],
     }
-}
-
-fn format_fix(disk: &Path, node: &Node, profile: NodeProfile, image: Option<&Image>) -> Fix {
-    let command = format_command(node, profile, image);
-    let mut action = format!("format {}", disk.display());
-    if command.is_none() {
-        action += " with kafka-storage.sh, passing the cluster ID and --ignore-formatted";
-    }
-    Fix { node_to_format: node.id(), ..Fix::new(action).command(command) }
 }
 
 /// `None` unless the files show all of its arguments.

@@ -1,47 +1,83 @@
 //! Problems that were accepted, so that an audit shows only what is new.
+//!
+//! A baseline has the code, the subjects and the severity of each. So it hides neither the same
+//! problem on another object, nor a later event, nor a worse form of itself.
 
-use crate::base::problem::{AffectedObjects, Code};
-use crate::diagnosis::rules::framework::AcceptedObjects;
+use crate::base::problem::{Code, Problem, Severity, Subject};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io;
 
 /// Accepted problems by code.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Baseline(BTreeMap<String, AcceptedObjects>);
+pub struct Baseline(BTreeMap<String, AcceptedSubjects>);
+
+/// What a baseline accepts for one code.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", deny_unknown_fields)]
+pub(crate) struct AcceptedSubjects {
+    /// The highest severity that is accepted, by [`Subject::baseline_key`].
+    subjects: BTreeMap<String, Severity>,
+    /// Set if there were too many subjects to list: any are then accepted, up to this count.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) max_count: Option<u64>,
+}
+
+impl AcceptedSubjects {
+    /// The highest severity at which a subject is accepted.
+    pub(crate) fn severity_of(&self, subject: &Subject) -> Option<Severity> {
+        self.subjects.get(&subject.baseline_key()).copied()
+    }
+}
 
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct BaselineFile {
     version: u32,
-    accepted: BTreeMap<String, AcceptedObjects>,
+    accepted: BTreeMap<String, AcceptedSubjects>,
 }
 
 impl Baseline {
     const VERSION: u32 = 1;
-    /// How many objects of one problem are accepted by name.
+    /// How many subjects of one problem are accepted by name.
     pub(crate) const MAX_OBJECTS_PER_PROBLEM: usize = 10_000;
 
-    /// Accepts the objects that violate a rule. If only some are listed, accepts any objects up to
-    /// their count.
-    pub(crate) fn add_objects(&mut self, code: Code, affected: &AffectedObjects) {
-        let accepted = self.0.entry(code.to_string()).or_default();
-        if affected.count > affected.first_objects.len() as u64 {
-            accepted.max_count = accepted.max_count.max(Some(affected.count));
+    /// Accepts a problem. If a rule lists only some of its subjects, accepts any up to their count.
+    pub(crate) fn add(&mut self, problem: &Problem) {
+        let accepted = self.0.entry(problem.code.to_string()).or_default();
+        if !problem.subjects.are_all_listed() {
+            accepted.max_count = accepted.max_count.max(Some(problem.subjects.count));
         }
-        accepted
-            .objects
-            .extend(affected.first_objects.iter().map(|object| object.tree_path.clone()));
+        for subject in &problem.subjects.listed {
+            let severity = accepted.subjects.entry(subject.baseline_key());
+            let severity = severity.or_insert(problem.severity);
+            *severity = problem.severity.max(*severity);
+        }
     }
 
-    /// Accepts a problem that is not about objects, by a key that identifies it.
-    pub(crate) fn accept_problem_key(&mut self, code: Code, key: String) {
-        self.0.entry(code.to_string()).or_default().objects.insert(key);
+    /// Whether it has every subject of a problem, at this severity or a higher one.
+    pub(crate) fn accepts(&self, problem: &Problem) -> bool {
+        let Some(accepted) = self.accepted_for(problem.code) else { return false };
+        let subjects = &problem.subjects;
+        let is_accepted = |subject| accepted.severity_of(subject) >= Some(problem.severity);
+
+        (subjects.are_all_listed() || accepted.max_count >= Some(subjects.count))
+            && subjects.listed.iter().all(is_accepted)
     }
 
-    /// Whether a problem was accepted with [`Baseline::accept_problem_key`].
-    pub(crate) fn accepts_problem_key(&self, code: Code, key: &str) -> bool {
-        self.accepted_for(code.as_str()).is_some_and(|accepted| accepted.objects.contains(key))
+    /// Forgets what was accepted at a lower severity than these problems have now.
+    pub(super) fn forget_milder_forms(&mut self, problems: &[Problem]) {
+        for problem in problems {
+            let Some(accepted) = self.0.get_mut(problem.code.as_str()) else { continue };
+            accepted.subjects.retain(|_, severity| *severity >= problem.severity);
+            if accepted.subjects.is_empty() {
+                accepted.max_count = None;
+            }
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
     /// Parses the JSON written by [`Baseline::to_json`].
@@ -71,7 +107,7 @@ impl Baseline {
         })
     }
 
-    pub(crate) fn accepted_for(&self, id: &str) -> Option<&AcceptedObjects> {
-        self.0.get(id)
+    pub(crate) fn accepted_for(&self, code: Code) -> Option<&AcceptedSubjects> {
+        self.0.get(code.as_str())
     }
 }

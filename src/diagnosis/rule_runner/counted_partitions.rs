@@ -22,7 +22,7 @@ pub(super) fn list(problem: &mut Problem, context: &Context<'_>, options: &Audit
                 }
             }
         }
-        consequence.partitions = counted.into_problem().and_then(|problem| problem.affected);
+        consequence.partitions = counted.into_problem().map(|problem| problem.subjects);
     }
 }
 

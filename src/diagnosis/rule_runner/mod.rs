@@ -10,7 +10,8 @@ mod options;
 mod partition_scan;
 
 pub use super::rules::RULES;
-pub(crate) use super::rules::{find_rule, means_no_quorum_leader};
+pub(crate) use super::rules::find_rule;
+pub(crate) use baseline::AcceptedSubjects;
 pub use baseline::Baseline;
 pub use options::AuditOptions;
 
@@ -18,7 +19,7 @@ use super::causes::links::{demote_rule_symptoms, demote_to_symptom};
 use super::rules::framework::{
     Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations,
 };
-use super::rules::{APACHE_KAFKA_RULES, LOG_DIR_RULES, RULES_RELYING_ON_ABSENCE, static_configs};
+use super::rules::{Property, static_configs};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
 use crate::base::sort::sort_by_key;
@@ -59,7 +60,9 @@ impl Audit {
 
 /// Whether a rule is about one node, its disks or its configuration, rather than about the cluster.
 pub(crate) fn is_node_rule(code: Code) -> bool {
-    code == Code::SERVER_PROPERTIES || LOG_DIR_RULES.iter().any(|(rule, _)| rule.code() == code)
+    code == Code::SERVER_PROPERTIES
+        || code.has(Property::OfLogDir)
+        || code.has(Property::OfMetadataLogDir)
 }
 
 /// Every code: those of the rules, then those of the files.
@@ -86,11 +89,11 @@ pub(crate) fn run_log_dir_rules(
     let options = AuditOptions::default();
     let mut context = options.new_context(state, state.image().provenance().time);
     context.node_and_directory_id = Some(identity);
-    let selected =
-        LOG_DIR_RULES.iter().filter(|(_, needs_metadata)| is_metadata_log_dir || !needs_metadata);
-    selected
-        .filter_map(|(rule, _)| run_state_rule(rule, &context, &options)?.into_problem())
-        .collect()
+    let selected = RULES.iter().filter(|rule| {
+        rule.has(Property::OfLogDir)
+            || (is_metadata_log_dir && rule.has(Property::OfMetadataLogDir))
+    });
+    selected.filter_map(|rule| run_state_rule(rule, &context, &options)?.into_problem()).collect()
 }
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
@@ -129,7 +132,7 @@ pub(crate) fn check_other_copy(
 
 /// Runs the rules on a state without its history, such as one that no log has yet.
 pub(crate) fn check_state(state: &State, options: &AuditOptions) -> Vec<Problem> {
-    run_rules(state, state.image().provenance().time, LogRuleObserver::new(), options).problems
+    run_rules(state, state.image().provenance().time, &LogRuleObserver::new(), options).problems
 }
 
 /// Runs a rule, if it needs only the final state.
@@ -156,13 +159,6 @@ pub(crate) fn audit_with_progress(
 /// If the shutdown began before the newest snapshot, repeats the audit from an earlier snapshot or
 /// the log alone.
 fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> Audit {
-    /// Problems that every cluster has after a shutdown.
-    const SHUTDOWN_SYMPTOMS: [Code; 4] = [
-        Code::BROKER_DOWN,
-        Code::OFFLINE_PARTITION,
-        Code::UNDER_MIN_ISR,
-        Code::UNDER_REPLICATED_PARTITION,
-    ];
     let log = audit.state.image().log();
     let Some(found) = detect_shutdown(log).filter(|found| found.began_before_snapshot(log)) else {
         return audit;
@@ -189,7 +185,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
         for problem in audit
             .rule_problems
             .iter_mut()
-            .filter(|problem| SHUTDOWN_SYMPTOMS.contains(&problem.code))
+            .filter(|problem| problem.code.has(Property::FollowsShutdown))
         {
             problem.severity = Severity::Info;
         }
@@ -268,7 +264,7 @@ fn replay_and_run_rules(
         Some((shutdown, before)) => (before, shutdown.last_event.time),
         None => (&state, state.image().provenance().time),
     };
-    let mut results = run_rules(audited_state, last_time, watchers, options);
+    let mut results = run_rules(audited_state, last_time, &watchers, options);
     if let Some((shutdown, _)) = &shutdown {
         results.operations.add_shutdown(shutdown);
     }
@@ -293,7 +289,25 @@ struct RuleResults {
 fn run_rules(
     state: &State,
     now: Timestamp,
-    observer: LogRuleObserver,
+    observer: &LogRuleObserver,
+    options: &AuditOptions,
+) -> RuleResults {
+    if options.baseline.is_empty() {
+        return run_rules_once(state, now, observer, options);
+    }
+
+    // A rule's severity is only known once it has seen all of its subjects.
+    let unfiltered = AuditOptions { baseline: Baseline::default(), ..options.clone() };
+    let problems = run_rules_once(state, now, observer, &unfiltered).problems;
+    let mut options = options.clone();
+    options.baseline.forget_milder_forms(&problems);
+    run_rules_once(state, now, observer, &options)
+}
+
+fn run_rules_once(
+    state: &State,
+    now: Timestamp,
+    observer: &LogRuleObserver,
     options: &AuditOptions,
 ) -> RuleResults {
     let mut context = options.new_context(state, now);
@@ -302,7 +316,7 @@ fn run_rules(
     context.down_broker_impact = scan.down_broker_impact;
     context.shared_address_impact = scan.shared_address_impact;
     context.unexplained_offline = scan.unexplained_offline;
-    context.decommissions = observer.decommissions;
+    context.decommissions = observer.decommissions.clone();
     context.acls = AclSet::from_image(state.image());
     context.operations = Operations::find(&context, &observer.earlier_registrations);
     let mut all = scan.violations;
@@ -319,7 +333,7 @@ fn run_rules(
         all.push(violations);
     }
     if state.image().features().distribution().is_some() {
-        all.retain(|it| APACHE_KAFKA_RULES.iter().all(|rule| rule.code() != it.rule.code()));
+        all.retain(|it| !it.rule.has(Property::ApacheKafkaOnly));
     }
     let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> =
@@ -331,7 +345,7 @@ fn run_rules(
     }
     if let Some(missing) = context.missing_records_defect {
         for problem in &mut rule_problems {
-            if RULES_RELYING_ON_ABSENCE.iter().any(|r| r.code() == problem.code) {
+            if problem.code.has(Property::ReliesOnAbsence) {
                 downgrade_absence_problem(problem, missing);
             }
         }

@@ -95,7 +95,7 @@ impl AuditOptions {
             rule,
             image,
             self.max_listed_objects,
-            self.baseline.accepted_for(rule.code.id),
+            self.baseline.accepted_for(rule.code()),
         )
     }
 }

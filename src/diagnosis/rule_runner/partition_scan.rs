@@ -101,9 +101,16 @@ pub(super) fn waits_for_broker(partition: &PartitionContext<'_>) -> bool {
 
 fn count_impact(impact: &mut PartitionImpact, partition: &PartitionContext<'_>) {
     impact.offline += u64::from(partition.state.is_offline());
-    impact.under_min_isr += u64::from(partition.rejects_acks_all());
+    let id = (partition.topic.id(), partition.state.id());
+    if partition.rejects_acks_all() {
+        impact.under_min_isr += 1;
+        impact.first_under_min_isr.get_or_insert(id);
+    }
     // Kafka: TopicCommand --under-replicated-partitions includes those that are offline.
-    impact.under_replicated += u64::from(partition.state.is_under_replicated());
+    if partition.state.is_under_replicated() {
+        impact.under_replicated += 1;
+        impact.first_under_replicated.get_or_insert(id);
+    }
 }
 
 impl PartitionScan<'_> {

@@ -18,6 +18,7 @@ pub(crate) mod topics;
 pub(crate) mod voters;
 
 use crate::base::problem::Code;
+pub(crate) use framework::Property;
 use framework::Rule;
 
 /// The codes of the rules that other code refers to.
@@ -29,17 +30,9 @@ impl Code {
     pub const OTHER_DISTRIBUTION: Self = features::other_distribution::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
-    /// The rules about dynamic configs that keep nodes from starting, so that no tool can remove
-    /// them.
-    pub(crate) const FATAL_CONFIG_CODES: [Self; 3] = [
-        configs::connection_limit::RULE.code(),
-        Self::REFUSED_THREAD_COUNT,
-        configs::refused_topic_config::RULE.code(),
-    ];
-    pub(crate) const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
     pub(crate) const FOREIGN_LOG_DIRECTORY: Self =
         directory_assignment::foreign_log_directory::RULE.code();
-    pub(crate) const LOST_DIRECTORY: Self = directory_assignment::lost_directory::RULE.code();
+    pub(crate) const FAILED_DIRECTORY: Self = directory_assignment::failed_directory::RULE.code();
     pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
     pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
     pub(crate) const MISSING_BOOTSTRAP_USER: Self = security::missing_bootstrap_user::RULE.code();
@@ -53,7 +46,6 @@ impl Code {
     pub(crate) const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();
     pub(crate) const STATIC_VOTERS: Self = voters::static_voters::RULE.code();
     pub(crate) const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
-    pub(crate) const STOPPING_BROKER: Self = brokers::stopping_broker::RULE.code();
     pub(crate) const UNAVAILABLE_PARTITION: Self = partitions::unavailable_partition::RULE.code();
     /// Partitions refuse writes with acks=all.
     pub const UNDER_MIN_ISR: Self = partitions::under_min_isr::RULE.code();
@@ -87,7 +79,7 @@ pub const RULES: &[&Rule] = &[
     &brokers::unregistered_broker::RULE,
     &partitions::unavailable_partition::RULE,
     &partitions::under_min_isr::RULE,
-    &directory_assignment::lost_directory::RULE,
+    &directory_assignment::failed_directory::RULE,
     &directory_assignment::removed_directory::RULE,
     &directory_assignment::foreign_directory::RULE,
     &configs::refused_topic_config::RULE,
@@ -167,62 +159,16 @@ pub const RULES: &[&Rule] = &[
     &metadata_log::aborted_transaction::RULE,
 ];
 
-/// Rules about a single log directory. The flag limits a rule to the directory with the metadata
-/// log.
-pub(crate) const LOG_DIR_RULES: &[(&Rule, bool)] = &[
-    (&directory_assignment::foreign_log_directory::RULE, false),
-    (&voters::replaced_voter_directory::RULE, true),
-    (&voters::removed_controller::RULE, true),
-    (&topics::reserved_topic::RULE, true),
-];
-
-/// Rules that rely on the releases, fields and configs of Apache Kafka. Their advice could harm a
-/// cluster of another distribution.
-pub(crate) const APACHE_KAFKA_RULES: &[&Rule] = &[
-    &configs::dropped_config::RULE,
-    &configs::ignored_broker_config::RULE,
-    &configs::refused_topic_config::RULE,
-    &features::old_metadata_version::RULE,
-    &features::unsupported_feature::RULE,
-    &static_configs::static_config_by_release::RULE,
-];
-
-/// Rules that rely on the absence of a registration, topic, voter or feature.
-pub(crate) const RULES_RELYING_ON_ABSENCE: &[&Rule] = &[
-    // An empty ISR is valid with ELR, which the missing records may have enabled.
-    &partitions::invalid_partition::RULE,
-    &brokers::unregistered_broker::RULE,
-    &voters::unregistered_voter::RULE,
-    &controllers::stale_controller::RULE,
-    &features::elr_without_feature::RULE,
-    &voters::static_voters::RULE,
-    &configs::orphan_topic_config::RULE,
-    &configs::orphan_broker_config::RULE,
-    &security::dangling_acl::RULE,
-    &security::missing_inter_broker_user::RULE,
-    &brokers::stale_broker::RULE,
-    &topics::no_offsets_topic::RULE,
-];
-
-/// Rules that say nothing about a node whose static configs are unknown.
-pub(crate) const RULES_NEEDING_STATIC_CONFIGS: &[&Rule] = &[
-    &static_configs::config_mismatch::RULE,
-    &static_configs::tiered_storage_mismatch::RULE,
-    &configs::refused_thread_count::RULE,
-    &security::missing_inter_broker_user::RULE,
-    &topics::no_offsets_topic::RULE,
-    &voters::static_voters::RULE,
-];
-
 /// Returns the rule for a code, or `None` for a read problem.
 pub(crate) fn find_rule(code: Code) -> Option<&'static Rule> {
     RULES.iter().copied().find(|rule| rule.code() == code)
 }
 
-/// Whether a problem with this code means that there is no active controller, so that admin
-/// commands time out.
-pub(crate) fn means_no_quorum_leader(code: Code) -> bool {
-    [Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS, Code::FAILED_ELECTIONS].contains(&code)
+impl Code {
+    /// Whether it is the code of a rule with this property.
+    pub(crate) fn has(self, property: Property) -> bool {
+        matches!(self, Self::Rule(_)) && find_rule(self).is_some_and(|rule| rule.has(property))
+    }
 }
 
 #[cfg(test)]

@@ -254,6 +254,11 @@ impl Cluster {
         ids
     }
 
+    /// Whether voters that are not here may have records that no node here has.
+    pub(crate) fn may_have_absent_voters(&self) -> bool {
+        self.voters().ids.is_empty() || !self.absent_voters().is_empty()
+    }
+
     /// Whether a recovery plan is half applied, on one node or across the nodes.
     pub(crate) fn has_unfinished_recovery(&self) -> bool {
         self.nodes.iter().any(|node| node.interrupted_apply_dir().is_some())

@@ -47,6 +47,35 @@ pub struct MetaProperties {
     pub directory_id: Option<Uuid>,
 }
 
+impl MetaProperties {
+    /// The lines of a file of version 1 with these IDs.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        Self::lines_for(self.cluster_id.as_deref(), self.node_id, self.directory_id)
+    }
+
+    /// The only writer of the file, for the steps of `audit` and for `recover` alike.
+    pub(crate) fn lines_for(
+        cluster_id: Option<&str>,
+        node_id: Option<NodeId>,
+        directory_id: Option<Uuid>,
+    ) -> Vec<String> {
+        let mut lines = vec!["version=1".to_owned()];
+        if let Some(id) = cluster_id {
+            // A format script with Windows line endings leaves a carriage return at the end of the
+            // ID, and Kafka runs with that.
+            let escaped = id.replace('\\', "\\\\").replace('\r', "\\r").replace('\n', "\\n");
+            lines.push(format!("cluster.id={escaped}"));
+        }
+        if let Some(id) = node_id {
+            lines.push(format!("node.id={id}"));
+        }
+        if let Some(id) = directory_id {
+            lines.push(format!("directory.id={id}"));
+        }
+        lines
+    }
+}
+
 /// `quorum-state`, version 0 or 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumState {

@@ -3,7 +3,7 @@
 use super::{Field, FieldType as T};
 use crate::base::error::Location;
 use crate::base::problem::{
-    AffectedObject, AffectedObjects, Code, Consequence, Defect, Fix, Problem, SalvageableBatch,
+    Code, Consequence, Defect, Fix, Problem, SalvageableBatch, Subject, SubjectId, Subjects,
 };
 use crate::base::text::{ByteSize, Hex};
 use crate::kafka::secrets;
@@ -61,17 +61,13 @@ pub(super) static PROBLEM: &[Field] = &[
         .read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "a stable code for what Kafka does, if it affects a node's start")
         .read_defect(|p, to| to.put(p.startup_effect.map(|effect| effect.name()))),
-    Field::new("details", T::Fields, "", "further facts for people").read_problem(|p, to| {
-        to.put_all(
-            p.labeled_facts
-                .iter()
-                .map(|(label, text)| Fields::new().with("label", &**label).with("text", &**text)),
-        );
+    Field::new("notes", T::Fields, "", "further facts for people").read_problem(|p, to| {
+        to.put_all(p.notes.iter().map(|note| Fields::new().with("text", note.text())))
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
         .read_defect(|p, to| to.put(p.loads_if_record_skipped)),
-    Field::new("evidence", T::Fields, "", "the affected objects")
-        .read_problem(|p, to| to.put(p.affected.as_ref().map(affected_objects_fields))),
+    Field::new("subjects", T::Fields, "", "what it is about: a count, and the first 100")
+        .read_problem(|p, to| to.put(subjects_fields(&p.subjects))),
     Field::new("consequences", T::Fields, "", "counts of affected partitions")
         .read_problem(|p, to| to.put_all(p.consequences.iter().map(consequence_fields))),
     Field::new("fixes", T::Fields, "", "what to do and when, safest first")
@@ -122,24 +118,39 @@ fn related_location_fields((location, what): &(Location, String)) -> Fields {
 }
 
 fn fix_fields(fix: &Fix) -> Fields {
-    let command = fix.command.as_ref().map(ToString::to_string);
+    let command = fix.command_to_run().map(ToString::to_string);
     Fields::new()
-        .with("when", fix.when)
-        .with("action", &*fix.action)
+        .with("kind", fix.action.kind())
+        .with("when", fix.condition())
+        .with("action", &*fix.text())
         .with("command", command.as_deref())
 }
 
-fn affected_objects_fields(found: &AffectedObjects) -> Fields {
-    let object = |affected: &AffectedObject| {
-        Fields::new()
-            .with("object", &*affected.name)
-            .with("path", &*affected.tree_path)
-            .with("what", &*affected.description)
-            .chain(location_fields(&affected.location))
-    };
-    Fields::new()
-        .with("count", found.count)
-        .with("objects", found.first_objects.iter().map(object).collect::<Vec<_>>())
+fn subjects_fields(subjects: &Subjects) -> Fields {
+    const MAX_LISTED: usize = 100;
+    let objects: Vec<_> = subjects.listed.iter().take(MAX_LISTED).map(subject_fields).collect();
+    Fields::new().with("count", subjects.count).with("objects", objects)
+}
+
+/// Only those fields that its kind has.
+fn subject_fields(subject: &Subject) -> Fields {
+    let id = &subject.id;
+    let principal = if let SubjectId::Principal(name) = id { Some(&**name) } else { None };
+    let mut all = Fields::new().with("kind", id.kind()).with("object", &*subject.name);
+    if !id.nodes().is_empty() {
+        all = all.with("nodes", id.nodes().iter().map(|node| node.0).collect::<Vec<_>>());
+    }
+
+    let others = Fields::new()
+        .with("topic", id.topic())
+        .with("partition", id.partition().map(|(_, number)| number))
+        .with("key", id.config_key())
+        .with("principal", principal)
+        .with("event", subject.event)
+        .with("path", Some(&*subject.tree_path).filter(|path| !path.is_empty()))
+        .with("what", Some(&*subject.description).filter(|text| !text.is_empty()));
+    let others: Fields = others.into_iter().filter(|field| !field.value.is_empty()).collect();
+    all.chain(others).chain(location_fields(&subject.location))
 }
 
 fn consequence_fields(consequence: &Consequence) -> Fields {

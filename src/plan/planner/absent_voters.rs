@@ -3,6 +3,7 @@
 use super::Planner;
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
+use crate::diagnosis::needs_absent_votes;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::plan::{Action, Condition};
 use crate::predict::{
@@ -12,11 +13,6 @@ use crate::predict::{
 use std::sync::Arc;
 
 impl Planner<'_> {
-    /// Whether voters that are not here may have records that no node here has.
-    pub(super) fn may_have_absent_voters(&self) -> bool {
-        self.voters.ids.is_empty() || !self.cluster.absent_voters().is_empty()
-    }
-
     /// Whether the voters that are not here can have a leader without the damaged nodes, while
     /// those here cannot elect one with all records.
     pub(super) fn depends_on_absent_voters(&self, election: &QuorumElection<'_>) -> bool {
@@ -24,7 +20,7 @@ impl Planner<'_> {
         let majority = self.voters.majority();
         let can_others_elect =
             self.voters.ids.is_empty() || intact + self.cluster.absent_voters().len() >= majority;
-        if !self.may_have_absent_voters() || !can_others_elect || self.has_rival_logs() {
+        if !self.cluster.may_have_absent_voters() || !can_others_elect || self.has_rival_logs() {
             return false;
         }
         let Some(newest) = election.newest_usable_node() else { return true };
@@ -106,15 +102,8 @@ impl Planner<'_> {
         if self.needs_absent_votes() { AbsentVoters::AreAffected } else { AbsentVoters::Follow }
     }
 
-    /// Whether the nodes here are meant to be the cluster, and have too few votes.
     pub(super) fn needs_absent_votes(&self) -> bool {
-        // That no controller is here raises no alarm, but those who have lost them all need the way
-        // back.
-        let has_only_observers =
-            self.diagnosis.has_code(Code::TooFewVoters) && self.present_voters().is_empty();
-        let has_too_few =
-            has_only_observers || !self.nodes_with_problem(Code::TooFewVoters).is_empty();
-        has_too_few && !self.cluster.absent_voters().is_empty()
+        needs_absent_votes(self.cluster, &self.diagnosis.causes)
     }
 
     /// Adds the way to a majority if too few voters are here, and the others may be gone.

@@ -2,9 +2,9 @@
 
 use super::Planner;
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Fix, Severity};
+use crate::base::problem::{Code, Fix, FixAction, Severity};
 use crate::base::text::sentence_to_clause;
-use crate::diagnosis::rule_runner::means_no_quorum_leader;
+use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::NodeIndex;
 use crate::plan::{Action, Condition, FileEdit, Step};
@@ -57,7 +57,7 @@ impl Planner<'_> {
     /// What becomes of a fix that wants nodes started. Its rule has seen only the metadata, and
     /// whether a start is safe depends on the disks.
     fn check_start(&self, fix: Fix) -> Vec<Fix> {
-        let wanted = &fix.nodes_to_start;
+        let wanted = fix.nodes_to_start();
         if wanted.is_empty() {
             return vec![fix];
         }
@@ -72,7 +72,7 @@ impl Planner<'_> {
             return vec![fix];
         }
         let audit = Action::AuditWithVoters { voters: unseen }.describe(self.cluster);
-        vec![Fix::new(audit).when(fix.when), fix.when("if that shows no risk")]
+        vec![Fix { when: fix.when, ..Fix::new(audit) }, fix.when("if that shows no risk")]
     }
 
     fn is_started_by_steps(&self, id: NodeId) -> bool {
@@ -101,9 +101,13 @@ impl Planner<'_> {
     /// `None` if the numbered steps have the same one already.
     fn fix_step(&self, cause_index: usize, mut fix: Fix) -> Option<Step> {
         let cause = &self.diagnosis.causes[cause_index];
+        let node_to_format = match fix.action {
+            FixAction::Format { node, .. } => node,
+            _ => None,
+        };
         let nodes = match cause.scope {
-            _ if fix.node_to_format.is_some() => {
-                self.present_nodes_where(|node| self.cluster.nodes[node].id() == fix.node_to_format)
+            _ if node_to_format.is_some() => {
+                self.present_nodes_where(|node| self.cluster.nodes[node].id() == node_to_format)
             }
             Scope::Files | Scope::Node => cause.nodes.clone(),
             Scope::Quorum | Scope::State => Vec::new(),
@@ -121,7 +125,7 @@ impl Planner<'_> {
         let must_wait = needs_leader(&fix) && fix.when.is_none() && self.lacks_leader();
         let mut only_if = must_wait.then_some(Condition::HasLeader);
         // The blank disk may be all that keeps its node from starting.
-        if fix.node_to_format.is_some() && self.is_start_forbidden() {
+        if node_to_format.is_some() && self.is_start_forbidden() {
             only_if = Some(Condition::LossAccepted);
             fix.when = None;
         }
@@ -130,7 +134,7 @@ impl Planner<'_> {
 
     fn lacks_leader(&self) -> bool {
         self.diagnosis.actionable_causes().any(|cause| {
-            means_no_quorum_leader(cause.problem.code)
+            cause.problem.code.has(Property::MeansNoLeader)
                 || (cause.scope == Scope::Quorum && cause.problem.severity == Severity::Error)
         })
     }
@@ -159,7 +163,7 @@ impl Planner<'_> {
             let blank = cause.symptoms.iter().filter(|it| it.code == Code::NoMetaProperties);
             let for_disks: Vec<Fix> = blank.flat_map(|disk| disk.fixes.clone()).collect();
             if !for_disks.is_empty() {
-                return for_disks.into_iter().unique_by(|fix| fix.action.clone()).collect();
+                return for_disks.into_iter().unique_by(Fix::text).collect();
             }
         }
         fixes
@@ -200,9 +204,8 @@ impl Planner<'_> {
 
     /// Whether a cause endangers messages, and the steps save all of them.
     fn gets_its_messages(&self, cause: &Cause) -> bool {
-        let Some(affected) = &cause.problem.affected else { return false };
         let still_loses = self.plan.loss.messages.iter().any(|loss| {
-            affected.first_objects.iter().any(|partition| partition.name == loss.partition)
+            cause.problem.subjects.listed.iter().any(|partition| partition.name == loss.partition)
         });
         cause.lost_messages > Some(0) && !still_loses
     }
@@ -224,6 +227,7 @@ impl Planner<'_> {
         }
         match cause.scope {
             Scope::Quorum => true,
+            Scope::Node if cause.problem.code == Code::UnsafeStart => true,
             Scope::Files => {
                 let mut current =
                     cause.nodes.iter().filter(|node| self.present_nodes.contains(node));
@@ -247,5 +251,5 @@ impl Planner<'_> {
 }
 
 fn needs_leader(fix: &Fix) -> bool {
-    fix.command.as_ref().is_some_and(|command| command.needs_leader)
+    fix.command_to_run().is_some_and(|command| command.needs_leader)
 }

@@ -6,6 +6,7 @@ use crate::base::problem::Code;
 use crate::evidence::NodeIndex;
 use crate::evidence::inventory::Presence;
 use crate::evidence::log_dirs::MetaPropertiesError;
+use crate::log::MetaProperties;
 use crate::plan::FileEdit;
 use itertools::Itertools as _;
 
@@ -104,14 +105,7 @@ impl Planner<'_> {
             return;
         }
 
-        let mut lines = vec![
-            "version=1".to_owned(),
-            format!("cluster.id={cluster_id}"),
-            format!("node.id={id}"),
-        ];
-        if let Some(directory) = directory {
-            lines.push(format!("directory.id={directory}"));
-        }
+        let lines = MetaProperties::lines_for(Some(cluster_id), Some(id), directory);
         let path = disk.path.join("meta.properties");
         self.simulate_edit(index, FileEdit::WriteMetaProperties { path, lines });
     }

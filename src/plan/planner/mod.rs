@@ -57,7 +57,7 @@ struct Planner<'a> {
 
 impl Planner<'_> {
     fn add_steps(&mut self) {
-        let as_they_are = verdict(&self.diagnosis.outcome);
+        let as_they_are = self.diagnosis.verdict.clone();
         if as_they_are == Verdict::UnfinishedRecovery {
             self.verdict = Some(as_they_are);
             self.push(Action::Stop { nodes: self.present_nodes.clone() }, None);
@@ -177,7 +177,7 @@ impl Planner<'_> {
     /// problem. An absent leader may have given them to an observer, and not have committed them.
     fn may_lose_only_uncommitted_records(&self) -> bool {
         !self.diagnosis.outcome.loss.offsets.is_empty()
-            && self.may_have_absent_voters()
+            && self.cluster.may_have_absent_voters()
             && self.diagnosis.actionable_causes().all(|cause| cause.scope == Scope::State)
     }
 

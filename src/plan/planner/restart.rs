@@ -143,7 +143,7 @@ impl Planner<'_> {
 
         let mut leader = outcome.quorum.possible_leaders.last().copied();
         // With too few voters here, the others have to join.
-        if leader.is_none() && self.may_have_absent_voters() {
+        if leader.is_none() && self.cluster.may_have_absent_voters() {
             leader = election.newest_usable_node();
         }
         let Some(leader) = leader else { return self.plan_without_usable_log(&election) };
@@ -169,7 +169,7 @@ impl Planner<'_> {
     fn part_during_restart(&self, order: &RestartOrder) -> AbsentVoters {
         let may_overrule = order.to_stop.len() == self.present_nodes.len()
             || self.diagnosis.has_code(Code::EmptyVoter);
-        if may_overrule && self.may_have_absent_voters() {
+        if may_overrule && self.cluster.may_have_absent_voters() {
             AbsentVoters::AreAffected
         } else {
             AbsentVoters::Follow

@@ -22,7 +22,6 @@ mod topics;
 
 pub(crate) use disks::{Disk, META_PROPERTIES, read_summaries};
 pub(crate) use edits::{BatchCopy, DiskEdits, PartitionEdits, name_without_suffix};
-pub(crate) use nodes::{escape_cluster_id, identity_lines};
 pub use notes::{Certainty, Note, NoteCode, NoteItem, NoteSection};
 pub(crate) use notes::{Notes, list_offsets};
 pub use offer::SimplerRepair;

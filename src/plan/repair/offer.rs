@@ -3,7 +3,7 @@
 use super::{
     NoteSection, Reason, RecoverOptions, Refusal, Repair, choose_repair_after_preparations,
 };
-use crate::base::problem::{Code, Severity};
+use crate::base::problem::{Code, FixAction, Severity, SubjectId};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, ForkKind, NodeIndex};
 use crate::kafka::levels;
@@ -169,7 +169,7 @@ fn to_arguments(options: &RecoverOptions) -> Vec<String> {
 
 fn advises_recover(step: &Step) -> bool {
     let Action::Fix { fix, .. } = &step.action else { return false };
-    fix.runs_recover
+    matches!(fix.action, FixAction::Recover(_))
 }
 
 impl Assessment {
@@ -232,9 +232,8 @@ impl Assessment {
     fn evident_options(&self) -> RecoverOptions {
         let mut options = RecoverOptions::default();
         let fatal = self.diagnosis.actionable_causes().filter_map(Cause::fatal_config);
-        let configs =
-            fatal.flat_map(|problem| &problem.affected).flat_map(|all| &all.first_objects);
-        let keys = configs.filter_map(|config| config.tree_path.rsplit('/').next());
+        let keys =
+            fatal.flat_map(|problem| problem.subjects.ids()).filter_map(SubjectId::config_key);
         options.drop_configs = keys.unique().map(str::to_owned).collect();
 
         let loss = &self.plan.loss;

@@ -13,7 +13,7 @@ mod tests;
 pub(crate) use remedy::RemedyAction;
 pub(crate) use step::UpgradeStep;
 
-use crate::base::problem::{Command, Fix};
+use crate::base::problem::{Command, Fix, When};
 use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rules::voters::unregistered_voter;
 use crate::image::State;
@@ -158,7 +158,7 @@ impl Preflight {
                 continue;
             }
             // What would mend it also prevents it, unless that is for when the quorum is down.
-            let fixes = problem.fixes.into_iter().filter(|fix| !fix.is_for_lost_quorum);
+            let fixes = problem.fixes.into_iter().filter(|fix| fix.when != Some(When::NoLeader));
             self.steps.extend(fixes.map(UpgradeStep::from));
         }
     }

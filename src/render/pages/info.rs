@@ -6,7 +6,7 @@ use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanDuration, Thousands, counted, join_and, join_with_noun, to_sentence};
-use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
+use crate::diagnosis::{Diagnosis, Situation};
 use crate::evidence::{IdCollision, Node, NodeProfile};
 use crate::history::BrokerPhase;
 use crate::history::shutdown::StopKind;
@@ -63,7 +63,7 @@ impl Summary {
         let mut tone = diagnosis.worst_severity().and_then(Tone::from_severity);
         tone.get_or_insert(Tone::Heading);
         let mut lines = Vec::new();
-        for line in diagnosis.headline_lines(cluster) {
+        for line in assessment.headline_lines() {
             lines.push((line, tone.take()));
         }
         let (advice, steps) = advice_and_step_rows(assessment);
@@ -271,27 +271,24 @@ fn other_problem_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec
 
 /// The line of advice below the headline, and the steps that are not in it.
 fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
-    let Assessment { cluster, diagnosis, plan } = assessment;
+    let Assessment { diagnosis, plan, .. } = assessment;
     if diagnosis.worst_severity().is_none() {
         return (describe_what_happens_next(assessment), Vec::new());
     }
     if !plan.has_only_advice_steps() {
         // Without the fixes for the other errors on the nodes, the steps would lead to a start that
         // fails.
-        let blocks_start = |cause: &Cause| {
-            cause.scope != Scope::State && cause.problem.severity == Severity::Error
-        };
-        let is_shown = |index: usize| index == 0 || blocks_start(&diagnosis.causes[index]);
+        let is_shown = |index: usize| index == 0 || diagnosis.causes[index].is_error_on_disk();
         let steps = step_rows(assessment, InstructionOptions::brief(&is_shown));
-        return (plan.summary(cluster), steps);
+        return (assessment.plan_summary(), steps);
     }
 
     let mut sentences = Vec::new();
     for (fix, condition) in assessment.fixes_for_cause(0) {
-        if fix.when.is_some() || fix.command.is_some() || condition.is_some() {
+        if fix.when.is_some() || fix.command_to_run().is_some() || condition.is_some() {
             break;
         }
-        sentences.push(to_sentence(&fix.action));
+        sentences.push(to_sentence(&fix.text()));
     }
     let rows = help_rows(assessment, 0, sentences.len());
     ((!sentences.is_empty()).then(|| sentences.join(" ")), rows)

@@ -1,5 +1,6 @@
 //! A plan as people read it: what it loses, then its steps.
 
+use crate::base::problem::FixAction;
 use crate::plan::{Assessment, Instruction, InstructionOptions, Safety, with_condition};
 use crate::render::{Row, Tone};
 
@@ -48,24 +49,30 @@ pub(crate) fn step_rows(assessment: &Assessment, options: InstructionOptions<'_>
 pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
     let fixes = assessment.fixes_for_cause(cause_index);
     let mut rows: Vec<Row> =
-        fixes.filter_map(|(fix, _)| fix.note.as_deref()).map(Row::note).collect();
+        fixes.filter_map(|(fix, _)| fix.as_note()).map(|note| Row::note(&note)).collect();
     rows.extend(help_rows(assessment, cause_index, 0));
     rows
 }
 
 /// The `help:` rows of one cause, without its first `skipped` fixes.
 pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: usize) -> Vec<Row> {
+    let cause = assessment.diagnosis.causes.get(cause_index);
+    let has_one_subject = cause.is_some_and(|cause| cause.problem.subjects.count == 1);
     let mut rows = Vec::new();
     for (fix, condition) in assessment.fixes_for_cause(cause_index).skip(skipped) {
-        if fix.note.is_some() {
+        if fix.as_note().is_some() {
             continue;
         }
-        let text = match (fix.when, condition) {
-            (Some(when), _) => with_condition(when, &fix.action),
-            (None, Some(condition)) => with_condition(&condition.describe(), &fix.action),
-            (None, None) => fix.short_action.unwrap_or(&fix.action).to_owned(),
+        let text = match (fix.condition(), condition) {
+            (Some(when), _) => with_condition(when, &fix.text()),
+            (None, Some(condition)) => with_condition(&condition.describe(), &fix.text()),
+            (None, None) => match fix.action {
+                // The heading has just named it.
+                FixAction::Retire { verb, .. } if has_one_subject => format!("{verb} it"),
+                _ => fix.text(),
+            },
         };
-        let commands = fix.command.iter().map(ToString::to_string).collect();
+        let commands = fix.command_to_run().iter().map(ToString::to_string).collect();
         rows.extend(Row::instruction("help:", &text, commands));
     }
     rows

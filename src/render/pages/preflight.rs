@@ -96,7 +96,8 @@ fn step_rows(steps: &[UpgradeStep]) -> Vec<Row> {
         is_after_alternative |= step.fix.when.is_some();
         let marker = if is_after_alternative { "help:".to_owned() } else { format!("{number}.") };
 
-        let mut lines: Vec<String> = step.fix.command.iter().map(ToString::to_string).collect();
+        let mut lines: Vec<String> =
+            step.fix.command_to_run().iter().map(ToString::to_string).collect();
         if let Some(file) = &step.file {
             lines.extend(file.lines.iter().cloned());
         }
@@ -113,7 +114,7 @@ fn add_step_paragraphs(page: &mut Page, steps: &[UpgradeStep]) {
     for (index, step) in steps.iter().enumerate() {
         let mut sentence = to_sentence(&describe_step(step, index > 0));
         let mut rows = step_rows(&step.steps);
-        if let Some(command) = &step.fix.command {
+        if let Some(command) = step.fix.command_to_run() {
             rows.push(Row { prose_indent: Some(0), ..Row::command("", command) });
         }
         if !rows.is_empty() {
@@ -127,11 +128,11 @@ fn add_step_paragraphs(page: &mut Page, steps: &[UpgradeStep]) {
 }
 
 fn describe_step(step: &UpgradeStep, follows_another: bool) -> String {
-    let action = &step.fix.action;
-    match step.fix.when {
-        Some(condition) => with_condition(condition, action),
+    let action = step.fix.text();
+    match step.fix.condition() {
+        Some(condition) => with_condition(condition, &action),
         None if follows_another => format!("then {action}"),
-        None => action.clone(),
+        None => action,
     }
 }
 

@@ -4,7 +4,7 @@ use super::plan::{fix_rows, loss_rows};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
-    Code, Consequence, ConsequenceKind, DataLoss, Problem, Severity, StartupEffect,
+    Code, Consequence, ConsequenceKind, DataLoss, Note, Problem, Severity, StartupEffect,
 };
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
@@ -86,8 +86,8 @@ impl Page {
         self.add_titled_heading(problem, problem.summary.clone());
         let mut rows = evidence_rows(&Cause::new(problem.clone(), Scope::Node, []));
         for fix in &problem.fixes {
-            let commands = fix.command.iter().map(ToString::to_string).collect();
-            rows.extend(Row::instruction("help:", &fix.action, commands));
+            let commands = fix.command_to_run().iter().map(ToString::to_string).collect();
+            rows.extend(Row::instruction("help:", &fix.text(), commands));
         }
         self.rows(rows);
     }
@@ -112,9 +112,8 @@ impl Assessment {
         if self.plan.safety != Safety::DoNotStart || self.describe_loss().is_empty() {
             return None;
         }
-        let mut on_disk = self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| {
-            cause.scope != Scope::State && cause.problem.severity == Severity::Error
-        });
+        let mut on_disk =
+            self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| cause.is_error_on_disk());
         let (index, _) = on_disk.next()?;
         on_disk.next().is_none().then_some(index)
     }
@@ -153,14 +152,14 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
 /// `--> 00000000000000000112.log, byte 2652`
 fn place_row(problem: &Problem) -> Option<Row> {
     if problem.code == Code::SERVER_PROPERTIES
-        && let Some(affected) = &problem.affected
-        && affected.is_described_by_summary
+        && let [only] = problem.subjects.listed.as_slice()
+        && only.description.is_empty()
     {
-        return Some(Row::prose("-->", &affected.first_objects.first()?.name));
+        return Some(Row::prose("-->", &only.name));
     }
 
     let mut location = problem.location.clone();
-    if problem.affected.is_some() || location == Location::default() {
+    if problem.has_itemized_subjects() || location == Location::default() {
         return None;
     }
     // The headline has the offset of the batch.
@@ -181,19 +180,19 @@ fn detail_rows(cause: &Cause, is_loss_listed: bool) -> Vec<Row> {
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
 
-    let mut rows = match &problem.explanation {
-        Some(explanation) => vec![sentence_row(explanation)],
-        None => affected_rows(problem, MAX_LISTED_OBJECTS),
-    };
-    for (label, text) in &problem.labeled_facts {
-        if !is_loss_listed || label != Problem::AT_RISK_LABEL {
-            rows.push(Row::note(text));
+    let is_explained = matches!(problem.notes.first(), Some(Note::Explanation(_)));
+    let mut rows =
+        if is_explained { Vec::new() } else { subject_rows(problem, MAX_LISTED_OBJECTS) };
+    for note in &problem.notes {
+        if !is_loss_listed || !matches!(note, Note::AtRisk(_)) {
+            rows.push(note_row(note));
         }
     }
 
     // The same problem on another node is in the title.
     let is_new = |symptom: &&Problem| {
-        symptom.affected.is_none() && (symptom.summary != problem.summary || cause.nodes.len() < 2)
+        !symptom.has_itemized_subjects()
+            && (symptom.summary != problem.summary || cause.nodes.len() < 2)
     };
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
     let dir = problem.location.file.as_deref().and_then(Path::parent);
@@ -209,6 +208,13 @@ fn detail_rows(cause: &Cause, is_loss_listed: bool) -> Vec<Row> {
     rows
 }
 
+fn note_row(note: &Note) -> Row {
+    match note {
+        Note::Explanation(text) => sentence_row(text),
+        Note::AtRisk(text) | Note::Remark(text) => Row::note(text),
+    }
+}
+
 fn hidden_symptoms_row(cause: &Cause, hidden: usize) -> Option<Row> {
     let count = hidden as u64 + cause.omitted_count;
     let subject = counted(Thousands(count), "related problem is", "related problems are");
@@ -221,17 +227,17 @@ fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> 
     let problem = &cause.problem;
 
     let mut rows = Vec::new();
-    if problem.affected.is_some() {
+    if problem.has_itemized_subjects() {
         rows.extend(place_row(problem));
     } else if problem.location != Location::default() {
         rows.push(Row::prose("-->", format_relative_location(&problem.location, dir)));
     }
     rows.extend(describe_consequences(problem, 0).map(sentence_row));
-    for text in [&problem.kafka_behavior, &impact.main, &impact.further, &problem.explanation] {
+    for text in [&problem.kafka_behavior, &impact.main, &impact.further] {
         rows.extend(text.as_ref().map(sentence_row));
     }
     rows.extend(custom_consequence_rows(problem));
-    rows.extend(affected_rows(problem, MAX_OBJECTS_OR_BATCHES));
+    rows.extend(subject_rows(problem, MAX_OBJECTS_OR_BATCHES));
 
     for (label, value) in [("Expected", &problem.expected), ("Found", &problem.found)] {
         rows.extend(value.as_ref().map(|value| Row::new(label, value)));
@@ -245,7 +251,7 @@ fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> 
     rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("Loss", text)));
     rows.extend(salvageable_batch_rows(problem, MAX_OBJECTS_OR_BATCHES));
 
-    rows.extend(problem.labeled_facts.iter().map(|(_, text)| Row::note(text)));
+    rows.extend(problem.notes.iter().map(note_row));
     match problem.loads_if_record_skipped {
         Some(true) => rows.push(Row::note("Without this record, the rest of the log would load.")),
         Some(false) => rows.push(Row::note("The log would not load even without this record.")),
@@ -278,27 +284,30 @@ fn salvageable_batch_rows(problem: &Problem, max: usize) -> Vec<Row> {
 }
 
 /// The first objects that it is about, each with the record that made it so.
-fn affected_rows(problem: &Problem, max: usize) -> Vec<Row> {
-    let Some(affected) = &problem.affected else { return Vec::new() };
+fn subject_rows(problem: &Problem, max: usize) -> Vec<Row> {
+    if !problem.has_itemized_subjects() {
+        return Vec::new();
+    }
+    let subjects = &problem.subjects;
     // Each mistake that is left out would cost another restart.
-    let max =
-        if problem.code == Code::SERVER_PROPERTIES { affected.first_objects.len() } else { max };
+    let max = if problem.code == Code::SERVER_PROPERTIES { subjects.listed.len() } else { max };
 
     let mut rows = Vec::new();
-    if !affected.is_described_by_summary {
-        for object in affected.first_objects.iter().take(max) {
-            let mut text = object.name.clone();
-            if !object.description.is_empty() {
-                text += &format!(": {}", object.description);
-            }
-            if let Some(offset) = describe_log_offset(&object.location) {
-                text = format!("{} ({offset})", text.trim_end_matches('.'));
-            }
-            rows.push(Row::prose("-", text).with_link(&*object.tree_path));
+    for subject in subjects.listed.iter().take(max) {
+        if subjects.count == 1 && subject.description.is_empty() {
+            break;
         }
+        let mut text = subject.name.clone();
+        if !subject.description.is_empty() {
+            text += &format!(": {}", subject.description);
+        }
+        if let Some(offset) = describe_log_offset(&subject.location) {
+            text = format!("{} ({offset})", text.trim_end_matches('.'));
+        }
+        rows.push(Row::prose("-", text).with_link(&*subject.tree_path));
     }
 
-    if let more @ 1.. = affected.count.saturating_sub(max as u64) {
+    if let more @ 1.. = subjects.count.saturating_sub(max as u64) {
         rows.push(Row::prose("-", format!("and {} more", Thousands(more))));
     }
     rows

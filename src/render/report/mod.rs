@@ -322,7 +322,7 @@ impl ClusterReport<'_> {
             (truncation_note(problems.len(), "kraftlens audit -v"))
             @if !plan_rows.is_empty() {
                 h3 { "Plan" }
-                @if let Some(summary) = plan.summary(cluster) {
+                @if let Some(summary) = self.assessment.plan_summary() {
                     p { (text_to_html(&summary)) }
                 }
                 (markup::rows_to_html(&plan_rows))

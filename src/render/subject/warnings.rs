@@ -1,5 +1,6 @@
 //! What a diagnosis says about single topics, for their pages.
 
+use crate::base::problem::SubjectId;
 use crate::base::text::{join_and, to_sentence};
 use crate::plan::Assessment;
 use crate::predict::Loss;
@@ -16,9 +17,8 @@ impl TopicWarnings {
         warnings.add_losses(&assessment.plan.loss);
 
         for cause in assessment.diagnosis.actionable_causes() {
-            let objects = cause.problem.affected.iter().flat_map(|it| &it.first_objects);
             let topics: BTreeSet<&str> =
-                objects.filter_map(|object| topic_of_path(&object.tree_path)).collect();
+                cause.problem.subjects.ids().filter_map(SubjectId::topic).collect();
             for topic in topics {
                 let title = to_sentence(&cause.standalone_title(&assessment.cluster));
                 warnings.add(topic, title, Tone::from_severity(cause.problem.severity));
@@ -62,10 +62,4 @@ impl TopicWarnings {
             page.line(format!("{symbol} {text}"), *tone);
         }
     }
-}
-
-/// The topic that a path of the tree belongs to. Legal topic names need no quotes there.
-fn topic_of_path(path: &str) -> Option<&str> {
-    let config = path.strip_prefix("/image/configs/TOPIC:");
-    path.strip_prefix("/image/topics/byName/").or(config)?.split('/').next()
 }

@@ -2,7 +2,7 @@
 //! diagnosis.
 
 use super::context::Context;
-use crate::base::problem::{AffectedObjects, Code, Severity};
+use crate::base::problem::{Code, Severity, Subjects};
 use crate::base::text::{Thousands, capitalize};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
@@ -125,7 +125,7 @@ pub(crate) fn list_affected_objects(
     max: usize,
     ctx: &Context,
     progress: &TaskProgress,
-) -> Option<AffectedObjects> {
+) -> Option<Subjects> {
     let mut options = DiagnoseOptions::default();
     options.audit_options.max_listed_objects = max;
     options.audit_options.lists_counted_partitions = consequence.is_some();
@@ -135,7 +135,7 @@ pub(crate) fn list_affected_objects(
     let mut with_code = problems.filter(|problem| problem.code.as_str() == code);
     let objects = with_code.find_map(|problem| match consequence {
         Some(index) => problem.consequences.into_iter().nth(index)?.partitions,
-        None => problem.affected,
+        None => Some(problem.subjects),
     });
     Some(objects.unwrap_or_default())
 }
@@ -161,7 +161,10 @@ fn linked_evidence_rows(causes: &[Cause], index: usize, cause: &Cause) -> Vec<Ro
     }
     rows.extend(evidence_rows(cause));
 
-    let Some(affected) = &cause.problem.affected else { return rows };
+    if !cause.problem.has_itemized_subjects() {
+        return rows;
+    }
+    let affected = &cause.problem.subjects;
     if affected.count > 1 {
         let text = format!("List all {}.", Thousands(affected.count));
         rows.push(Row::prose("", text).with_link(Link::Affected(index)));
@@ -214,7 +217,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
         rows.extend(step_rows(assessment, InstructionOptions::brief(&|other| other == index)));
     }
     rows.extend(find_rule(problem.code).map(|rule| Row::note(rule.meaning)));
-    let objects = problem.affected.iter().flat_map(|evidence| &evidence.first_objects);
+    let objects = problem.subjects.listed.iter().filter(|subject| !subject.tree_path.is_empty());
     let others = objects
         .filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.tree_path)));
     let others = others

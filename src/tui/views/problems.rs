@@ -55,7 +55,7 @@ pub(crate) fn open_affected(
     let columns = vec![Column::name("object"), Column::text("problem")];
     Some(ListView::open(code, columns, &[], move |ctx, _, progress| {
         let affected = list_affected_objects(code, consequence, MAX_ROWS, ctx, progress)?;
-        let rows = affected.first_objects.into_iter().map(|object| {
+        let rows = affected.listed.into_iter().map(|object| {
             ListRow::new(Status::Plain, [object.name, object.description])
                 .with_target(Target::PathOrSelector(object.tree_path))
         });

@@ -347,7 +347,7 @@ fn offset_past_end_is_refused_and_time_is_clamped() {
 fn info_headline_shows_first_problem() {
     for (case, code) in [
         ("migration/broker-left-in-zookeeper-mode", "zk-broker-after-migration"),
-        ("partitions/reserved-directory-ids/b-level-19", "lost-directory"),
+        ("partitions/reserved-directory-ids/b-level-19", "failed-directory"),
         ("migration/waits-to-begin", "migration-pending"),
         ("brokers/flapping-registration", "flapping-node"),
     ] {

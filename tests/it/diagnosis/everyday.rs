@@ -35,13 +35,14 @@ fn assert_silent(answer: &Assessment) {
 }
 
 #[track_caller]
-fn fact<'a>(problem: &'a Problem, label: &str) -> &'a str {
-    let found = problem.labeled_facts.iter().find(|(name, _)| name == label);
-    &found.unwrap_or_else(|| panic!("no {label}: {:?}", problem.labeled_facts)).1
+fn fact<'a>(problem: &'a Problem, about: &str) -> &'a str {
+    let mut notes = problem.notes.iter().map(|note| note.text());
+    let found = notes.find(|text| text.contains(about));
+    found.unwrap_or_else(|| panic!("no {about}: {:?}", problem.notes))
 }
 
 fn affected(problem: &Problem) -> Vec<&str> {
-    let objects = &problem.affected.as_ref().unwrap().first_objects;
+    let objects = &problem.subjects.listed;
     objects.iter().map(|object| object.name.as_str()).collect()
 }
 
@@ -70,9 +71,9 @@ fn full_disk_names_its_topics_and_their_retention() {
     let answer = assess_without_free_space(&case("disks/no-free-byte/data"));
     assert_eq!(alarms(&answer), [(Error, "disk-full")]);
     let problem = find(&answer, "disk-full").unwrap();
-    assert!(has_facts(fact(problem, "topic events"), &["retention.ms=-1", "no other"]));
-    assert!(!fact(problem, "topic orders").contains("no other"));
-    assert!(fact(problem, "the metadata").contains(" 3.8 KiB"), "it has 3893 bytes");
+    assert!(has_facts(fact(problem, "Topic events"), &["retention.ms=-1", "no other"]));
+    assert!(!fact(problem, "Topic orders").contains("no other"));
+    assert!(fact(problem, "The metadata").contains(" 3.8 KiB"), "it has 3893 bytes");
 
     // The free space around a copy says nothing about the node.
     let copy = assess_path(&case("disks/no-free-byte/data"));
@@ -86,7 +87,7 @@ fn largest_topic_of_a_full_disk_comes_first() {
     let temp = tempfile::tempdir().unwrap();
     copy_with_larger_orders(&temp.path().join("data"));
     let answer = assess_without_free_space(temp.path());
-    assert_eq!(find(&answer, "disk-full").unwrap().labeled_facts[0].0, "topic orders");
+    assert!(find(&answer, "disk-full").unwrap().notes[0].text().starts_with("Topic orders"));
 }
 
 #[test]
@@ -130,7 +131,7 @@ fn retention_is_no_advice_if_other_files_fill_the_disk() {
     let data = temp.path().join("data");
     let used_bytes = copy_with_larger_orders(&data);
     let answer = assess_on_volume(&data, Volume { used_bytes, ..Volume::default() });
-    assert!(find(&answer, "disk-full").unwrap().fixes[1].action.contains("retention"));
+    assert!(find(&answer, "disk-full").unwrap().fixes[1].text().contains("retention"));
 
     fs::write(data.join("java_pid1.hprof"), vec![0; 2 << 20]).unwrap();
     fs::write(data.join(format!("orders-0/{FIRST_SEGMENT}.cleaned")), vec![0; 1 << 20]).unwrap();
@@ -138,9 +139,9 @@ fn retention_is_no_advice_if_other_files_fill_the_disk() {
     let answer = assess_on_volume(&data, Volume { used_bytes, ..Volume::default() });
     let problem = find(&answer, "disk-full").unwrap();
     assert!(fact(problem, "file java_pid1.hprof").contains(" 2.0 MiB"));
-    assert!(fact(problem, "leftover files").contains(" 1.0 MiB"));
-    assert!(fact(problem, "the rest").contains(" 4.0 MiB"));
-    assert!(problem.fixes.iter().all(|fix| !fix.action.contains("retention")));
+    assert!(fact(problem, "Leftover files").contains(" 1.0 MiB"));
+    assert!(fact(problem, "Other files").contains(" 4.0 MiB"));
+    assert!(problem.fixes.iter().all(|fix| !fix.text().contains("retention")));
 
     let list =
         run_json(&["list", arg(&data), "replicas", "--where=leftover > 0", "--columns=leftover"]);
@@ -214,10 +215,10 @@ fn scale_down_needs_a_reassignment_first() {
     assert_eq!(alarms(&answer), [(Error, "broker-down")]);
     let problem = find(&answer, "broker-down").unwrap();
     assert_eq!(numbers(fact(problem, "no replicas")), [0, 1, 2]);
-    assert!(fact(problem, "consumers").contains("__consumer_offsets"));
-    assert_eq!(problem.fixes[0].nodes_to_start.len(), 3);
-    assert!(!problem.fixes[0].action.contains("reassign"));
-    assert!(has_facts(&problem.fixes[1].action, &["kafka-reassign-partitions.sh", "unregister"]));
+    assert!(problem.notes.iter().any(|note| note.text().contains("__consumer_offsets")));
+    assert_eq!(problem.fixes[0].nodes_to_start().len(), 3);
+    assert!(!problem.fixes[0].text().contains("reassign"));
+    assert!(has_facts(&problem.fixes[1].text(), &["kafka-reassign-partitions.sh", "unregister"]));
 
     let answer = assess(CASE, "moved-first", &[]);
     assert_silent(&answer);
@@ -235,7 +236,7 @@ fn advice_for_voters_at_localhost_depends_on_the_leader() {
     let answer = assess(CASE, "raised", &[]);
     assert_eq!(alarms(&answer), [(Error, "shared-endpoint")]);
     let fixes = &find(&answer, "shared-endpoint").unwrap().fixes;
-    let nodes: Vec<_> = fixes[..3].iter().map(|fix| numbers(&fix.action)).collect();
+    let nodes: Vec<_> = fixes[..3].iter().map(|fix| numbers(&fix.text())).collect();
     assert_eq!(nodes, [vec![1], vec![2, 3], vec![1]], "keep 1, restart the others, then 1");
 
     for files in [&[][..], &["controller-1.properties"]] {
@@ -243,7 +244,7 @@ fn advice_for_voters_at_localhost_depends_on_the_leader() {
         assert_eq!(alarms(&answer), [(Error, "shared-endpoint")]);
         let problem = find(&answer, "shared-endpoint").unwrap();
         assert!(has_facts(&problem.summary, &["no leader", "localhost:9093"]));
-        assert!(problem.fixes[0].action.contains("forward"));
+        assert!(problem.fixes[0].text().contains("forward"));
     }
 }
 
@@ -251,14 +252,14 @@ fn advice_for_voters_at_localhost_depends_on_the_leader() {
 fn failed_starts_name_the_directory_of_a_topic_that_was_just_deleted() {
     const CASE: &str = "brokers/died-while-unfenced";
     let answer = assess(CASE, "dies-at-every-start", &[]);
-    assert!(has_facts(fact(&answer.diagnosis.causes[0].problem, "likely cause"), &["drafts-0"]));
+    assert!(has_facts(answer.diagnosis.causes[0].problem.notes[0].text(), &["drafts-0"]));
 
     let path = case(CASE).join("dies-at-every-start/n1");
     let without_dir = crate::assessed::assess_changed(&path, |dir| {
         std::fs::remove_dir_all(dir.join("drafts-0")).unwrap();
     });
     assert_eq!(alarms(&without_dir), [(Warning, "failed-starts")]);
-    assert_eq!(without_dir.diagnosis.causes[0].problem.labeled_facts, []);
+    assert_eq!(without_dir.diagnosis.causes[0].problem.notes, []);
 }
 
 #[test]
@@ -266,7 +267,11 @@ fn advice_for_strays_of_a_recreated_topic_has_the_option_that_recover_needs() {
     const CASE: &str = "disks/strays-of-one-node";
     let answer = assess(CASE, "all-nodes", &[]);
     let fixes = &answer.diagnosis.causes[0].problem.fixes;
-    let advice = &fixes.iter().find(|fix| fix.runs_recover).unwrap().action;
+    let advice = fixes
+        .iter()
+        .find(|fix| matches!(fix.action, kraftlens::internal::base::problem::FixAction::Recover(_)))
+        .unwrap()
+        .text();
     let option = advice.split([' ', '.']).find(|word| word.starts_with("--keep-topic=")).unwrap();
 
     let path = case(CASE).join("all-nodes");
@@ -285,7 +290,7 @@ fn strays_older_than_the_log_mean_lost_metadata() {
 
     let mut actions = answer.plan.steps.iter().map(|step| &step.action);
     assert!(actions.any(
-        |action| matches!(action, Action::Fix { fix, .. } if fix.action.contains("metadata.log.dir"))
+        |action| matches!(action, Action::Fix { fix, .. } if fix.text().contains("metadata.log.dir"))
     ));
     let then_recovers = actions.any(|action| matches!(action, Action::Recover { .. }));
     assert!(then_recovers, "{}", describe(&answer));
@@ -325,5 +330,5 @@ fn replicas_in_one_rack_are_a_warning() {
     let problem = find(&answer, "single-rack").unwrap();
     assert_eq!(affected(problem).len(), 12);
     assert_eq!(numbers(fact(problem, "no replicas")), [4, 5, 6]);
-    assert!(problem.fixes[0].action.contains("kafka-reassign-partitions.sh"));
+    assert!(problem.fixes[0].text().contains("kafka-reassign-partitions.sh"));
 }

@@ -113,7 +113,7 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     ("snapshots/controllers-missing/level-14", &[]),
     ("snapshots/controllers-missing/level-16", &[(Warning, "snapshot-differs")]),
     ("brokers/flapping-registration", &[(Warning, "flapping-node")]),
-    ("disks/partition-without-topic-id/data", &[(Warning, "no-topic-id")]),
+    ("disks/partition-without-topic-id/data", &[(Error, "no-topic-id")]),
     (
         "disks/partitions-differ-from-metadata/data",
         &[
@@ -233,15 +233,14 @@ fn offline_partition_gets_matching_fix() {
     );
     assert_eq!(answer.diagnosis.offline_partition_count(), 3);
     let stuck = problem("offline-partition");
-    let named: Vec<_> =
-        stuck.affected.as_ref().unwrap().first_objects.iter().map(|object| &*object.name).collect();
+    let named: Vec<_> = stuck.subjects.listed.iter().map(|object| &*object.name).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
     assert_eq!(stuck.fixes.len(), 2, "{:?}", stuck.fixes);
     // The election that loses no data comes first.
     for (fix, (partition, leader)) in stuck.fixes.iter().zip([(2, 5), (1, 3)]) {
         let election = format!("--election-type unclean --topic orders --partition {partition}");
-        assert!(fix.command.as_ref().unwrap().to_string().ends_with(&election), "{fix:?}");
-        assert!(fix.action.contains(&format!("broker {leader}")), "{fix:?}");
+        assert!(fix.command_to_run().unwrap().to_string().ends_with(&election), "{fix:?}");
+        assert!(fix.text().contains(&format!("broker {leader}")), "{fix:?}");
     }
 }
 
@@ -411,7 +410,7 @@ fn cause_counts_its_consequences() {
     let counted: Vec<_> =
         down.consequences.iter().map(|all| (all.kind, all.partition_count)).collect();
     assert_eq!(counted, [(ConsequenceKind::Offline, 1)]);
-    assert_eq!(down.affected.unwrap().first_objects[0].location.offset, Some(Offset(42)));
+    assert_eq!(down.subjects.listed[0].location.offset, Some(Offset(42)));
     let shared = &first("brokers/same-advertised-address/one-address").consequences[0];
     assert_eq!((shared.kind, shared.partition_count), (ConsequenceKind::UnderReplicated, 3));
 }
@@ -487,7 +486,8 @@ fn relies_on_others(answer: &Assessment) -> bool {
     answer.plan.steps.iter().any(|step| match &step.action {
         Action::AuditWithVoters { .. } => true,
         Action::Fix { fix, .. } => {
-            fix.is_for_lost_quorum || fix.when == Some(Fix::WHEN_QUORUM_HAS_LEADER)
+            fix.when == Some(kraftlens::internal::base::problem::When::NoLeader)
+                || fix.condition() == Some(Fix::WHEN_QUORUM_HAS_LEADER)
         }
         _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
     })

@@ -79,7 +79,7 @@ fn no_step_needs_leader_without_quorum() {
     let needs_leader = |answer: &Assessment| {
         answer.plan.steps.iter().any(|step| match &step.action {
             Action::Fix { fix, .. } if step.only_if.is_none() && fix.when.is_none() => {
-                fix.command.as_ref().is_some_and(|command| command.needs_leader)
+                fix.command_to_run().is_some_and(|command| command.needs_leader)
             }
             _ => false,
         })
@@ -322,7 +322,7 @@ fn advice_is_not_contradictory() {
     use crate::predict::outage::simulate;
     let log = open(&case("partitions/offline"));
     let fix = &assess_log(Arc::clone(&log)).diagnosis.causes[0].problem.fixes[0];
-    assert!(fix.action.contains("orders-3"), "{fix:?}");
+    assert!(fix.text().contains("orders-3"), "{fix:?}");
     let state = State::read(log);
     assert!(simulate(&state, &["5"]).is_harmful() && !simulate(&state, &["6"]).is_harmful());
 }

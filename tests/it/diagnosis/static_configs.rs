@@ -202,7 +202,7 @@ fn an_unknown_rejection_is_explained_by_a_mistake_in_the_setting_that_it_names()
 fn all_mistakes_are_listed_with_their_lines_and_the_log_names_one() {
     let answer = audit_with_log("no-controller-listener", "two-listeners");
     let problem = &answer["serverLog"]["cause"]["problem"];
-    let objects = items(&problem["evidence"]["objects"]);
+    let objects = items(&problem["subjects"]["objects"]);
     let expected = [
         ("line 7", "/listeners"),
         ("line 8", "/listener.security.protocol.map"),

@@ -62,7 +62,7 @@ fn can_start(answer: &Assessment) -> bool {
 #[test]
 fn dir_without_topic_id_is_only_problem() {
     let answer = assess_path(&case("disks/partition-without-topic-id/data"));
-    assert_eq!(codes(&answer), ["warning no-topic-id"]);
+    assert_eq!(codes(&answer), ["error no-topic-id"]);
     assert_eq!(
         dirs(&answer),
         [["orders-0", "expected", "opens"], ["orders-1", "no-topic-id", "renames-to-stray"]]

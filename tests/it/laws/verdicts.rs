@@ -5,11 +5,12 @@ use super::disaster::Disaster;
 use super::operator::{Answer, Site, text};
 use super::{Verdict, check_law, disasters_where, has_files, layouts, require_none};
 use crate::cli::inputs::archives::write_tar;
-use crate::cli::items;
-use crate::support::numbers;
+use crate::cli::{arg, items, kraftlens};
 use crate::support::random_history::random::Random;
+use crate::support::{case, numbers, project, subdirs};
 use serde_json::{Value, json};
 use std::fs;
+use std::path::Path;
 
 /// Sound: if a plain start fails or loses messages, and the files show it, an error says so.
 #[test]
@@ -73,6 +74,72 @@ fn check_safe_plan(disaster: &Disaster, site: &Site, answer: &Answer) -> Verdict
     for partition in disaster.partitions() {
         let endangered = disaster.endangered(&edited, partition);
         require_none(&endangered, partition, "are at risk after the steps of a safe plan")?;
+    }
+    Ok(())
+}
+
+/// The answer follows from the verdict: one that forbids a start comes with an error, and leads the
+/// first line. An all-clear never stands beside a loss.
+#[test]
+fn answer_follows_from_the_verdict() {
+    check_law(60, disasters_where(has_files), |_, site| check_verdict_is_stated(&site.root));
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn answer_follows_from_the_verdict_on_saved_inputs() {
+    let cases = subdirs(&case("")).into_iter().flat_map(|subject| subdirs(&subject));
+    let inputs = cases.flat_map(|dir| subdirs(&dir).into_iter().chain([dir]));
+    let mut count = 0;
+    for dir in inputs.chain(subdirs(&project().join("sample-snapshots"))) {
+        check_verdict_is_stated(&dir).unwrap_or_else(|error| panic!("{dir:?}: {error}"));
+        count += 1;
+    }
+    assert!(count > 300, "{count}");
+}
+
+#[test]
+fn two_clusters_with_one_id_must_not_be_started_as_one() {
+    let [new, old] =
+        ["kafka-4.4.0", "kafka-3.5.2"].map(|it| case("brokers/healthy-restarts").join(it));
+    let output = kraftlens(["audit", arg(&new), arg(&old), "-o", "json"]);
+    let answer = &serde_json::from_str::<Value>(&output.out).unwrap()["clusters"][0];
+    assert_eq!(answer["start"]["verdict"], "do-not-start");
+    assert_eq!(answer["start"]["reason"], "loses-metadata");
+    assert_eq!(answer["problems"][0]["problem"]["code"], "unsafe-start");
+    assert_eq!(output.status, 1);
+}
+
+fn check_verdict_is_stated(path: &Path) -> Verdict {
+    let output = kraftlens(["audit", arg(path), "-o", "json"]);
+    let Ok(document) = serde_json::from_str::<Value>(&output.out) else { return Ok(()) };
+    for answer in items(&document["clusters"]) {
+        let headline = text(&answer["headline"]);
+        let start = &answer["start"];
+        require!(start["reason"].is_null() == (start["verdict"] == "safe"), "the reason: {start}");
+        for cause in items(&answer["problems"]) {
+            for problem in items(&cause["symptoms"]).iter().chain([&cause["problem"]]) {
+                require!(problem["subjects"]["count"].as_u64() > Some(0), "no subject: {problem}");
+            }
+        }
+
+        if start["verdict"] == "do-not-start" {
+            require!(answer["severity"] == "error", "no error: {headline}");
+            require!(output.status != 0, "the status is 0: {headline}");
+            let is_running = items(&answer["nodes"]).iter().any(|it| it["runState"] == "running");
+            require!(is_running || headline.starts_with("Do not start"), "no warning: {headline}");
+        } else {
+            require!(answer["plan"]["safety"] != "do-not-start", "only the plan forbids it");
+        }
+
+        let loss = &answer["plan"]["loss"];
+        let has_loss = !items(&loss["offsets"]).is_empty()
+            || items(&loss["replicas"]).iter().any(|it| it["fate"] == "strayed")
+            || items(&loss["messages"]).iter().any(|it| it["isCertain"] == true);
+        require!(
+            !(has_loss && headline.contains("No problems found")),
+            "an all-clear beside {loss}"
+        );
     }
     Ok(())
 }

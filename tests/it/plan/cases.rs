@@ -135,8 +135,8 @@ fn unknown_topic_dir_is_announced_as_lost() {
 #[test]
 fn truncation_names_lost_objects() {
     let assessment = assess_dir(&case("segments/crc-mismatch"));
-    let details = &assessment.diagnosis.causes[0].problem.labeled_facts;
-    assert!(details.iter().any(|(_, objects)| objects.contains("topics audit")), "{details:?}");
+    let details = &assessment.diagnosis.causes[0].problem.notes;
+    assert!(details.iter().any(|note| note.text().contains("topics audit")), "{details:?}");
 }
 
 #[test]
@@ -308,9 +308,9 @@ fn batch_after_the_damage_counts_as_lost() {
 fn split_brain_names_a_deleted_topic() {
     let nodes =
         ["controller-1", "controller-2"].map(|node| case("copies/two-histories").join(node));
-    let facts = &assess_paths(&nodes).diagnosis.causes[0].problem.labeled_facts;
-    let sides: Vec<_> = facts.iter().filter(|(_, text)| text.contains("shared")).collect();
-    assert!(matches!(sides[..], [(label, _)] if label.ends_with("node 2")), "{facts:?}");
+    let facts = &assess_paths(&nodes).diagnosis.causes[0].problem.notes;
+    let sides: Vec<_> = facts.iter().filter(|note| note.text().contains("shared")).collect();
+    assert!(matches!(sides[..], [note] if note.text().contains("log of node 2")), "{facts:?}");
 }
 
 /// The controllers and one disk each of brokers 4 and 5 are blank.

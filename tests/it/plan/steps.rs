@@ -45,8 +45,8 @@ fn fix_that_starts_nodes_names_them_to_the_planner() {
         let evidence = kraftlens::internal::evidence::collect(&[dir], &[], &Default::default());
         for answer in crate::assessed::assess_all(evidence, &DiagnoseOptions::default()) {
             for fix in answer.diagnosis.causes.iter().flat_map(|cause| &cause.problem.fixes) {
-                if imperative.captures_iter(&fix.action).any(|order| &order[3] != "no") {
-                    assert!(!fix.nodes_to_start.is_empty(), "{}", fix.action);
+                if imperative.captures_iter(&fix.text()).any(|order| &order[3] != "no") {
+                    assert!(!fix.nodes_to_start().is_empty(), "{}", fix.text());
                     count += 1;
                 }
             }
@@ -59,7 +59,7 @@ fn fix_that_starts_nodes_names_them_to_the_planner() {
 fn voters_that_were_not_checked_are_not_started_outright() {
     let steps = assess_path(&case("elections/majority-stopped/left-running")).plan.steps;
     let start = steps.iter().find_map(|step| match &step.action {
-        Action::Fix { fix, .. } if !fix.nodes_to_start.is_empty() => Some(fix),
+        Action::Fix { fix, .. } if !fix.nodes_to_start().is_empty() => Some(fix),
         _ => None,
     });
     assert!(start.unwrap().when.is_some(), "{steps:?}");

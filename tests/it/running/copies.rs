@@ -97,7 +97,7 @@ fn old_backup_is_judged_by_its_own_metadata() {
 fn failed_disk_is_one_error_with_its_time() {
     let answer = check_archives("audit", "failed-disk");
     let [problem] = problems(&answer)[..] else { panic!("{:?}", problems(&answer)) };
-    assert_eq!(problem["code"], "removed-directory");
+    assert_eq!(problem["code"], "failed-directory");
     assert!(problem["summary"].as_str().unwrap().contains("03:22:27"), "{problem}");
 }
 

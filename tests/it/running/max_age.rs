@@ -95,7 +95,7 @@ fn voters_that_do_not_run_are_started_if_the_quorum_needs_them() {
     for (running, expected) in [(&[1, 4, 5, 6][..], &[2, 3][..]), (&[1, 2, 4, 5, 6], &[])] {
         let answer = FakeKafka::new(running, HOUR_MS).assess(drill.root());
         let fixes = &find(&answer, "old-last-record").unwrap().fixes;
-        let to_start: Vec<i32> = fixes[0].nodes_to_start.iter().map(|id| id.0).collect();
+        let to_start: Vec<i32> = fixes[0].nodes_to_start().iter().map(|id| id.0).collect();
         assert_eq!(to_start, expected);
     }
 }

@@ -89,7 +89,7 @@ def ask_kraftlens(binary, release, text):
     answer = json.loads(output)["configFiles"]
     findings = {"error": "", "warning": "", "not checked": " ".join(answer["notSeen"])}
     for problem in answer["problems"]:
-        for evidence in problem["evidence"]["objects"]:
+        for evidence in problem["subjects"]["objects"]:
             findings[problem["severity"]] += evidence["what"] + "; "
     return findings
 

@@ -254,7 +254,9 @@ impl BaselineArgs {
         guard.protect_found(clusters, &report.read_errors);
         admit(&guard, path)?;
 
-        let text = to_baseline(report.all_selected_causes()).to_json().map_err(io::Error::from)?;
+        let text = to_baseline(report.all_selected_causes().map(|(_, cause)| cause))
+            .to_json()
+            .map_err(io::Error::from)?;
         let mut file =
             OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false })?;
         writeln!(file, "{text}").map_err(|error| file.error_with_path(error))?;

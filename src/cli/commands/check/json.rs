@@ -81,6 +81,11 @@ struct ClusterEntry<'a> {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct StartEntry<'a> {
+    /// Whether it is safe to start them as they are. `plan.safety` is for a start after the steps.
+    verdict: Safety,
+    /// Null if it is safe. Why not to start: `loses-metadata`, `loses-messages` or
+    /// `unfinished-recovery`. Why it is unknown: a code such as `absent-voters` or `backups`.
+    reason: Option<&'static str>,
     quorum: &'a QuorumOutcome,
     /// The partitions with an incomplete replica.
     partitions: &'a [PartitionOutcome],
@@ -187,6 +192,8 @@ impl<'a> ClusterEntry<'a> {
             problems: causes.collect(),
             disproved: &diagnosis.disproved,
             start: StartEntry {
+                verdict: diagnosis.verdict.safety(),
+                reason: diagnosis.verdict.reason(),
                 quorum: &diagnosis.outcome.quorum,
                 partitions: &diagnosis.outcome.partitions,
                 loss: &diagnosis.outcome.loss,

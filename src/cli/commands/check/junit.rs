@@ -121,10 +121,10 @@ impl fmt::Display for XmlEscaped<'_> {
 
 fn describe(problem: &Problem) -> String {
     let mut lines = vec![format!("{}: {}", problem.severity, problem.summary)];
-    if problem.affected.is_none() {
+    if !problem.has_itemized_subjects() {
         lines.push(problem.location.to_string());
     }
-    for object in problem.affected.iter().flat_map(|evidence| &evidence.first_objects) {
+    for object in problem.subjects.listed.iter().filter(|it| !it.description.is_empty()) {
         lines.push(format!("{}: {} ({})", object.name, object.description, object.location));
     }
     lines.join("\n")

@@ -311,8 +311,7 @@ impl CheckReport<'_> {
         let causes = assessment.diagnosis.causes.iter().enumerate();
         let leading = causes.clone().filter(|(_, cause)| self.explains_server_log(cause));
         leading.chain(causes.filter(|(_, cause)| {
-            !self.explains_server_log(cause)
-                && self.request.filter.selects(cause, &assessment.cluster)
+            !self.explains_server_log(cause) && self.request.filter.selects(cause)
         }))
     }
 
@@ -351,9 +350,9 @@ impl CheckReport<'_> {
     ) -> impl Iterator<Item = &'a Cause> {
         let filter = &self.request.filter;
         assessment.diagnosis.actionable_causes().filter(|cause| {
-            !filter.selects(cause, &assessment.cluster)
+            !filter.selects(cause)
                 && !self.explains_server_log(cause)
-                && !filter.is_suppressed(cause, &assessment.cluster)
+                && !filter.is_suppressed(cause)
         })
     }
 
@@ -363,7 +362,7 @@ impl CheckReport<'_> {
             .diagnosis
             .causes
             .iter()
-            .filter(|cause| self.request.filter.is_in_baseline(cause, &assessment.cluster));
+            .filter(|cause| self.request.filter.is_in_baseline(cause));
         assessment.diagnosis.baselined_count + causes.count() as u64
     }
 

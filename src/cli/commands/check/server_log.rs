@@ -191,7 +191,7 @@ fn codes_of(problem: &Problem) -> impl Iterator<Item = Code> {
 /// Kafka logs only the first mistake in a file.
 fn describe_one_of_several_mistakes(cause: &Cause, failure: &LoggedFailure) -> Option<String> {
     let problem = &cause.problem;
-    if problem.code != Code::SERVER_PROPERTIES || problem.affected.as_ref()?.count < 2 {
+    if problem.code != Code::SERVER_PROPERTIES || problem.subjects.count < 2 {
         return None;
     }
     let mistake = find_named_setting(problem, failure.message?, &failure.subjects)?;

@@ -6,6 +6,7 @@ use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
 use crate::diagnosis::{Cause, Situation, describe_assumptions};
 use crate::plan::{Assessment, InstructionOptions};
+use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
 use crate::render::{self, Page, Row, Tone, partition_filter_for};
 use std::path::Path;
@@ -104,7 +105,15 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
 
 fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Row> {
     let clauses = describe_assumptions(cluster, &diagnosis.outcome);
-    clauses.iter().map(|clause| Row::note(&format!("this answer assumes that {clause}"))).collect()
+    let mut rows = Vec::new();
+    for clause in clauses {
+        rows.push(Row::note(&format!("this answer assumes that {clause}")));
+    }
+    if let Verdict::Unknown(unknown) = diagnosis.verdict {
+        let (_, reason) = unknown.code_and_clause();
+        rows.push(Row::note(&format!("it is unknown whether a start is safe, because {reason}")));
+    }
+    rows
 }
 
 /// The first line of a command that found none of the problems that it looks for.
@@ -259,7 +268,9 @@ fn add_heading(
     };
 
     let (mut heading, situation) = assessment.diagnosis.problems_heading(problems);
-    if let Some(warning) = assessment.plan.do_not_start_warning(&assessment.cluster) {
+    if let Some(warning) = assessment.verdict_warning() {
+        heading = format!("{warning} {heading}");
+    } else if let Some(warning) = assessment.plan.do_not_start_warning(&assessment.cluster) {
         heading = format!("{heading} {warning}");
     }
     page.line(heading, Tone::from_severity(severity));
@@ -314,7 +325,7 @@ fn list_partitions_command(
 ) -> Option<String> {
     const MAX_LISTED: u64 = 3;
     let problem = &cause.problem;
-    let is_many = problem.affected.as_ref().is_some_and(|evidence| evidence.count > MAX_LISTED);
+    let is_many = problem.subjects.count > MAX_LISTED;
     let has = |kind| {
         problem.find_consequence(kind).is_some_and(|consequence| consequence.partition_count > 1)
     };

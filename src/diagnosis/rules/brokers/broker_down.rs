@@ -19,6 +19,7 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
          remove a broker, keep it running until its replicas have been reassigned. Do not \
          unregister or format a broker that offline partitions depend on.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
+    properties: [Transient, FollowsShutdown],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -44,11 +45,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let waits = waits.unwrap_or_default();
     for (broker, placement, downtime) in &down {
         let state = downtime.describe("down");
-        violations.set_full_summary_if_one(format!("broker {} {state}{waits}", broker.id));
-        if down.len() == 1 {
-            let state = downtime.describe("down (fenced)");
-            violations.set_standalone_summary(format!("broker {} {state}{waits}", broker.id));
-        }
+        let in_full = downtime.describe("down (fenced)");
+        violations.set_full_summary_if_one(format!("broker {} {in_full}{waits}", broker.id));
         let detail = format!("it {state}; {}", describe_impact(placement));
         violations.add(Id::Broker(broker.id), broker.fenced_change_record, detail);
     }
@@ -253,15 +251,14 @@ fn add_fixes(
         Fix::new("run an unclean election, which loses any messages that the new leader lacks")
             .command(election)
     } else if partition.replica_count() > 1 {
-        Fix::new(format!(
+        let start = format!(
             "start the other replicas of {name} first. One of them can become the leader, but \
              the messages that it lacks would be lost"
-        ))
-        .with_nodes_to_start(view.replicas.iter().map(NodeId))
+        );
+        Fix::start(view.replicas.iter().map(NodeId), start)
     } else {
-        let holder = join_with_noun("broker", &view.replicas.iter().collect::<Vec<_>>());
-        let fix = Fix::new(format!("restore {name} from a backup, since it has no other replica"));
-        Fix { note: Some(format!("{holder} holds the only replica of {name}")), ..fix }
+        let brokers = view.replicas.iter().map(NodeId).collect();
+        FixAction::RestoreOnlyReplica { partition: name.to_string(), brokers }.into()
     };
     violations.add_fix(fix.when(when));
 }
@@ -295,11 +292,8 @@ fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut V
     let brokers = join_all_with_noun("broker", &unseen);
     violations.add_fix(format!("look in the server log of {brokers} for how far the startup got"));
     violations.add_fix_when("if the process is still running", wait);
-    let start = Fix::new(format!("fix the error in that log, and start {brokers} again"));
-    violations.add_fix_when(
-        "if it has exited",
-        start.with_nodes_to_start(unseen.into_iter().map(NodeId)),
-    );
+    let start = format!("fix the error in that log, and start {brokers} again");
+    violations.add_fix_when("if it has exited", Fix::start(unseen.into_iter().map(NodeId), start));
 }
 
 fn add_fixes_for_stopped(
@@ -333,7 +327,7 @@ fn add_fixes_for_stopped(
     if retired.is_empty() && replacements.is_empty() && !is_reassigning && !may_have_lost_role {
         start.push_str(". No reassignment is needed");
     }
-    violations.add_fix(Fix::new(start).with_nodes_to_start(nodes));
+    violations.add_fix(Fix::start(nodes, start));
 
     if may_have_lost_role {
         let action = "reassign their replicas to other brokers before you unregister them";
@@ -360,18 +354,14 @@ fn add_fixes_for_empty_voters(context: &Context<'_>, ids: &[i32], violations: &m
     };
     let summary = format!("{nodes} {is}");
     violations.set_summary(summary.clone());
-    violations.set_summary_if_one(summary.clone());
-    violations.set_standalone_summary(summary);
+    violations.set_summary_if_one(summary);
 
     let margin = describe_quorum_margin(context, ids);
-    violations.add_fact(
-        "quorum",
-        format!("{margin} Draining a broker does not remove it from the quorum."),
-    );
-    let start = Fix::new(format!(
+    violations.add_note(format!("{margin} Draining a broker does not remove it from the quorum."));
+    let start = format!(
         "start {nodes} again, and keep {it} running for as long as the quorum includes {it}"
-    ));
-    violations.add_fix(start.with_nodes_to_start(ids.iter().map(|id| NodeId(*id))));
+    );
+    violations.add_fix(Fix::start(ids.iter().map(|id| NodeId(*id)), start));
 }
 
 /// The brokers that were shut down cleanly with their replicas, while others stayed up. That is
@@ -407,10 +397,8 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
     let mut targets = "other brokers".to_owned();
     if !empty.is_empty() {
         targets = join_with_noun("broker", &empty);
-        violations.add_fact(
-            "shut down",
-            format!("The replicas were not reassigned before the shutdown of {names}."),
-        );
+        violations
+            .add_note(format!("The replicas were not reassigned before the shutdown of {names}."));
         add_empty_brokers_fact(context, violations);
     }
 
@@ -447,7 +435,7 @@ fn add_consumer_groups_fact(context: &Context<'_>, violations: &mut Violations<'
              partly offline."
         }
     };
-    violations.add_fact("consumers", text);
+    violations.add_note(text);
 }
 
 fn describe_impact(placement: &BrokerPartitionCounts<'_>) -> String {

@@ -14,6 +14,7 @@ pub(crate) const RULE: Rule = rule!("flapping-node", Severity::Warning, Check::S
         "Check the node's server log to see why it keeps stopping. If it registers from several \
          hosts, stop all but one of the processes and give the others their own node.id.",
     kafka_references: "ClusterControlManager.registerBroker, BrokerHeartbeatManager",
+    properties: [Transient],
 });
 
 /// The maximum number of processes or hosts listed.

@@ -200,9 +200,8 @@ fn report_shared_voter_address(
              restarting would not help.",
         );
         violations.add_fix(forward);
-        let start =
-            Fix::new(format!("with the forwarding in place, start each controller with {correct}"));
-        violations.add_fix(start.with_nodes_to_start(context.image().quorum().voter_ids()));
+        let start = format!("with the forwarding in place, start each controller with {correct}");
+        violations.add_fix(Fix::start(context.image().quorum().voter_ids(), start));
         violations.add_fix_when(
             "if forwarding is not possible",
             "correct the config files, stop all nodes, and use `kraftlens recover` to write a new \

@@ -15,6 +15,7 @@ pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::St
         "If the broker is not coming back, reassign its replicas with \
          kafka-reassign-partitions.sh, then unregister it.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
+    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

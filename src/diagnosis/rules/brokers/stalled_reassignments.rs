@@ -21,7 +21,7 @@ pub(super) fn add_stalled_reassignments(context: &Context<'_>, violations: &mut 
             "The reassignments are"
         };
         let brokers = join_with_noun("broker", blocked_by);
-        violations.add_fact("reassignment", format!("{subject} waiting for {brokers}."));
+        violations.add_note(format!("{subject} waiting for {brokers}."));
     }
 
     // Kafka: ReplicationControlManager.cancelPartitionReassignment refuses what needs an unclean

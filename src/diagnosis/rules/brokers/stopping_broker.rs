@@ -15,6 +15,7 @@ pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Warning, Check:
          it is safe to kill. If it was restarted and does not register, see KAFKA-19047.",
     kafka_references:
         "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
+    properties: [Transient],
 });
 
 /// For less than a minute, offline partitions may be the beginning of an orderly stop.

@@ -13,6 +13,7 @@ pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHEC
         "If the broker comes back with its existing data, it will re-register. If it is gone, \
          reassign its replicas with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
+    properties: [ReliesOnAbsence],
 });
 
 const CHECK: Check = Check::Log {
@@ -97,7 +98,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         "their existing data. Once they re-register"
     };
     let start = format!("start {brokers} with {data}, the partitions will have leaders again");
-    violations.add_fix(Fix::new(start).with_nodes_to_start(ids.into_iter().map(NodeId)));
+    violations.add_fix(Fix::start(ids.into_iter().map(NodeId), start));
     let action = "reassign its other replicas with kafka-reassign-partitions.sh. The messages in \
          the offline partitions are lost";
     violations.add_fix_when("if a broker's data is lost", action);

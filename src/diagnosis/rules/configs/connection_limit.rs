@@ -14,6 +14,7 @@ pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::
         "Do not restart single nodes, and do not reformat. Stop all nodes, and remove the config \
          with `kraftlens recover --drop-config KEY`.",
     kafka_references: "ConnectionQuotas, DynamicListenerConfig",
+    properties: [FatalConfig],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -14,6 +14,7 @@ pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::Sta
         "On releases before 4.2, delete all of a topic's unknown keys in a single command. If the \
          key never existed in Kafka, check for a typo, or for other software that reads it.",
     kafka_references: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
+    properties: [ApacheKafkaOnly],
 });
 
 /// Raises the alarm if the controllers are known to run a release that minds such keys.

@@ -11,6 +11,7 @@ pub(crate) const RULE: Rule = rule!("ignored-broker-config",
          server.properties. Checked against Kafka 4.4.",
     advice: "Set a valid value, or delete the config. Static settings belong in server.properties.",
     kafka_references: "DynamicBrokerConfig, AbstractKafkaConfig",
+    properties: [ApacheKafkaOnly],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -12,6 +12,7 @@ pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, C
     kafka_references:
         "DynamicThreadPool.validateReconfiguration, \
          DynamicBrokerConfig.readDynamicBrokerConfigsFromSnapshot",
+    properties: [NeedsStaticConfigs, FatalConfig],
 });
 
 const CHECK: Check = Check::Log { should_keep: sets_thread_count, max_changes: usize::MAX, check };

@@ -18,6 +18,7 @@ pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Che
          is up.",
     kafka_references:
         "LogConfig, LogManager.fetchTopicConfigOverrides, BrokerMetadataPublisher, KAFKA-19080",
+    properties: [ApacheKafkaOnly, FatalConfig],
 });
 
 /// How many topics get a command of their own.

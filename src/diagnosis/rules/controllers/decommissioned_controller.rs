@@ -32,8 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     if let [(id, decommission)] = retired[..] {
         let name = format!("controller {id}");
-        violations.set_summary_if_one(format!("{name} is still registered"));
-        violations.set_standalone_summary(format!("{name} is decommissioned but still registered"));
+        violations.set_summary_if_one(format!("{name} is decommissioned but still registered"));
         let time = context.format_at(decommission.first_record);
         let effect = describe_effect(context, id);
         violations.set_explanation(format!("It was decommissioned {time}{effect}."));

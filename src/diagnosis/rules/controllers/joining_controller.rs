@@ -49,12 +49,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ));
     }
     match voters.as_slice() {
-        [only] => violations.add_fact(
-            "quorum",
-            format!("Only controller {only} votes, so losing it would stop the quorum."),
-        ),
-        [_, _] => violations
-            .add_fact("quorum", "Only 2 controllers vote, so losing either would stop the quorum."),
+        [only] => violations
+            .add_note(format!("Only controller {only} votes, so losing it would stop the quorum.")),
+        [_, _] => {
+            violations.add_note("Only 2 controllers vote, so losing either would stop the quorum.")
+        }
         _ => {}
     }
 

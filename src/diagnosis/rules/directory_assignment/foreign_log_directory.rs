@@ -11,6 +11,7 @@ pub(crate) const RULE: Rule = rule!("foreign-log-directory", Severity::Error, Ch
          it fails to start.",
     advice: "Move the disk back to the broker that registered it, or correct node.id.",
     kafka_references: "ClusterControlManager.registerBroker, KIP-858",
+    properties: [OfLogDir],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

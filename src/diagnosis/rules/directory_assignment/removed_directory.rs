@@ -1,3 +1,4 @@
+use super::failed_directory::failed_replicas;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK, {
@@ -7,8 +8,8 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
         "{has a replica in a missing log directory|have replicas in missing log directories}",
     ),
     meaning:
-        "The broker registered without the directory that the replica is assigned to. Either the \
-         disk failed, or the directory was removed from log.dirs. Brokers treat the replica as \
+        "The broker registered without the directory that the replica is assigned to. Either it \
+         was unusable at startup, or it was removed from log.dirs. Brokers treat the replica as \
          offline.",
     advice:
         "Run `kraftlens verify` to compare the broker's registration with its log.dirs and \
@@ -18,13 +19,14 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
 });
 
 const CHECK: Check = Check::Partitions {
-    is_violated: |partition| partition.has_dir_status(DirectoryStatus::Removed),
+    is_violated: |partition| {
+        partition.has_dir_status(DirectoryStatus::Removed)
+            && !removed_replicas(partition).is_empty()
+    },
     describe: |partition| {
-        let on = partition
-            .context
-            .brokers
-            .describe_ids(partition.replicas_with_dir_status(DirectoryStatus::Removed));
-        let detail = match partition.replicas_with_dir_status(DirectoryStatus::Removed).count() {
+        let ids = removed_replicas(partition);
+        let on = partition.context.brokers.describe_ids(ids.iter().copied());
+        let detail = match ids.len() {
             1 => format!("on broker {on}, in a log directory that it no longer uses"),
             _ => format!("on brokers {on}, in log directories that they no longer use"),
         };
@@ -48,35 +50,12 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
-    // Kafka: ReplicationControlManager.handleDirectoriesOffline is the only writer of a change to
-    // the directories of a registration.
-    let failed: Vec<_> = context
-        .registered_brokers()
-        .filter(|broker| broker.log_dirs_record != broker.registration)
-        .collect();
-    let Some(first) = failed.first() else {
-        return violations.add_fix_for_consequence(
-            ConsequenceKind::Offline,
-            IF_OFFLINE,
-            RESTORE_DISK_FIX,
-        );
-    };
+    violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX);
+}
 
-    let ids: Vec<i32> = failed.iter().map(|broker| broker.id).collect();
-    let brokers = join_with_noun("broker", &ids);
-    let summary = if failed.len() == 1 {
-        let time = context.format_at(first.log_dirs_record);
-        format!("a log directory of {brokers} failed {time}, and its replicas are offline")
-    } else {
-        format!("log directories of {brokers} have failed, and their replicas are offline")
-    };
-    violations.set_summary(summary.clone());
-    violations.set_summary_if_one(summary);
-    violations.add_fix(format!(
-        "check whether the disk is broken or full, and fix that. Then restart {brokers}, because \
-         Kafka does not use a failed directory again until then"
-    ));
-    if violations.has_consequence(ConsequenceKind::Offline) {
-        violations.add_fix_when(IF_OFFLINE, RESTORE_DISK_FIX);
-    }
+/// The brokers that started without the directory of their replica.
+fn removed_replicas(partition: &PartitionContext<'_>) -> Vec<i32> {
+    let failed = failed_replicas(partition);
+    let removed = partition.replicas_with_dir_status(DirectoryStatus::Removed);
+    removed.filter(|id| !failed.contains(id)).collect()
 }

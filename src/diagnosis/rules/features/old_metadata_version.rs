@@ -10,6 +10,7 @@ pub(crate) const RULE: Rule = rule!("old-metadata-version",
          Below that, the controller cannot tell which partitions are on a disk that has failed.",
     advice: "Upgrade metadata.version while still on Kafka 3.x, before moving to 4.x.",
     kafka_references: "MetadataVersion.MINIMUM_VERSION, KIP-858",
+    properties: [ApacheKafkaOnly, RefusedByRelease],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -15,6 +15,7 @@ pub(crate) const RULE: Rule = rule!("unsupported-feature", Severity::Warning, Ch
         "Upgrade the node before you start it. If it is not coming back, unregister it (for a \
          controller, this requires metadata.version 4.4-IV2).",
     kafka_references: "ClusterControlManager.registerBroker, FeatureControlManager.replay",
+    properties: [ApacheKafkaOnly, RefusedByRelease],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -60,12 +60,9 @@ pub(crate) fn add_empty_brokers_fact(context: &Context<'_>, violations: &mut Vio
     let empty = context.empty_brokers();
     if !empty.is_empty() {
         let brokers = join_with_noun("broker", &empty);
-        violations.add_fact(
-            "no replicas",
-            format!(
-                "There are no replicas on {brokers}, and Kafka does not rebalance automatically."
-            ),
-        );
+        violations.add_note(format!(
+            "There are no replicas on {brokers}, and Kafka does not rebalance automatically."
+        ));
     }
 }
 

@@ -21,11 +21,13 @@ pub(crate) use fixes::{
 };
 pub(crate) use partition_context::{DegradationCause, PartitionContext};
 pub(crate) use placement::{BrokerPartitionCounts, PartitionImpact, PartitionName};
-pub(crate) use rule::{Check, CollectedChanges, Rule, rule};
-pub(crate) use violations::{AcceptedObjects, SummaryTemplate, Violations};
+pub(crate) use rule::{Check, CollectedChanges, Property, Rule, rule};
+pub(crate) use violations::{SummaryTemplate, Violations};
 
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
-pub(crate) use crate::base::problem::{Code, ConsequenceKind, Fix, RuleCode, Severity};
+pub(crate) use crate::base::problem::{
+    Code, ConsequenceKind, Fix, FixAction, RuleCode, Severity, Subject, SubjectId,
+};
 pub(crate) use crate::base::text::{
     ByteSize, HumanDuration, HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and,
     join_with_noun,

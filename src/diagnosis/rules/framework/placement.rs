@@ -1,5 +1,6 @@
 //! What the pass over all partitions counts for the rules about brokers.
 
+use crate::base::ids::Uuid;
 use crate::image::Topic;
 use std::fmt;
 
@@ -75,6 +76,10 @@ pub struct PartitionImpact {
     pub under_min_isr: u64,
     /// Online partitions with out-of-sync replicas, including `under_min_isr`.
     pub under_replicated: u64,
+    /// The first of `under_min_isr`, by topic ID and number.
+    pub first_under_min_isr: Option<(Uuid, i32)>,
+    /// The first of `under_replicated`.
+    pub first_under_replicated: Option<(Uuid, i32)>,
 }
 
 impl PartitionImpact {
@@ -82,5 +87,7 @@ impl PartitionImpact {
         self.offline += next.offline;
         self.under_min_isr += next.under_min_isr;
         self.under_replicated += next.under_replicated;
+        self.first_under_min_isr = self.first_under_min_isr.or(next.first_under_min_isr);
+        self.first_under_replicated = self.first_under_replicated.or(next.first_under_replicated);
     }
 }

@@ -22,11 +22,40 @@ pub struct Rule {
     pub advice: &'static str,
     /// Where Kafka defines it: classes, KIPs, configs.
     pub kafka_references: &'static str,
+    /// What other stages have to know about it.
+    pub properties: &'static [Property],
     /// The test itself.
     pub check: Check,
 }
 
-/// Builds a [`Rule`] from its id, severity and check, and its texts.
+/// What sets a rule apart, for the stages that select, rank or plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Property {
+    /// It runs for each log directory of each node.
+    OfLogDir,
+    /// It runs for each node's log directory that has the metadata log.
+    OfMetadataLogDir,
+    /// It relies on the releases, fields and configs of Apache Kafka. Its advice could harm a
+    /// cluster of another distribution.
+    ApacheKafkaOnly,
+    /// It relies on the absence of a registration, topic, voter or feature, which a damaged log may
+    /// only hide.
+    ReliesOnAbsence,
+    /// It says nothing about a node whose static configs are unknown.
+    NeedsStaticConfigs,
+    /// Its problem means that there is no active controller, so admin commands time out.
+    MeansNoLeader,
+    /// Its errors are dynamic configs that keep nodes from starting, so no tool can remove them.
+    FatalConfig,
+    /// Its errors keep the release of `--release` from starting.
+    RefusedByRelease,
+    /// Its problem can pass within seconds, so it is unreliable if the end of the log is missing.
+    Transient,
+    /// Every cluster has its problem after a shutdown.
+    FollowsShutdown,
+}
+
+/// Builds a [`Rule`] from its id, severity and check, its texts, and any [`Property`]s.
 macro_rules! rule {
     ($id:literal, $severity:expr, $check:expr, {
         title: $title:expr,
@@ -34,6 +63,7 @@ macro_rules! rule {
         meaning: $meaning:expr,
         advice: $advice:expr,
         kafka_references: $references:expr,
+        $(properties: [$($property:ident),+],)?
     }) => {
         Rule {
             code: RuleCode { id: $id, severity: $severity },
@@ -42,6 +72,7 @@ macro_rules! rule {
             meaning: $meaning,
             advice: $advice,
             kafka_references: $references,
+            properties: &[$($(Property::$property),+)?],
             check: $check,
         }
     };
@@ -53,6 +84,10 @@ impl Rule {
     /// The code of its problems.
     pub(crate) const fn code(&self) -> Code {
         Code::Rule(self.code)
+    }
+
+    pub(crate) fn has(&self, property: Property) -> bool {
+        self.properties.contains(&property)
     }
 }
 

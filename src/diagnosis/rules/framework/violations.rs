@@ -1,17 +1,20 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
-use super::{PartitionImpact, Rule, config_change_fixes};
+use super::{Check, PartitionImpact, Rule, config_change_fixes};
 use crate::base::problem::{
-    AffectedObject, AffectedObjects, Consequence, ConsequenceKind, Fix, Problem, Severity,
+    Consequence, ConsequenceKind, Fix, FixAction, Note, Problem, Severity, Subject, SubjectId,
+    Subjects,
 };
 use crate::base::text::{Thousands, join_and, sentence_to_clause};
+use crate::diagnosis::rule_runner::AcceptedSubjects;
+use crate::diagnosis::subjects;
 use crate::image::{Image, record_location};
 use crate::kafka::admin_commands::AdminCommand;
+use crate::log::file_name;
 use crate::model::nodes::admin_endpoints;
 use crate::model::{Id, Kind};
 use crate::source::RecordRef;
-use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use itertools::Itertools as _;
 use std::path::Path;
 
 /// How a rule's problem is summarized. In the phrase, `(s)` is a plural ending and `{is|are}` a
@@ -40,44 +43,26 @@ impl SummaryTemplate {
     }
 }
 
-/// What a baseline accepts for one code.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", deny_unknown_fields)]
-pub(crate) struct AcceptedObjects {
-    /// Tree paths of the objects, locations for read problems, or summaries for problems between
-    /// copies.
-    pub(crate) objects: BTreeSet<String>,
-    /// Set if there were too many objects to list: any objects are then accepted, up to this count.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) max_count: Option<u64>,
-}
-
-impl<T: Into<String>> From<T> for Fix {
-    fn from(action: T) -> Self {
-        Self::new(action)
-    }
-}
-
 /// The objects that violate one rule.
 #[derive(Debug)]
 pub struct Violations<'a> {
     pub(crate) rule: &'static Rule,
     image: &'a Image,
     max_listed: usize,
-    baseline: Option<&'a AcceptedObjects>,
+    baseline: Option<&'a AcceptedSubjects>,
     baselined_by_path_count: u64,
-    affected: AffectedObjects,
+    subjects: Subjects,
     consequences: Vec<Consequence>,
     fixes: Vec<Fix>,
-    labeled_facts: Vec<(String, String)>,
+    notes: Vec<Note>,
     severity: Severity,
     summary: Option<String>,
     summary_if_one: Option<String>,
     summary_template: SummaryTemplate,
     kafka_behavior: Option<&'static str>,
     first_ids: Vec<Id>,
-    standalone_summary: Option<String>,
-    explanation: Option<String>,
+    /// Whether `summary_if_one` makes the description of the only object redundant.
+    is_summary_full: bool,
 }
 
 impl<'a> Violations<'a> {
@@ -88,7 +73,7 @@ impl<'a> Violations<'a> {
         rule: &'static Rule,
         image: &'a Image,
         max_listed: usize,
-        baseline: Option<&'a AcceptedObjects>,
+        baseline: Option<&'a AcceptedSubjects>,
     ) -> Self {
         Self {
             rule,
@@ -96,18 +81,17 @@ impl<'a> Violations<'a> {
             max_listed,
             baseline,
             baselined_by_path_count: 0,
-            affected: AffectedObjects::default(),
+            subjects: Subjects::default(),
             consequences: Vec::new(),
             fixes: Vec::new(),
-            labeled_facts: Vec::new(),
+            notes: Vec::new(),
             severity: rule.code.severity,
             summary: None,
             summary_if_one: None,
             summary_template: rule.summary,
             kafka_behavior: None,
             first_ids: Vec::new(),
-            standalone_summary: None,
-            explanation: None,
+            is_summary_full: false,
         }
     }
 
@@ -130,16 +114,11 @@ impl<'a> Violations<'a> {
     ) -> bool {
         let image = self.image;
         let mut id = None;
-        let is_counted = self.add_lazy_by_path(|| {
+        let is_counted = self.add_subject_lazily(|| {
             let (object, record, detail) = describe();
-            let topic = object.topic_name_unless_taken(image);
-            let label = match object {
-                Id::Partition(..) => object.name(topic),
-                _ => object.describe(topic),
-            };
-            let path = object.path(topic);
+            let subject = subjects::from_object(&object, image);
             id = Some(object);
-            ((label, path), record, detail)
+            (subject, record, detail)
         });
         if is_counted && self.first_ids.len() < Self::MAX_NAMED_OBJECTS {
             self.first_ids.extend(id);
@@ -147,46 +126,65 @@ impl<'a> Violations<'a> {
         is_counted
     }
 
-    /// Like `add_lazy`, with a name and a tree path in place of an id. For what is not a state
-    /// object.
-    pub(crate) fn add_lazy_by_path(
+    /// Like `add`, for what is not an object of the state. Returns false if the baseline accepts it.
+    pub(crate) fn add_subject(
         &mut self,
-        describe: impl FnOnce() -> ((String, String), Option<RecordRef>, String),
+        subject: Subject,
+        record: Option<RecordRef>,
+        detail: String,
     ) -> bool {
-        let room = self.affected.first_objects.len() < self.max_listed;
-        if room || self.baseline.is_some() || self.affected.count < Self::MAX_NAMED_OBJECTS as u64 {
-            let ((name, tree_path), record, description) = describe();
-            if self.baseline.is_some_and(|baseline| baseline.objects.contains(&tree_path)) {
+        self.add_subject_lazily(|| (subject, record, detail))
+    }
+
+    fn add_subject_lazily(
+        &mut self,
+        describe: impl FnOnce() -> (Subject, Option<RecordRef>, String),
+    ) -> bool {
+        let has_room = self.subjects.listed.len() < self.max_listed;
+        let is_named = self.subjects.count < Self::MAX_NAMED_OBJECTS as u64;
+        if has_room || is_named || self.baseline.is_some() {
+            let (mut subject, record, description) = describe();
+            subject.description = description;
+            if let Some(record) = record {
+                subject.location = record_location(self.image.log(), record);
+            }
+            if self.reports_events() {
+                subject.event = subject.location.offset;
+            }
+
+            let accepted = self.baseline.and_then(|baseline| baseline.severity_of(&subject));
+            if accepted.is_some() {
                 self.baselined_by_path_count += 1;
                 return false;
             }
-            if room {
-                let location = record
-                    .map(|record| record_location(self.image.log(), record))
-                    .unwrap_or_default();
-                self.affected.first_objects.push(AffectedObject {
-                    name,
-                    tree_path,
-                    description,
-                    location,
-                });
+            if has_room {
+                self.subjects.listed.push(subject);
             }
         }
-        self.affected.count += 1;
+        self.subjects.count += 1;
         true
+    }
+
+    /// Whether its subjects are things that happened, so that one object can be there twice.
+    fn reports_events(&self) -> bool {
+        matches!(self.rule.check, Check::Log { .. })
     }
 
     /// Adds a file of the log.
     pub(crate) fn add_file(&mut self, path: &Path, record: Option<RecordRef>, detail: String) {
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let mut node = "/files".to_owned();
-        crate::base::text::tree_path::push(&mut node, &name);
-        self.add_lazy_by_path(|| ((format!("file {name}"), node), record, detail));
+        let name = file_name(path).into_owned();
+        let mut tree_path = "/files".to_owned();
+        crate::base::text::tree_path::push(&mut tree_path, &name);
+
+        let node = self.image.log().side_files().meta_properties.as_ref().and_then(|it| it.node_id);
+        let label = format!("file {name}");
+        let subject = Subject::new(SubjectId::File { node, name }).named(label);
+        self.add_subject(Subject { tree_path, ..subject }, record, detail);
     }
 
     /// Counts objects whose details were not kept.
     pub(crate) fn add_unlisted(&mut self, count: u64) {
-        self.affected.count += count;
+        self.subjects.count += count;
     }
 
     /// Counts partitions that were already added under a kind of consequence.
@@ -200,9 +198,9 @@ impl<'a> Violations<'a> {
     /// Appends the objects of `next` and merges its labeled counts.
     pub(crate) fn merge(&mut self, next: Self) {
         self.baselined_by_path_count += next.baselined_by_path_count;
-        self.affected.count += next.affected.count;
-        let room = self.max_listed - self.affected.first_objects.len();
-        self.affected.first_objects.extend(next.affected.first_objects.into_iter().take(room));
+        self.subjects.count += next.subjects.count;
+        let room = self.max_listed - self.subjects.listed.len();
+        self.subjects.listed.extend(next.subjects.listed.into_iter().take(room));
         let room = Self::MAX_NAMED_OBJECTS - self.first_ids.len();
         self.first_ids.extend(next.first_ids.into_iter().take(room));
         for consequence in next.consequences {
@@ -250,9 +248,9 @@ impl<'a> Violations<'a> {
     ) {
         let when = when.into();
         let before = self.fixes.len();
-        for (action, command) in self.first_ids.iter().filter_map(fix) {
-            if let AdminCommand::AlterConfigs(change) = command {
-                for fix in config_change_fixes(self.image, action, change) {
+        for (purpose, admin_command) in self.first_ids.iter().filter_map(fix) {
+            if let AdminCommand::AlterConfigs(change) = admin_command {
+                for fix in config_change_fixes(self.image, purpose, change) {
                     // Several changes may need the same first step.
                     let fix = fix.when(when);
                     if !self.fixes.contains(&fix) {
@@ -261,19 +259,22 @@ impl<'a> Violations<'a> {
                 }
                 continue;
             }
-            let mut fix = Fix::new(action).when(when);
-            if self.affected.count == 1 {
-                fix.short_action = match command {
-                    AdminCommand::UnregisterBroker(_) | AdminCommand::UnregisterController(_) => {
-                        Some("unregister it")
-                    }
-                    AdminCommand::DecommissionController(_) => Some("decommission it"),
-                    _ => None,
-                };
-            }
-            self.fixes.push(fix.command(command.command(&admin_endpoints(self.image))));
+
+            let command = admin_command.command(&admin_endpoints(self.image));
+            let retire = |verb, node| FixAction::Retire { verb, node, command: command.clone() };
+            let action = match admin_command {
+                AdminCommand::UnregisterBroker(id) => retire("unregister", format!("broker {id}")),
+                AdminCommand::UnregisterController(id) => {
+                    retire("unregister", format!("controller {id}"))
+                }
+                AdminCommand::DecommissionController(id) => {
+                    retire("decommission", format!("controller {id}"))
+                }
+                _ => FixAction::Run { purpose, command },
+            };
+            self.fixes.push(Fix::from(action).when(when));
         }
-        if self.fixes.len() > before && self.affected.count > self.first_ids.len() as u64 {
+        if self.fixes.len() > before && self.subjects.count > self.first_ids.len() as u64 {
             self.add_fix(Fix::new("do the same for the others").when(when));
         }
     }
@@ -284,8 +285,8 @@ impl<'a> Violations<'a> {
     }
 
     /// Adds a fact about all the objects together.
-    pub(crate) fn add_fact(&mut self, label: &str, text: impl Into<String>) {
-        self.labeled_facts.push((label.to_owned(), text.into()));
+    pub(crate) fn add_note(&mut self, text: impl Into<String>) {
+        self.notes.push(Note::Remark(text.into()));
     }
 
     /// Sets the summary to use instead of the template.
@@ -301,27 +302,34 @@ impl<'a> Violations<'a> {
     /// Like `set_summary_if_one`, for a summary that makes the object's description redundant.
     pub(crate) fn set_full_summary_if_one(&mut self, summary: String) {
         self.set_summary_if_one(summary);
-        self.affected.is_described_by_summary = true;
+        self.is_summary_full = true;
     }
 
     pub(crate) fn set_kafka_behavior(&mut self, behavior: &'static str) {
         self.kafka_behavior = Some(behavior);
     }
 
-    /// Sets [`Problem::standalone_summary`].
-    pub(crate) fn set_standalone_summary(&mut self, summary: String) {
-        self.standalone_summary = Some(summary);
-    }
-
-    /// Sets [`Problem::explanation`].
+    /// Says in a few sentences what is wrong with all the objects together.
     pub(crate) fn set_explanation(&mut self, sentences: String) {
-        self.explanation = Some(sentences);
+        self.notes.insert(0, Note::Explanation(sentences));
     }
 
     /// Records what brokers that are down or unreachable do to the ISR of partitions.
     pub(crate) fn add_isr_consequences(&mut self, impact: PartitionImpact) {
-        self.add_consequence(ConsequenceKind::UnderMinIsr, impact.under_min_isr, None);
-        self.add_consequence(ConsequenceKind::UnderReplicated, impact.under_replicated, None);
+        for (kind, count, first) in [
+            (ConsequenceKind::UnderMinIsr, impact.under_min_isr, impact.first_under_min_isr),
+            (
+                ConsequenceKind::UnderReplicated,
+                impact.under_replicated,
+                impact.first_under_replicated,
+            ),
+        ] {
+            let name = first.map(|(topic, number)| {
+                let name = Id::Topic(topic).topic_name_unless_taken(self.image);
+                Id::Partition(topic, number).name(name)
+            });
+            self.add_consequence(kind, count, name);
+        }
     }
 
     pub(crate) fn first_ids(&self) -> &[Id] {
@@ -345,7 +353,7 @@ impl<'a> Violations<'a> {
         else {
             return;
         };
-        if part.partition_count >= self.affected.count {
+        if part.partition_count >= self.subjects.count {
             return self.add_fix(Fix::new(action));
         }
         self.add_fix(Fix::new(action).when(when));
@@ -360,55 +368,59 @@ impl<'a> Violations<'a> {
     /// How many the baseline accepted.
     pub(crate) fn baselined_count(&self) -> u64 {
         self.baselined_by_path_count
-            + if self.is_within_baseline() { self.affected.count } else { 0 }
+            + if self.is_within_baseline() { self.subjects.count } else { 0 }
     }
 
     /// Whether the count is within the limit of a baseline that could not list every object.
     fn is_within_baseline(&self) -> bool {
         let max_count = self.baseline.and_then(|baseline| baseline.max_count);
         max_count.is_some_and(|max_count| {
-            self.affected.count + self.baselined_by_path_count <= max_count
+            self.subjects.count + self.baselined_by_path_count <= max_count
         })
     }
 
     /// Builds the problem. Returns `None` if there are no violations or the baseline accepts them.
     pub(crate) fn into_problem(mut self) -> Option<Problem> {
-        if self.affected.count == 0 || self.is_within_baseline() {
+        if self.subjects.count == 0 || self.is_within_baseline() {
             return None;
         }
-        self.affected.is_described_by_summary &= self.affected.count == 1;
+        if self.is_summary_full
+            && self.subjects.count == 1
+            && let Some(only) = self.subjects.listed.first_mut()
+        {
+            only.description.clear();
+        }
         let summary = match self.summary_if_one.take() {
-            Some(summary) if self.affected.count == 1 => summary,
+            Some(summary) if self.subjects.count == 1 => summary,
             _ => self.summary.take().unwrap_or_else(|| self.summary_from_template()),
         };
         if self.fixes.is_empty() {
             self.add_general_advice();
         }
-        let location = self
-            .affected
-            .first_objects
-            .first()
-            .map(|first| first.location.clone())
-            .unwrap_or_default();
+        let location =
+            self.subjects.listed.first().map(|first| first.location.clone()).unwrap_or_default();
         let mut problem = Problem::new(self.rule.code(), location, summary).severity(self.severity);
         problem.kafka_behavior = self.kafka_behavior.map(str::to_owned);
         Some(Problem {
-            affected: Some(self.affected),
+            subjects: self.subjects,
             consequences: self.consequences,
             fixes: self.fixes,
-            labeled_facts: self.labeled_facts,
-            standalone_summary: self.standalone_summary,
-            explanation: self.explanation,
+            notes: self.notes,
             ..problem
         })
     }
 
+    /// Several events of one object count once, as far as they are listed.
+    fn count_objects(&self) -> u64 {
+        let listed = &self.subjects.listed;
+        let distinct = listed.iter().map(|subject| &subject.tree_path).unique().count();
+        self.subjects.count - (listed.len() - distinct) as u64
+    }
+
     /// `orders-0 has no leader`, `brokers 1 and 2 are down`, `17 of 19 partitions have no leader`.
     fn summary_from_template(&self) -> String {
-        let count = Thousands(self.affected.count);
-        let is_one = self.affected.count == 1;
-        let phrase = self.summary_template.phrase(is_one);
-        let s = if is_one { "" } else { "s" };
+        let count = Thousands(self.subjects.count);
+        let phrase = self.summary_template.phrase(self.subjects.count == 1);
         let SummaryTemplate::WithNames(noun, _) = self.summary_template else {
             return format!("{count} {phrase}");
         };
@@ -422,9 +434,13 @@ impl<'a> Violations<'a> {
             .first_ids
             .iter()
             .map(|id| id.name(id.topic_name_unless_taken(self.image)))
+            .unique()
             .collect();
         let total = self.image.topics().partition_count() as u64;
-        let names_all = names.len() as u64 == self.affected.count;
+        let objects = self.count_objects();
+        let names_all = names.len() as u64 == objects;
+        let count = Thousands(objects);
+        let s = if objects == 1 { "" } else { "s" };
 
         let subject = match kind {
             Some(Kind::Partition) if names_all => join_and(&names),
@@ -433,7 +449,7 @@ impl<'a> Violations<'a> {
             {
                 format!("{}{s} {}", kind.name(), join_and(&names))
             }
-            Some(Kind::Partition) if total > self.affected.count => {
+            Some(Kind::Partition) if total > objects => {
                 format!("{count} of {} {noun}s", Thousands(total))
             }
             _ => format!("{count} {noun}{s}"),

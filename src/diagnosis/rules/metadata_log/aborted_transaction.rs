@@ -25,7 +25,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if let Some(reason) = reason {
             detail.push_str(&format!("; {reason}"));
         }
-        let object = (format!("transaction {name}"), format!("/transactions/{n}"));
-        violations.add_lazy_by_path(|| (object, Some(transaction.begin_record), detail));
+        let mut subject = Subject::new(SubjectId::Other).named(format!("transaction {name}"));
+        subject.tree_path = format!("/transactions/{n}");
+        violations.add_subject(subject, Some(transaction.begin_record), detail);
     }
 }

@@ -44,7 +44,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let restart = "restart it in KRaft mode, with process.roles=broker and without \
          zookeeper.metadata.migration.enable or zookeeper.connect";
-    violations.add_fix(Fix::new(restart).with_nodes_to_start(left));
+    violations.add_fix(Fix::start(left, restart));
     violations
         .add_fix_when(IF_NODE_GONE, "reassign its replicas with kafka-reassign-partitions.sh");
     violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);

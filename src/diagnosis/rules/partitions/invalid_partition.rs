@@ -12,6 +12,8 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
         "Check the partition's history to find out what wrote the record. Reset the replica list \
          by reassigning the partition with kafka-reassign-partitions.sh.",
     kafka_references: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
+    // An empty ISR is valid with ELR, which the missing records may have enabled.
+    properties: [ReliesOnAbsence],
 });
 
 const CHECK: Check = Check::Partitions {

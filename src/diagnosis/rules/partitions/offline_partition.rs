@@ -15,6 +15,7 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
          them. Only if none of those brokers can come back, run an unclean election. Any messages \
          that the new leader does not have are lost.",
     kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
+    properties: [Transient, FollowsShutdown],
 });
 
 named! {

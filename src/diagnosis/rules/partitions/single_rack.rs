@@ -31,7 +31,7 @@ fn describe(partition: &PartitionContext<'_>) -> (RecordRef, String) {
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let racks = join_and(context.racks.names());
-    violations.add_fact("racks", format!("The cluster has racks {racks}."));
+    violations.add_note(format!("The cluster has racks {racks}."));
     add_empty_brokers_fact(context, violations);
     violations.add_fix("spread the replicas across racks with kafka-reassign-partitions.sh");
 }

@@ -13,6 +13,7 @@ pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warn
          cannot keep up, or the replica has failed.",
     kafka_references:
         "TopicCommand.PartitionDescription.isUnderReplicated, Partition.isUnderReplicated",
+    properties: [Transient, FollowsShutdown],
 });
 
 const CHECK: Check = Check::Partitions {

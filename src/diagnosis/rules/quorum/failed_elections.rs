@@ -18,6 +18,7 @@ pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check
          are in the metadata log. Use SASL/PLAIN or TLS client certificates on the controller \
          listener instead. Do not reformat, and do not delete quorum-state.",
     kafka_references: "QuorumState, CandidateState, KIP-900",
+    properties: [MeansNoLeader],
 });
 
 /// Some failed elections are normal while a voter waits for the others to start.
@@ -65,8 +66,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     } else {
         format!("start {}", join_all_with_noun("controller", &others))
     };
-    let fix = Fix::new(action + ". Do not reformat, and do not delete quorum-state");
-    violations.add_fix(fix.with_nodes_to_start(others));
+    let fix = Fix::start(others, action + ". Do not reformat, and do not delete quorum-state");
+    violations.add_fix(fix);
     let action = "check their server logs for connection errors involving addresses, certificates \
          or authentication";
     violations.add_fix_when("if they are already running", action);

@@ -13,6 +13,7 @@ pub(crate) const RULE: Rule = rule!("leader-without-followers",
         "Check that the other voters can connect to the leader (address, firewall, certificates \
          and authentication). Do not reformat, and do not delete quorum-state.",
     kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KafkaRaftClient",
+    properties: [MeansNoLeader],
 });
 
 /// More elections without an active controller than stopping the voters one by one explains.

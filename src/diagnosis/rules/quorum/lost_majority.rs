@@ -14,6 +14,7 @@ pub(crate) const RULE: Rule = rule!("lost-majority", Severity::Error, Check::Sta
         "Bring back the stopped nodes with their existing data. First run `kraftlens audit` on the \
          directories of all nodes to see whether that is safe, and in what order to start them.",
     kafka_references: "LeaderState.timeUntilCheckQuorumExpires, KIP-595",
+    properties: [MeansNoLeader],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -45,7 +46,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ));
         let detail = format!("no active controller in epoch {}", file.leader_epoch);
         violations.add(Id::SideFile(SideFile::QuorumState), last, detail);
-        let start = Fix::new(format!("start {nodes}. No repair is needed"));
-        violations.add_fix(start.with_nodes_to_start(down.iter().map(|id| NodeId(*id))));
+        let start = format!("start {nodes}. No repair is needed");
+        violations.add_fix(Fix::start(down.iter().map(|id| NodeId(*id)), start));
     }
 }

@@ -10,6 +10,7 @@ pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State
          name. They may also have been created before the topic on purpose.",
     advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",
     kafka_references: "AclControlManager, ReplicationControlManager.deleteTopic",
+    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

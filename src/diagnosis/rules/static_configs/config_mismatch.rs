@@ -20,6 +20,7 @@ pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check:
         "Set the same value on all of these nodes, and restart the changed nodes one at a time. To \
          see all differences, run `kraftlens list PATH config-differences`.",
     kafka_references: "ControllerServer, BrokerServer, KafkaConfigSchema",
+    properties: [NeedsStaticConfigs],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -151,6 +152,5 @@ fn report(
 }
 
 fn add_key(key: &str, detail: String, violations: &mut Violations<'_>) {
-    let path = super::setting_path(key);
-    violations.add_lazy_by_path(|| ((key.to_owned(), path), None, detail));
+    violations.add_subject(Subject::new(SubjectId::Setting(key.to_owned())), None, detail);
 }

@@ -1,4 +1,3 @@
-use super::setting_path;
 use crate::diagnosis::rules::brokers::shared_endpoint::find_advertised_controller_port;
 use crate::diagnosis::rules::framework::*;
 use crate::image::BrokerList;
@@ -128,8 +127,8 @@ fn report(file: &ServerProperties, all: Vec<Misconfiguration>, violations: &mut 
             Some(line) => format!("{name}, line {line}"),
             None => name.to_string(),
         };
-        let object = (place, setting_path(&key));
-        if violations.add_lazy_by_path(|| (object, None, detail.clone())) {
+        let subject = Subject::new(SubjectId::Setting(key)).named(place);
+        if violations.add_subject(subject, None, detail.clone()) {
             violations.set_full_summary_if_one(detail);
             violations.add_fix(fix);
         }

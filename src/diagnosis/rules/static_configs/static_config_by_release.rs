@@ -15,6 +15,7 @@ pub(crate) const RULE: Rule = rule!("static-config-by-release",
         "No action is needed during an upgrade. If a value must not change, set it explicitly in \
          server.properties.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
+    properties: [ApacheKafkaOnly],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

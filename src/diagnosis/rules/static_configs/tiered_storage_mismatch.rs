@@ -17,6 +17,7 @@ pub(crate) const RULE: Rule = rule!("tiered-storage-mismatch",
         "Set remote.log.storage.system.enable=true on all controllers and brokers. The change only \
          takes effect after a restart.",
     kafka_references: "ControllerConfigurationValidator, LogConfig.validate, KIP-405",
+    properties: [NeedsStaticConfigs],
 });
 
 const KEY: &str = "remote.log.storage.system.enable";

@@ -11,6 +11,7 @@ pub(crate) const RULE: Rule = rule!("no-offsets-topic", Severity::Warning, Check
          only if the static configs of its brokers are known.",
     advice: "Add brokers, or lower the replication factors of the internal topics and restart.",
     kafka_references: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
+    properties: [ReliesOnAbsence, NeedsStaticConfigs],
 });
 
 const OFFSETS_TOPIC: &str = "__consumer_offsets";
@@ -30,8 +31,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     let brokers = counted(broker_count, "broker", "brokers");
     let detail = format!("{OFFSETS_KEY} is {needed}, but the cluster has only {brokers}");
-    let object = (OFFSETS_TOPIC.to_owned(), format!("/image/topics/byName/{OFFSETS_TOPIC}"));
-    violations.add_lazy_by_path(|| (object, None, detail));
+    let topic = Subject::new(SubjectId::Topic(OFFSETS_TOPIC.to_owned())).named(OFFSETS_TOPIC);
+    violations.add_subject(topic, None, detail);
     violations
         .set_summary(format!("no consumer group can form: {OFFSETS_TOPIC} cannot be created"));
 
@@ -39,7 +40,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if topics.by_name("__transaction_state").is_none()
         && lowest_factor(context, TRANSACTIONS_KEY).is_some_and(|needed| needed > broker_count)
     {
-        violations.add_fact("transactions", "Transactions would fail for the same reason.");
+        violations.add_note("Transactions would fail for the same reason.");
         lines.push(format!("{TRANSACTIONS_KEY}={broker_count}"));
         lines.push("transaction.state.log.min.isr=1".to_owned());
     }

@@ -11,6 +11,7 @@ pub(crate) const RULE: Rule = rule!("reserved-topic", Severity::Warning, Check::
         "Find out which client creates the topic, and delete it with kafka-topics.sh. This does \
          not touch the directory. Do not delete, move or rename __cluster_metadata-0 manually.",
     kafka_references: "Topic.CLUSTER_METADATA_TOPIC_NAME",
+    properties: [OfMetadataLogDir],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

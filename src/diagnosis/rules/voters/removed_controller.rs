@@ -12,6 +12,7 @@ pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Che
         "Keep the node shut down. To make it a voter again, add it with kafka-metadata-quorum.sh \
          or, in a static quorum, change controller.quorum.voters on every node.",
     kafka_references: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
+    properties: [OfMetadataLogDir],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -48,8 +49,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return violations.add_fix_when("if you want it to be a voter again", add);
     }
     let (if_started, rejoin) = if is_dynamic {
-        let add = Fix::new("start it, then run this command on it")
-            .with_nodes_to_start([node])
+        let add = Fix::start([node], "start it, then run this command on it")
             .command(context.admin_command(AdminCommand::AddController));
         ("If started, it would only be an observer, and would re-register", add)
     } else {

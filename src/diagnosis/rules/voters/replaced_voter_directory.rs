@@ -18,6 +18,7 @@ pub(crate) const RULE: Rule = rule!("replaced-voter-directory",
          the missing voters are not coming back, run `kraftlens audit` on the directories of all \
          nodes together, and follow its steps.",
     kafka_references: "VoterSet.isVoter, ReplicaKey, KIP-853",
+    properties: [OfMetadataLogDir],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -17,6 +17,7 @@ pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::S
          controller.quorum.bootstrap.servers. In a static quorum, give every node the same \
          controller.quorum.voters, because bootstrap servers alone do not define any voters.",
     kafka_references: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
+    properties: [ReliesOnAbsence, NeedsStaticConfigs],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -54,8 +55,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let change = "stop all controllers, and give every node the same controller.quorum.voters. \
              Delete the quorum-state file wherever it lists the old voters, but do not delete \
              anything else. Then run `kraftlens audit` on all of them";
-        violations
-            .add_fix_when("if you want to change the voters", Fix::new(change).needing_outage());
+        violations.add_fix_when(
+            "if you want to change the voters",
+            FixAction::ChangeStaticVoters(change.to_owned()),
+        );
     }
     let is_registered = |id: &i32| nodes.controllers.contains_key(id);
     for id in in_list.difference(&voters) {

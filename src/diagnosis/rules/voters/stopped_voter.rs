@@ -23,8 +23,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ids.push(id);
     }
 
-    violations.add_fact("quorum", describe_quorum_margin(context, &ids));
+    violations.add_note(describe_quorum_margin(context, &ids));
     let start =
         format!("start {} before you stop any other voter", join_all_with_noun("controller", &ids));
-    violations.add_fix(Fix::new(start).with_nodes_to_start(ids.into_iter().map(NodeId)));
+    violations.add_fix(Fix::start(ids.into_iter().map(NodeId), start));
 }

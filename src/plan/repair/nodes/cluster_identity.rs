@@ -58,12 +58,6 @@ fn is_printable(id: &str) -> bool {
     id.bytes().all(|byte| matches!(byte, b' '..=b'~') && byte != b'\\')
 }
 
-/// The id as a properties file has it. A format script with Windows line endings leaves a carriage
-/// return at its end, and Kafka runs with that.
-pub(crate) fn escape_cluster_id(id: &str) -> String {
-    id.replace('\r', "\\r")
-}
-
 /// Kafka would run with any id. But its format tool, which some images run at every start, and
 /// Kubernetes operators insist on the old one.
 fn refuse_unknown_id(disks: &[Disk<'_>]) -> Refusal {
@@ -113,8 +107,8 @@ pub(in crate::plan::repair) fn plan_identities(
             cluster_id: Some(cluster_id.to_owned()),
             directory_id,
         };
-        let lines = identity_lines(&identity);
-        if dir.properties().is_none_or(|old| identity_lines(old) != lines) {
+        let lines = identity.lines();
+        if dir.properties().is_none_or(|old| old.lines() != lines) {
             notes.add(NoteCode::Identity, dir.path.display(), lines.join(", "));
             edits.identity = Some(identity);
         }
@@ -134,16 +128,6 @@ fn choose_directory_owners(disks: &Disks<'_>, image: Option<&Image>) -> HashMap<
         }
     }
     owners
-}
-
-/// The lines of a `meta.properties` that follow its version.
-pub(crate) fn identity_lines(identity: &MetaProperties) -> Vec<String> {
-    let lines = [
-        identity.cluster_id.as_ref().map(|id| format!("cluster.id={}", escape_cluster_id(id))),
-        identity.node_id.map(|id| format!("node.id={id}")),
-        identity.directory_id.map(|id| format!("directory.id={id}")),
-    ];
-    lines.into_iter().flatten().collect()
 }
 
 fn written_id<'a>(disk: &Disk<'a>) -> Option<&'a str> {

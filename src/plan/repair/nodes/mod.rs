@@ -6,7 +6,6 @@ mod layout;
 mod quorum;
 
 pub(super) use cluster_identity::{check_backups, choose_cluster_id, plan_identities};
-pub(crate) use cluster_identity::{escape_cluster_id, identity_lines};
 pub(super) use layout::{check_machines, choose_metadata_disks, find_preparations};
 
 use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal};

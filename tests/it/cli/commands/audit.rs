@@ -97,7 +97,7 @@ fn baseline_suppresses_accepted_problems() {
         .into_iter()
         .find(|problem| problem["code"] == "offline-partition")
         .unwrap();
-    assert_eq!(offline["evidence"]["objects"][0]["object"], "orders-1");
+    assert_eq!(offline["subjects"]["objects"][0]["object"], "orders-1");
 
     std::fs::write(file, "{}").unwrap();
     let ran = audit(&["--baseline", file]);
@@ -121,7 +121,7 @@ fn baseline_accepts_damage_by_location() {
 
 #[test]
 fn junit_has_a_case_for_each_rule() {
-    let ran = audit(&["--format", "junit", "--only", "offline-partition,lost-directory"]);
+    let ran = audit(&["--format", "junit", "--only", "offline-partition,failed-directory"]);
     assert!(ran.out.starts_with("<?xml"), "{}", ran.out);
     // The third is broker-down, which is why a partition is offline.
     assert!(ran.out.contains("tests=\"3\" failures=\"2\""), "{}", ran.out);

@@ -192,13 +192,13 @@ fn repeated_fencing_keeps_first_timestamp() {
     let since = "since 2023-11-14 22:15:00";
     assert!(found.len() == 1 && found[0].detail.contains(since), "{found:?}");
     let offline = audit.rule_problems.iter().find(|f| f.code.as_str() == "offline-partition");
-    let first = &offline.unwrap().affected.as_ref().unwrap().first_objects[0];
+    let first = &offline.unwrap().subjects.listed[0];
     let after = cluster().len() as i64;
     assert_eq!(first.location.offset, Some(Offset(after + 1)));
     // After an unfencing, the downtime counts from the next fencing.
     records.extend([(2100, fence(-1)), (2200, fence(1)), (4000, record("NoOpRecord", 0))]);
     let found = reported_objects("broker-down", &audit_records(&records, &AuditOptions::default()));
-    assert!(found[0].detail.contains("down since 2023-11-14 22:50:00 UTC"), "{found:?}");
+    assert!(found[0].detail.contains("since 2023-11-14 22:50:00 UTC"), "{found:?}");
 }
 
 /// A broker is stale if it has been down for a day while others kept running, and no partition
@@ -237,7 +237,7 @@ fn fix_texts(rule: &str, records: Vec<(i64, RecordBuilder)>) -> Vec<String> {
     found
         .fixes
         .iter()
-        .map(|fix| fix.command.as_ref().map_or_else(|| fix.action.clone(), ToString::to_string))
+        .map(|fix| fix.command_to_run().map_or_else(|| fix.text(), ToString::to_string))
         .collect()
 }
 
@@ -264,7 +264,7 @@ fn lost_directory_causes_offline_partition() {
         let find_problem = |rule: &str| {
             audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule).cloned()
         };
-        (find_problem("offline-partition").unwrap(), find_problem("lost-directory"))
+        (find_problem("offline-partition").unwrap(), find_problem("failed-directory"))
     };
     let (offline, lost) = on(Uuid::LOST);
     assert!(offline.caused_by.is_some(), "{offline:?}");

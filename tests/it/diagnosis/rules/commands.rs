@@ -15,7 +15,7 @@ fn assert_advises(more: &[RecordBuilder], expected: &str) {
     let steps: Vec<_> = problems
         .iter()
         .flat_map(|problem| &problem.fixes)
-        .filter_map(|fix| Some(fix.command.as_ref()?.to_string()))
+        .filter_map(|fix| Some(fix.command_to_run()?.to_string()))
         .collect();
     assert!(steps.iter().any(|step| step.contains(expected)), "{expected} in {steps:#?}");
 }
@@ -38,7 +38,7 @@ fn config_commands_are_ones_that_kafka_accepts() {
             (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
         let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
         let problem = problems.iter().find(|problem| problem.code.as_str() == code).unwrap();
-        let commands = problem.fixes.iter().filter_map(|fix| fix.command.as_ref());
+        let commands = problem.fixes.iter().filter_map(|fix| fix.command_to_run());
         // The base cluster has mistakes of its own.
         let commands = commands.filter(|command| !command.to_string().contains(" ssl."));
         commands
@@ -109,7 +109,7 @@ fn start_fix_lists_brokers() {
         (0..).step_by(600).zip(cluster().into_iter().chain([down, later])).collect();
     let problems = audit_records(&records, &AuditOptions::default()).rule_problems;
     let down = problems.iter().find(|problem| problem.code == Code::BROKER_DOWN).unwrap();
-    assert_eq!(down.fixes[0].nodes_to_start, [NodeId(2)]);
+    assert_eq!(down.fixes[0].nodes_to_start(), [NodeId(2)]);
 }
 
 /// Whether a broker is down, stale or unregistered, the affected partitions can be found by their

@@ -27,7 +27,7 @@ fn every_offline_partition_is_reported() {
 fn assert_matches_counts(audit: &Audit, path: &Path) {
     let found = |rule: &str| {
         let problem = audit.rule_problems.iter().find(|problem| problem.code.as_str() == rule);
-        problem.and_then(|problem| problem.affected.as_ref()).map_or(0, |evidence| evidence.count)
+        problem.map_or(0, |problem| problem.subjects.count)
     };
     let counts = AvailabilityCounts::new(audit.audited_state().image());
     let causes = audit.rule_problems.iter().flat_map(|problem| &problem.consequences);

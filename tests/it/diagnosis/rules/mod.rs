@@ -116,7 +116,7 @@ fn problem<'a>(audit: &'a Audit, code: &str) -> &'a Problem {
 
 /// All fixes of a problem as one text.
 fn fixes(problem: &Problem) -> String {
-    problem.fixes.iter().map(|fix| format!("{}\n", fix.action)).collect()
+    problem.fixes.iter().map(|fix| format!("{}\n", fix.text())).collect()
 }
 
 /// What a rule reports for the base cluster followed by `more`, one record per second.
@@ -127,10 +127,19 @@ fn reported(rule: &str, more: &[RecordBuilder]) -> Vec<ReportedObject> {
 
 fn reported_objects(rule: &str, audit: &Audit) -> Vec<ReportedObject> {
     let found = audit.rule_problems.iter().filter(|f| f.code.as_str() == rule);
-    let objects = found.flat_map(|problem| problem.affected.iter().flat_map(|e| &e.first_objects));
+    let mut objects = Vec::new();
+    for problem in found {
+        for subject in &problem.subjects.listed {
+            // The only subject has no description if the summary says it all.
+            let detail = if subject.description.is_empty() {
+                &problem.summary
+            } else {
+                &subject.description
+            };
+            objects.push(ReportedObject { object: subject.name.clone(), detail: detail.clone() });
+        }
+    }
     objects
-        .map(|o| ReportedObject { object: o.name.to_string(), detail: o.description.to_string() })
-        .collect()
 }
 
 /// Like [`reported`], without what the rule already reports for the base cluster.
@@ -239,11 +248,7 @@ fn result_is_independent_of_thread_count() {
     };
     let one = found(1);
     let count = |id| {
-        one.iter()
-            .find(|problem| problem.code.as_str() == id)?
-            .affected
-            .as_ref()
-            .map(|all| all.count)
+        one.iter().find(|problem| problem.code.as_str() == id).map(|problem| problem.subjects.count)
     };
     assert_eq!(count("unavailable-partition"), Some(1200));
     assert_eq!(count("unregistered-broker"), Some(100));

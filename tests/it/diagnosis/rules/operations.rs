@@ -179,7 +179,7 @@ fn unknown_topic_configs_are_deleted_in_one_command() {
     let keys = ["message.format.version", "message.timestamp.difference.max.ms"];
     let audit = audit_with(&keys.map(|key| config(2, "t", key, Some("3"))), &[]);
     let [fix] = &problem(&audit, "dropped-config").fixes[..] else { panic!("not one fix") };
-    let argv = &fix.command.as_ref().unwrap().argv;
+    let argv = &fix.command_to_run().unwrap().argv;
     assert!(argv.ends_with(&["--delete-config".to_owned(), keys.join(",")]), "{argv:?}");
 }
 

@@ -86,10 +86,7 @@ fn crash_of_all_brokers_is_outage_immediately() {
             "{offset}"
         );
         let down = problem(&audit, "broker-down");
-        assert_eq!(
-            (down.affected.as_ref().unwrap().count, down.consequences[0].partition_count),
-            (3, 3)
-        );
+        assert_eq!((down.subjects.count, down.consequences[0].partition_count), (3, 3));
     }
     assert_eq!(stop(&audit_case("brokers/crashed-or-shut-down/shut-down")), Some(StopKind::Clean));
 }

@@ -104,7 +104,7 @@ fn directories() -> Vec<Example> {
     };
     vec![
         Example {
-            rule: "lost-directory",
+            rule: "failed-directory",
             violating: with(Uuid::LOST),
             expected: &["t-0: lost 4"],
             near_miss: with(D4),

@@ -95,10 +95,7 @@ fn refused_default_thread_count_is_reported_once() {
         .zip(cluster().into_iter().chain(keys.map(|key| config(4, "", key, Some("500")))))
         .collect();
     let found = audit_records(&records, &AuditOptions::default());
-    assert_eq!(
-        problem(&found, "refused-thread-count").affected.as_ref().unwrap().count,
-        keys.len() as u64
-    );
+    assert_eq!(problem(&found, "refused-thread-count").subjects.count, keys.len() as u64);
 }
 
 #[test]
@@ -131,7 +128,9 @@ fn connection_limit_must_leave_room_for_nodes() {
         .collect();
     let found = audit_records(&records, &AuditOptions::default());
     // Real Kafka times out on any command, even before a restart.
-    assert!(problem(&found, "connection-limit").fixes.iter().all(|fix| fix.command.is_none()));
+    assert!(
+        problem(&found, "connection-limit").fixes.iter().all(|fix| fix.command_to_run().is_none())
+    );
 }
 
 #[test]

@@ -267,5 +267,10 @@ fn shared_voter_address_has_fix_without_leader() {
     let same = voters(&[(10, 10, "localhost"), (11, 11, "localhost"), (12, 12, "localhost")]);
     let problem = assess(&audit_after(&[(1, same)])).diagnosis.causes.remove(0).problem;
     assert_eq!((problem.severity, problem.code.as_str()), (Error, "shared-endpoint"));
-    assert!(problem.fixes.iter().any(|step| step.is_for_lost_quorum));
+    assert!(
+        problem
+            .fixes
+            .iter()
+            .any(|step| step.when == Some(kraftlens::internal::base::problem::When::NoLeader))
+    );
 }

@@ -1,0 +1,312 @@
+//! What somebody does about a problem. The planner matches on the action, and the words and the
+//! command come from it.
+
+use crate::base::ids::NodeId;
+use crate::base::text::{join_with_noun, shell_quote};
+use itertools::Itertools as _;
+use serde::{Serialize, Serializer};
+use std::fmt;
+use std::path::PathBuf;
+
+/// A suggested action, and when to take it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fix {
+    /// What to do.
+    pub action: FixAction,
+    /// The condition under which it applies, if the files are not enough to decide.
+    pub when: Option<When>,
+    /// What it takes while the cluster is running. Only a plan sets this.
+    pub timing: Option<Timing>,
+}
+
+/// The kinds of things that somebody can do. Each text is an instruction without a capital or a
+/// full stop, and does not repeat the command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FixAction {
+    /// Look at something, or change a setting or a file. No tool does it, and it starts no node.
+    Manual(String),
+    /// Run one of Kafka's tools, or one of the system's.
+    Run {
+        /// What the command does.
+        purpose: String,
+        /// The command.
+        command: Command,
+    },
+    /// Remove a node's registration.
+    Retire {
+        /// `unregister` or `decommission`.
+        verb: &'static str,
+        /// Such as `controller 3000`.
+        node: String,
+        /// The command.
+        command: Command,
+    },
+    /// Start or restart nodes. A start can erase data, so only a plan may pass this on.
+    Start {
+        /// Their IDs. Empty if they are unknown.
+        nodes: Vec<NodeId>,
+        /// How to start them.
+        instruction: String,
+        /// What to run once they are up.
+        then_run: Option<Command>,
+    },
+    /// Change controller.quorum.voters, with all controllers stopped at once.
+    ChangeStaticVoters(String),
+    /// Format a blank log directory, after which its node can start.
+    Format {
+        /// Its node, if that is known.
+        node: Option<NodeId>,
+        /// The log directory.
+        disk: PathBuf,
+        /// `None` unless the files show all of its arguments.
+        command: Option<Command>,
+        /// Whether the node may have led partitions that cannot be judged until it has an identity.
+        needs_second_audit: bool,
+    },
+    /// Stop all nodes and run `recover`. A plan replaces this with the actual command.
+    Recover(String),
+    /// Restore a partition that has no other replica from a backup.
+    RestoreOnlyReplica {
+        /// Such as `orders-0`.
+        partition: String,
+        /// The brokers that it is assigned to.
+        brokers: Vec<NodeId>,
+    },
+}
+
+/// The condition of a fix.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum When {
+    /// The quorum has no leader, so a node that starts takes part in the election.
+    NoLeader,
+    /// Something that only the operator knows, as a clause such as `if the disk is new`.
+    Clause(&'static str),
+}
+
+/// How to carry out a fix without harm to a running cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Timing {
+    /// It stops the cluster.
+    InOutage,
+    /// It stops a node that the cluster needs. The clause says what would happen.
+    InOutageBecause(String),
+    /// It stops several brokers, and the cluster can do without any one of them.
+    OneBrokerAtATime,
+}
+
+impl Fix {
+    /// The rest of the quorum works: what this node lacks can be copied from it.
+    pub const WHEN_QUORUM_HAS_LEADER: &'static str = "if the other voters have a leader";
+    /// The condition of whatever stops a running cluster.
+    pub(crate) const IN_AN_OUTAGE: &'static str = "during a planned outage only";
+
+    /// Creates a manual fix without a condition.
+    pub(crate) fn new(instruction: impl Into<String>) -> Self {
+        FixAction::Manual(instruction.into()).into()
+    }
+
+    /// Creates a fix that starts or restarts nodes.
+    pub(crate) fn start(
+        nodes: impl IntoIterator<Item = NodeId>,
+        instruction: impl Into<String>,
+    ) -> Self {
+        let nodes = nodes.into_iter().collect();
+        FixAction::Start { nodes, instruction: instruction.into(), then_run: None }.into()
+    }
+
+    /// Sets the condition.
+    pub(crate) fn when(self, clause: impl Into<Option<&'static str>>) -> Self {
+        Self { when: clause.into().map(When::Clause), ..self }
+    }
+
+    /// Limits it to a quorum without a leader.
+    pub(crate) fn when_no_leader(self) -> Self {
+        Self { when: Some(When::NoLeader), ..self }
+    }
+
+    /// Gives a manual fix the command that carries it out, or a start the one that follows it.
+    pub(crate) fn command(self, command: impl Into<Option<Command>>) -> Self {
+        let Some(command) = command.into() else { return self };
+        let action = match self.action {
+            FixAction::Manual(purpose) => FixAction::Run { purpose, command },
+            FixAction::Start { nodes, instruction, .. } => {
+                FixAction::Start { nodes, instruction, then_run: Some(command) }
+            }
+            complete => complete,
+        };
+        Self { action, ..self }
+    }
+
+    /// The command that carries it out.
+    pub fn command_to_run(&self) -> Option<&Command> {
+        match &self.action {
+            FixAction::Run { command, .. } | FixAction::Retire { command, .. } => Some(command),
+            FixAction::Start { then_run: command, .. } | FixAction::Format { command, .. } => {
+                command.as_ref()
+            }
+            _ => None,
+        }
+    }
+
+    /// The nodes that it starts.
+    pub fn nodes_to_start(&self) -> &[NodeId] {
+        if let FixAction::Start { nodes, .. } = &self.action { nodes } else { &[] }
+    }
+
+    /// Its condition, as a clause.
+    pub fn condition(&self) -> Option<&'static str> {
+        Some(match self.when? {
+            When::NoLeader => "if there is no leader yet",
+            When::Clause(clause) => clause,
+        })
+    }
+
+    /// The instruction, without its condition and its command.
+    pub fn text(&self) -> String {
+        let text = self.action.describe();
+        match &self.timing {
+            None => text,
+            Some(Timing::InOutage) => format!("{}: {text}", Self::IN_AN_OUTAGE),
+            Some(Timing::InOutageBecause(cost)) => {
+                format!("{text}, but {}, because {cost}", Self::IN_AN_OUTAGE)
+            }
+            Some(Timing::OneBrokerAtATime) => {
+                format!("{text}, one broker at a time, and wait until each is back in the ISR")
+            }
+        }
+    }
+
+    /// A sentence for a page to show in its place, if there is nothing to do as yet.
+    pub(crate) fn as_note(&self) -> Option<String> {
+        let FixAction::RestoreOnlyReplica { partition, brokers } = &self.action else {
+            return None;
+        };
+        Some(format!("{} holds the only replica of {partition}", join_with_noun("broker", brokers)))
+    }
+}
+
+impl From<FixAction> for Fix {
+    fn from(action: FixAction) -> Self {
+        Self { action, when: None, timing: None }
+    }
+}
+
+impl From<String> for Fix {
+    fn from(instruction: String) -> Self {
+        Self::new(instruction)
+    }
+}
+
+impl From<&str> for Fix {
+    fn from(instruction: &str) -> Self {
+        Self::new(instruction)
+    }
+}
+
+impl FixAction {
+    /// The name of the variant in JSON.
+    pub(crate) fn kind(&self) -> &'static str {
+        match self {
+            Self::Manual(_) => "manual",
+            Self::Run { .. } => "run",
+            Self::Retire { .. } => "retire",
+            Self::Start { .. } => "start",
+            Self::ChangeStaticVoters(_) => "change-static-voters",
+            Self::Format { .. } => "format",
+            Self::Recover(_) => "recover",
+            Self::RestoreOnlyReplica { .. } => "restore-only-replica",
+        }
+    }
+
+    fn describe(&self) -> String {
+        match self {
+            Self::Manual(text)
+            | Self::Run { purpose: text, .. }
+            | Self::Start { instruction: text, .. }
+            | Self::ChangeStaticVoters(text)
+            | Self::Recover(text) => text.clone(),
+            Self::Retire { verb, node, .. } => format!("{verb} {node}"),
+            Self::Format { disk, command, needs_second_audit, .. } => {
+                let mut text = format!("format {}", disk.display());
+                if command.is_none() {
+                    text += " with kafka-storage.sh, passing the cluster ID and --ignore-formatted";
+                }
+                if *needs_second_audit {
+                    text += ", and run `kraftlens audit` again before you start the broker. It may \
+                             have had the only copy of some messages";
+                }
+                text
+            }
+            Self::RestoreOnlyReplica { partition, .. } => {
+                format!("restore {partition} from a backup, since it has no other replica")
+            }
+        }
+    }
+}
+
+/// A suggested action.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[cfg_attr(test, schemars(rename = "Fix"))]
+struct FixEntry<'a> {
+    /// `manual`, `run`, `retire`, `start`, `change-static-voters`, `format`, `recover` or
+    /// `restore-only-replica`.
+    kind: &'static str,
+    /// The condition under which the fix applies, if the files are not enough to decide.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    when: Option<&'static str>,
+    /// An instruction. It does not repeat the command.
+    action: String,
+    /// The command that carries it out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    command: Option<&'a Command>,
+}
+
+impl Serialize for Fix {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let entry = FixEntry {
+            kind: self.action.kind(),
+            when: self.condition(),
+            action: self.text(),
+            command: self.command_to_run(),
+        };
+        entry.serialize(to)
+    }
+}
+
+#[cfg(test)]
+impl schemars::JsonSchema for Fix {
+    fn schema_name() -> std::borrow::Cow<'static, str> {
+        FixEntry::schema_name()
+    }
+
+    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
+        FixEntry::json_schema(generator)
+    }
+}
+
+/// A command line. `Display` quotes it for a POSIX shell.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub struct Command {
+    /// The program and its arguments, unquoted.
+    pub argv: Vec<String>,
+    /// Whether it times out while the quorum has no leader.
+    pub needs_leader: bool,
+}
+
+impl Command {
+    /// A command that works without a running cluster:
+    /// `Command::needing_no_cluster(["mv", from, to])`.
+    pub(crate) fn needing_no_cluster(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.argv.iter().map(|word| shell_quote(word)).join(" "))
+    }
+}

@@ -1,0 +1,86 @@
+//! The verdict on the files as they are. If it forbids a start, the diagnosis has an error.
+
+use super::{Cause, Scope};
+use crate::base::problem::{Code, Problem, Severity};
+use crate::evidence::{Cluster, NodeIndex};
+use crate::predict::{
+    AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, Verdict, verdict,
+};
+
+/// `outcome` is that of `scenario`, in which the voters here elect the leader. `causes` are the
+/// problems that were found in the files.
+pub(in crate::diagnosis) fn judge(
+    election: &QuorumElection<'_>,
+    scenario: Scenario<'_>,
+    outcome: &Outcome,
+    causes: &[Cause],
+) -> Verdict {
+    let cluster = election.cluster;
+    let among_these = verdict(outcome);
+
+    // Files without an error may only be behind an absent leader, or have uncommitted records.
+    let absent_voters = if among_these.forbids_start()
+        && cluster.may_have_absent_voters()
+        && !causes.iter().any(Cause::is_error_on_disk)
+    {
+        AbsentVoters::MayLead
+    } else if needs_absent_votes(cluster, causes) {
+        AbsentVoters::AreAffected
+    } else {
+        return among_these;
+    };
+    verdict(&Outcome::new(election, &Scenario { absent_voters, ..scenario }))
+}
+
+/// Whether the nodes here are meant to be the cluster, and have too few votes.
+pub(crate) fn needs_absent_votes(cluster: &Cluster, causes: &[Cause]) -> bool {
+    let voters = cluster.voters().ids;
+    let mut present = cluster.one_copy_per_node().into_iter();
+    let has_voter =
+        present.any(|node| cluster.nodes[node].id().is_some_and(|id| voters.contains(&id)));
+
+    // That no controller is here raises no alarm, but those who have lost them all need the way
+    // back.
+    let has_too_few = causes.iter().any(|cause| {
+        let is_reported = cause.problem.code == Code::TooFewVoters && cause.needs_action();
+        is_reported || (!has_voter && cause.problems().any(|it| it.code == Code::TooFewVoters))
+    });
+    has_too_few && !cluster.absent_voters().is_empty()
+}
+
+/// If the verdict forbids a start only because of directories that have a warning, that is an error.
+pub(in crate::diagnosis) fn grade_lost_directories(
+    causes: &mut [Cause],
+    verdict: &Verdict,
+    outcome: &Outcome,
+) {
+    if !verdict.forbids_start() || causes.iter().any(Cause::is_error_on_disk) {
+        return;
+    }
+    for cause in causes.iter_mut().filter(|cause| cause.needs_action()) {
+        let mut strayed =
+            outcome.loss.replicas.iter().filter(|it| it.fate == ReplicaFate::RenamedToStray);
+        if strayed.any(|replica| cause.problem.location.file.as_deref() == Some(&*replica.path)) {
+            cause.problem.severity = Severity::Error;
+        }
+    }
+}
+
+/// An error for a verdict that forbids a start, unless a check has found one already.
+pub(in crate::diagnosis) fn check_unsafe_start(
+    cluster: &Cluster,
+    verdict: &Verdict,
+    causes: &[Cause],
+) -> Option<Cause> {
+    if !verdict.forbids_start() || causes.iter().any(Cause::is_error_on_disk) {
+        return None;
+    }
+
+    let (nodes, lost): (Vec<NodeIndex>, _) = match verdict {
+        Verdict::LosesMessages(brokers) => (brokers.iter().copied().collect(), "messages"),
+        _ => (cluster.one_copy_per_node(), "metadata"),
+    };
+    let summary = format!("starting {} would lose {lost}", cluster.node_names(&nodes));
+    let problem = Problem::without_location(Code::UnsafeStart, summary).severity(Severity::Error);
+    Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, nodes) })
+}

@@ -1,0 +1,77 @@
+use crate::diagnosis::rules::framework::*;
+
+pub(crate) const RULE: Rule = rule!("failed-directory", Severity::Error, CHECK, {
+    title: "Replicas in a failed log directory",
+    summary: SummaryTemplate::WithNames(
+        "partition",
+        "{has a replica in a failed log directory|have replicas in failed log directories}",
+    ),
+    meaning:
+        "The broker reported the directory as failed, or assigned these replicas to the reserved ID \
+         LOST. They stay offline until the directory is restored or they are reassigned.",
+    advice:
+        "Repair or replace the disk and restart the broker, which then fetches any lost replicas \
+         from their leaders. Alternatively, move them to other brokers with \
+         kafka-reassign-partitions.sh.",
+    kafka_references:
+        "DirectoryId.LOST, ReplicationControlManager.handleDirectoriesOffline, KIP-858",
+});
+
+const CHECK: Check = Check::Partitions {
+    is_violated: |partition| {
+        partition.has_dir_status(DirectoryStatus::Lost)
+            || (partition.has_dir_status(DirectoryStatus::Removed)
+                && !failed_replicas(partition).is_empty())
+    },
+    describe: |partition| {
+        let on = partition.context.brokers.describe_ids(failed_replicas(partition).into_iter());
+        (partition.state.last_record(), format!("its log directory has failed on broker {on}"))
+    },
+    consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
+    add_fixes: Some(add_fixes),
+};
+
+// Kafka: ReplicationControlManager.handleDirectoriesOffline is the only writer of a change to the
+// directories of a registration.
+fn has_reported_failure(broker: &Broker) -> bool {
+    broker.log_dirs_record != broker.registration
+}
+
+/// The brokers whose replica is in a directory that they have reported as failed.
+pub(super) fn failed_replicas(partition: &PartitionContext<'_>) -> Vec<i32> {
+    let brokers = partition.context.image().cluster().brokers();
+    let mut ids: Vec<i32> = partition.replicas_with_dir_status(DirectoryStatus::Removed).collect();
+    ids.retain(|id| brokers.get(id).is_some_and(|broker| has_reported_failure(broker)));
+    ids.extend(partition.replicas_with_dir_status(DirectoryStatus::Lost));
+    ids
+}
+
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let failed: Vec<_> =
+        context.registered_brokers().filter(|it| has_reported_failure(it)).collect();
+    let Some(first) = failed.first() else {
+        return violations.add_fix_for_consequence(
+            ConsequenceKind::Offline,
+            IF_OFFLINE,
+            RESTORE_DISK_FIX,
+        );
+    };
+
+    let ids: Vec<i32> = failed.iter().map(|broker| broker.id).collect();
+    let brokers = join_with_noun("broker", &ids);
+    let summary = if failed.len() == 1 {
+        let time = context.format_at(first.log_dirs_record);
+        format!("a log directory of {brokers} failed {time}, and its replicas are offline")
+    } else {
+        format!("log directories of {brokers} have failed, and their replicas are offline")
+    };
+    violations.set_summary(summary.clone());
+    violations.set_summary_if_one(summary);
+    violations.add_fix(format!(
+        "check whether the disk is broken or full, and fix that. Then restart {brokers}, because \
+         Kafka does not use a failed directory again until then"
+    ));
+    if violations.has_consequence(ConsequenceKind::Offline) {
+        violations.add_fix_when(IF_OFFLINE, RESTORE_DISK_FIX);
+    }
+}
