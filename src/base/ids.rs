@@ -61,6 +61,16 @@ impl Timestamp {
 }
 
 impl Offset {
+    /// `None` for -1: the offset of an empty state, and of a snapshot that has lost its name.
+    pub(crate) fn known(self) -> Option<Self> {
+        (self.0 >= 0).then_some(self)
+    }
+
+    /// ` (offset 7)`, to follow a time or an event. Empty if the offset is unknown.
+    pub(crate) fn in_parentheses(self) -> String {
+        self.known().map_or_else(String::new, |offset| format!(" (offset {offset})"))
+    }
+
     /// Adds `delta`, saturating on overflow.
     pub fn plus(self, delta: i64) -> Self {
         Self(self.0.saturating_add(delta))

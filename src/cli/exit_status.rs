@@ -4,6 +4,7 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defects, Severity};
 use crate::base::text::{Escaped, Thousands, shell_quote, without_errno};
 use crate::evidence::log_dirs::UNFINISHED_APPLY_MARKER;
+use crate::image::State;
 use crate::log::{BACKUP_DIR_PREFIX, file_name};
 use crate::recover::Refusal;
 use crate::source::Storage;
@@ -24,8 +25,8 @@ pub(crate) struct Outcome {
     pub(crate) defects: Defects,
     /// Whether part of the request failed; the error is already on stderr.
     pub(crate) has_failed: bool,
-    /// Whether the answer is negative (a difference, a problem, a refusal), which gives exit
-    /// status 1.
+    /// Whether the answer is negative (a difference, a problem, a refusal) or lacks records, which
+    /// gives exit status 1.
     pub(crate) is_negative_verdict: bool,
 }
 
@@ -33,6 +34,11 @@ impl Outcome {
     /// Answered in full, from bytes with these defects.
     pub(crate) fn new(defects: &Defects) -> Self {
         Self { defects: defects.clone(), ..Self::default() }
+    }
+
+    /// Showed a state, or as much of it as could be read.
+    pub(crate) fn from_state(state: &State) -> Self {
+        Self { is_negative_verdict: state.has_unaccepted_damage(), ..Self::new(state.defects()) }
     }
 
     /// The verdict of a check on a state with these defects. A positive one does not count if data

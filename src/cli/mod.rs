@@ -19,9 +19,10 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{HumanTime, TimeZone, escape_keeping_shell_quotes};
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
-use crate::log::Moment;
+use crate::log::{FileGroups, Moment};
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
+use args::input_path;
 use clap::error::{ContextKind, ContextValue, ErrorKind as ClapErrorKind};
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
@@ -34,8 +35,8 @@ use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::Path;
 use std::process::ExitCode;
-use std::sync::LazyLock;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, LazyLock};
 
 /// Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down
 #[derive(Debug, Parser)]
@@ -75,7 +76,7 @@ static LONG_VERSION: LazyLock<String> = LazyLock::new(|| {
 
 /// The definitions of all commands and their arguments.
 pub fn command() -> clap::Command {
-    Cli::command()
+    input_path::with_resolved_paths(Cli::command())
 }
 
 pub use commands::help::pages as help_pages;
@@ -217,9 +218,16 @@ impl Cli {
             }
         }
 
+        // The two paths of `diff` are always two states.
+        if !matches!(self.command, Some(Command::Diff(_))) {
+            let paths =
+                ["path", "paths", "more"].into_iter().flat_map(|id| given_paths(matches, id));
+            self.global.file_groups = Arc::new(FileGroups::find(paths));
+        }
+
         let path = match &self.command {
-            Some(Command::List(args)) => args.operands.path().to_owned(),
-            _ => first_path(matches).to_owned(),
+            Some(Command::List(args)) => args.operands.path(),
+            _ => input_path::resolve(first_path(matches)),
         };
         self.resolve_at_flag(&path)
     }

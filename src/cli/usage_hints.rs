@@ -58,7 +58,7 @@ pub(super) fn option_hint(program: &Command, name: &str, error: &clap::Error) ->
         ));
     }
 
-    let takes_objects = has_argument("object") || has_argument("nodes") || name == "list";
+    let takes_objects = ["object", "more", "nodes"].into_iter().any(has_argument) || name == "list";
     if is_unknown && takes_objects && ["--object", "--only", "--topic"].contains(&&*refused) {
         return Some(format!("objects come after PATH: kraftlens {name} PATH topic:NAME"));
     }

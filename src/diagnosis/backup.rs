@@ -8,6 +8,9 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::is_evident_secret;
 use serde::Serialize;
 
+/// Only its name says where a snapshot ends.
+const ORIGINAL_NAME: &str = "the original name of the snapshot";
+
 /// How usable a copy is as a backup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -34,7 +37,7 @@ impl BackupStatus {
         let gap =
             log.find_record_loss_defect().filter(|problem| problem.code != Code::MissingLogEnd);
         let lacks_start = gap
-            .is_some_and(|gap| matches!(gap.code, Code::LoneSegment | Code::NoBaseSnapshot))
+            .is_some_and(|gap| matches!(gap.code, Code::PartialLog | Code::NoBaseSnapshot))
             || log
                 .defects()
                 .stored()
@@ -51,6 +54,7 @@ impl BackupStatus {
             (log.is_masked(), "the original files in place of this masked copy"),
             (log.side_files().meta_properties.is_none(), "meta.properties"),
             (lacks_start, "a complete snapshot"),
+            (!lacks_start && log.end_offset().is_none() && log.snapshot().is_some(), ORIGINAL_NAME),
             (image.kraft_version_level() == Some(0), "controller.quorum.voters"),
         ];
         let configs = image
@@ -74,10 +78,11 @@ impl BackupStatus {
     }
 
     pub(crate) fn describe(&self) -> String {
-        let mut parts = vec![self.complete_up_to.map_or_else(
-            || "no complete state".to_owned(),
-            |end| format!("complete up to offset {end}"),
-        )];
+        let mut parts = vec![match self.complete_up_to {
+            Some(end) => format!("complete up to offset {end}"),
+            None if self.missing.contains(&ORIGINAL_NAME) => "complete".to_owned(),
+            None => "no complete state".to_owned(),
+        }];
         if !self.missing.is_empty() {
             parts.push(format!("restoring it also requires {}", join_and(&self.missing)));
         }

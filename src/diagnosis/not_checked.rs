@@ -3,6 +3,7 @@
 use super::DiagnoseOptions;
 use super::config_files::JAAS_FILE_NOT_CHECKED;
 use super::rule_runner::Audit;
+use crate::base::problem::{Code, Defect};
 use crate::base::text::{ByteSize, Thousands, capitalize, join_all, join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{
@@ -120,6 +121,7 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
         return phrases;
     }
 
+    phrases.extend(unseen_segments(cluster));
     phrases.extend(unseen_nodes_and_log_dirs(cluster, audit, outcome));
     phrases.extend(unseen_link_targets(cluster));
     phrases.extend(unseen_partition_files(cluster));
@@ -136,6 +138,22 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
         }
     }
     phrases
+}
+
+/// The rest of a log whose segments were given one by one.
+fn unseen_segments(cluster: &Cluster) -> Option<String> {
+    let mut logs = cluster.nodes.iter().map(|node| &node.log);
+    let log = logs.find(|log| log.dir().is_none() && !log.segments().is_empty())?;
+
+    let notes = log.defects().stored().iter().filter(|defect| defect.code == Code::PartialLog);
+    let ranges = notes.filter_map(Defect::lost_offsets).sorted();
+    let ranges: Vec<_> = ranges.map(|(first, last)| format!("{first}-{last}")).collect();
+
+    let mut phrase = "the other files of this log".to_owned();
+    if !ranges.is_empty() {
+        phrase += &format!(" (including offsets {})", join_and(&ranges));
+    }
+    Some(phrase)
 }
 
 /// The keys of server.properties that a check reads, but whose values the files do not show.

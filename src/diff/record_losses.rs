@@ -1,7 +1,7 @@
 //! Separates real differences from those that unreadable records would explain.
 
 use super::Difference;
-use crate::base::problem::{Code, Defect, Severity};
+use crate::base::problem::{Defect, Layer, Severity};
 use crate::image::State;
 
 /// The defects that make a state unfit for comparison: damaged files, and records that are missing
@@ -10,11 +10,8 @@ use crate::image::State;
 pub(crate) fn damage_defects(state: &State) -> impl Iterator<Item = &Defect> {
     let is_error =
         |defect: &Defect| defect.severity == Severity::Error && defect.code.is_data_damage();
-    state
-        .defects()
-        .stored()
-        .iter()
-        .filter(move |defect| is_error(defect) || loses_records(defect, state))
+    let errors = state.defects().stored().iter().filter(move |defect| is_error(defect));
+    errors.chain(state.lost_records().iter().filter(move |defect| !is_error(defect)))
 }
 
 impl State {
@@ -24,26 +21,6 @@ impl State {
     /// A half-written last batch does not count, since any copy of a running node may end in one.
     pub fn damage(&self) -> impl Iterator<Item = &Defect> {
         damage_defects(self)
-    }
-}
-
-fn loses_records(defect: &Defect, state: &State) -> bool {
-    match defect.code {
-        Code::TruncatedBatch | Code::ZeroTail => defect.severity == Severity::Error,
-        // Some types were withdrawn from Kafka and never changed the state.
-        Code::UnknownRecordType | Code::UnknownRecordVersion => {
-            state.newer_kafka_records().count > 0
-        }
-        Code::NoFooter
-        | Code::EmptySnapshot
-        | Code::LoneSegment
-        | Code::NoBaseSnapshot
-        | Code::MissingLogEnd
-        | Code::UnreadableFile
-        | Code::BadArchive
-        | Code::MisnamedFile => true,
-        Code::EmptyLog => state.image().log().batch_count() == 0,
-        code => code.is_data_damage() && defect.lost.is_some(),
     }
 }
 
@@ -70,29 +47,24 @@ impl LossEffect {
         let is_ordered = same_history && (other_end.0 >= 0 || other_log.snapshot().is_none());
         let assess = |defect: &Defect| {
             let file = defect.location.file.as_ref();
-            let offsets = defect.lost_offsets();
-            let first = offsets.map(|(first, _)| first).or(defect.location.offset);
+            let first = defect.lost_offsets().map(|(first, _)| first).or(defect.location.offset);
             if log.first_applied_offset() == other_log.first_applied_offset()
                 && other.defects().stored().contains(defect)
             {
                 Self::Harmless
             } else if log.snapshot().is_some_and(|snapshot| Some(&snapshot.path) == file) {
                 Self::MissingObjects
-            } else if file
-                .and_then(|file| file.extension())
-                .is_some_and(|extension| extension == "checkpoint")
-                || offsets.is_some_and(|(_, last)| last < log.first_applied_offset())
-                || (is_ordered && first.is_some_and(|first| first > other_end))
-            {
-                // A snapshot that was not used, records that the snapshot replaces, or records
-                // after the other state.
+            } else if is_ordered && first.is_some_and(|first| first > other_end) {
+                // The records are later than the other state.
                 Self::Harmless
             } else {
                 Self::AnyDifference
             }
         };
-        let defects = state.defects().stored().iter().filter(|defect| loses_records(defect, state));
-        defects.map(assess).max().unwrap_or(Self::Harmless)
+
+        // A record for an object that does not exist changes no other object.
+        let unread = state.lost_records().iter().filter(|it| it.code.layer() != Layer::Image);
+        unread.map(assess).max().unwrap_or(Self::Harmless)
     }
 }
 

@@ -1,6 +1,7 @@
-//! States with unknown records that could not be applied. Every answer must say so first.
+//! States with records that could not be applied. Every answer must say so first.
 
 use crate::base::ids::Offset;
+use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted, join_and};
 use crate::image::{DecodedRecord, State};
 use crate::model::TopicNames;
@@ -97,6 +98,19 @@ impl IncompleteState {
             summary,
         })
     }
+}
+
+/// Why a state lacks records, as a clause. `None` if it lacks none, or only those that
+/// [`IncompleteState`] describes.
+pub(crate) fn describe_lost_records(state: &State) -> Option<String> {
+    let mut defects = state.lost_records().iter().filter(|defect| {
+        !matches!(defect.code, Code::UnknownRecordType | Code::UnknownRecordVersion)
+    });
+    let first = defects.next()?;
+    if first.code == Code::PartialLog && defects.all(|other| other.code == Code::PartialLog) {
+        return Some(first.summary.clone());
+    }
+    Some("some records are damaged or missing".to_owned())
 }
 
 /// What a record of an unknown version is about, when the newest known layout reads it.

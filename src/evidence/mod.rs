@@ -36,7 +36,7 @@ pub use divergence::fork::{Fork, ForkKind};
 pub(crate) use divergence::overlap::first_difference;
 pub use divergence::overlap::overlap;
 pub use divergence::snapshot_mismatch::compare_snapshots;
-pub(crate) use incomplete_state::IncompleteState;
+pub(crate) use incomplete_state::{IncompleteState, describe_lost_records};
 pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
 pub use node::{Node, NodeIndex, RunState};
 pub use partition_assessment::assumption::{Assumed, Assumption, Support};

@@ -84,6 +84,7 @@ impl Provenance {
 pub struct Image {
     log: Arc<Log>,
     provenance: Provenance,
+    is_incomplete: bool,
     features: Features,
     cluster: Cluster,
     topics: Topics,
@@ -104,6 +105,7 @@ impl Image {
             quorum: Quorum::new(log.side_files()),
             log,
             provenance: Provenance::EMPTY,
+            is_incomplete: false,
             features: Features::default(),
             cluster: Cluster::default(),
             topics: Topics::default(),
@@ -120,6 +122,12 @@ impl Image {
     /// The log that the image's handles point into.
     pub fn log(&self) -> &Arc<Log> {
         &self.log
+    }
+
+    /// Whether records that belong to it could not be applied. An object that is absent from such
+    /// an image may still exist.
+    pub(crate) fn is_incomplete(&self) -> bool {
+        self.is_incomplete
     }
 
     /// The log that leads to this image from the oldest files. If they cannot be opened again, or

@@ -37,13 +37,15 @@ pub(crate) use discovery::listing::DirListing;
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
-    BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, SINGLE_FILES_SUFFIX, discover,
-    is_discovery_marker,
+    BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, SINGLE_FILES_SUFFIX,
+    contains_metadata, discover, is_discovery_marker,
 };
 pub(crate) use file::{
     BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset,
 };
 pub use file::{FileKind, LogFile};
+pub use file_selection::file_groups::FileGroups;
+pub(crate) use file_selection::file_groups::has_kafka_name;
 pub(crate) use file_selection::joined::{
     BatchSource, BridgedGap, DatedProperties, JoinedBatch, JoinedParts,
 };
@@ -85,6 +87,9 @@ pub struct LogOptions {
     pub mmap: bool,
     /// The archives that were opened already.
     pub archives: ArchiveCache,
+    /// The segments that were given one by one, and are read together.
+    #[doc(hidden)]
+    pub file_groups: Arc<FileGroups>,
     /// Maximum decompressed size of one batch's records, in bytes.
     pub max_batch_bytes: u64,
     /// Maximum unpacked size of a gzip or zstd archive that expands more than 500-fold, in bytes.
@@ -225,6 +230,7 @@ impl Default for LogOptions {
         Self {
             mmap: true,
             archives: ArchiveCache::default(),
+            file_groups: Arc::default(),
             max_batch_bytes: 32 << 20,
             max_unpacked_bytes: 32 << 30,
             base_decompression_budget: 40 << 20,
@@ -386,7 +392,7 @@ impl Log {
         &self.path
     }
 
-    /// The metadata directory; `None` if a single file was opened.
+    /// The metadata directory; `None` if files were given one by one.
     pub fn dir(&self) -> Option<&Path> {
         self.dir.as_deref()
     }

@@ -77,6 +77,12 @@ impl Moment {
         }
 
         let Some(offset) = earliest else {
+            if snapshot.is_some() {
+                return Err(format!(
+                    "{self} is not available: a snapshot has only one state, and only its \
+                     original name gives its offset"
+                ));
+            }
             return Err(format!("{self} is not available: no state is available"));
         };
         let mut message =

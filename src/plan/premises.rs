@@ -2,7 +2,9 @@
 
 use super::Assessment;
 use crate::base::problem::{Code, Severity};
+use crate::base::text::to_sentence;
 use crate::diagnosis::{Diagnosis, Situation};
+use crate::evidence::describe_lost_records;
 use crate::history::PointInTime;
 use crate::image::State;
 use crate::log::ServerProperties;
@@ -60,10 +62,15 @@ impl Premises {
 
         let has_error = diagnosis.worst_severity() == Some(Severity::Error);
         let is_unsafe = diagnosis.verdict.endangers_data() || diagnosis.has_no_majority();
+        let mut unknown_because =
+            Self::prevents_simulation(diagnosis).then(|| assessment.headline());
+        if unknown_because.is_none() && !is_unsafe {
+            unknown_because = Self::describe_incomplete_state(assessment);
+        }
         Self {
             unsafe_because: is_unsafe.then(|| assessment.headline()),
             not_checked,
-            unknown_because: Self::prevents_simulation(diagnosis).then(|| assessment.headline()),
+            unknown_because,
             error: has_error.then(|| assessment.headline()),
             server_properties,
             shutdown: diagnosis.shutdown.map(|time| (time, diagnosis.audited_state.clone())),
@@ -71,11 +78,20 @@ impl Premises {
         }
     }
 
+    /// Why nothing can be predicted from a state that lacks records, in a sentence. Any node or
+    /// partition that would change the answer may be among them.
+    pub(crate) fn describe_incomplete_state(assessment: &Assessment) -> Option<String> {
+        let state = assessment.cluster.best_node().state();
+        if !state.image().is_incomplete() {
+            return None;
+        }
+        describe_lost_records(state).map(|reason| to_sentence(&reason))
+    }
+
     /// An outage takes all partitions, and an active controller that elects their leaders.
     pub(crate) fn prevents_simulation(diagnosis: &Diagnosis) -> bool {
         diagnosis.actionable_causes().any(|cause| cause.problem.code == Code::TooFewVoters)
             || matches!(diagnosis.situation, Situation::NoLeader { .. })
-            || diagnosis.has_code(Code::LoneSegment)
             || !diagnosis.situation.has_cluster_state()
     }
 

@@ -49,7 +49,7 @@ impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let file = self.file.as_ref().map(|file| file.display().to_string());
         let position = self.position.map(|position| format!("byte {position}"));
-        let offset = self.offset.map(|offset| format!("offset {offset}"));
+        let offset = self.offset.and_then(Offset::known).map(|offset| format!("offset {offset}"));
         f.write_str(&[file, position, offset].into_iter().flatten().join(", "))
     }
 }

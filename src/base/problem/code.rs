@@ -122,8 +122,8 @@ codes! {
     NoFooter = "no-footer", Error;
     /// A snapshot that does not begin with its header.
     NoHeader = "no-header", Error;
-    /// A segment that was opened on its own and does not begin at offset 0.
-    LoneSegment = "history-missing", Warning;
+    /// Segments that were given one by one, without the files that have the records before them.
+    PartialLog = "partial-log", Info;
     /// The log starts above 0 and no snapshot covers its start.
     NoBaseSnapshot = "state-before-unknown", Error;
     /// No batch in any file: a log that was never written, or one that was lost.
@@ -378,7 +378,7 @@ impl Code {
     pub(crate) fn is_data_damage(self) -> bool {
         let is_harmless = matches!(
             self,
-            Self::LoneSegment
+            Self::PartialLog
                 | Self::EmptyLog
                 | Self::SnapshotInsideBatch
                 | Self::SnapshotDiffersFromLog

@@ -155,10 +155,10 @@ impl Code {
                 help(BYTES_CHANGED, "The node fails while loading the snapshot.", SAVE_COPY)
                     .multi_controller_advice(FIND_INTACT_COPY)
             }
-            Self::LoneSegment => help(
-                "The segment was opened on its own, and the earlier records are in other files.",
-                "Kafka never reads a segment on its own.",
-                "Open the metadata directory instead.",
+            Self::PartialLog => help(
+                "Only some files of the log were given, and the other records are in the rest.",
+                "Kafka always reads the whole directory.",
+                "To see the whole state, pass the metadata directory.",
             ),
             Self::NoBaseSnapshot => help(
                 "There is a gap between the newest snapshot and the start of the log, or the \

@@ -5,7 +5,7 @@ use crate::history::{Contradiction, Gap, HistoryBounds};
 use crate::image::State;
 use crate::log::{Log, Moment};
 use crate::model::Kind;
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::{Caveats, Damage};
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
@@ -15,11 +15,16 @@ pub(crate) struct StateCaveats {
     /// The gap that `--at` is in.
     gap: Option<Gap>,
     pub(crate) contradictions: Vec<Contradiction>,
+    damage: Vec<Damage>,
 }
 
 impl StateCaveats {
     pub(crate) fn as_caveats(&self) -> Caveats<'_> {
-        Caveats { gaps: self.gap.as_slice(), contradictions: &self.contradictions }
+        Caveats {
+            gaps: self.gap.as_slice(),
+            contradictions: &self.contradictions,
+            damage: &self.damage,
+        }
     }
 }
 
@@ -36,7 +41,11 @@ impl GlobalArgs {
         let period = HistoryBounds::of_state(self.at);
         let contradictions = self.find_contradictions(paths, log, period, selects);
         self.warn_of_contradictions(&contradictions);
-        StateCaveats { gap: Gap::after_cutoff(log), contradictions }
+        StateCaveats {
+            gap: Gap::after_cutoff(log),
+            contradictions,
+            damage: Damage::of_state(state),
+        }
     }
 
     /// The contradictions that could change an answer about `period` that shows the selected

@@ -9,8 +9,8 @@ use crate::cli::output::messages::MessageQueue;
 use crate::cli::output::progress::ReadingBar;
 use crate::evidence::series::Catalog;
 use crate::log::{
-    CopySeries, LogOptions, Moment, MomentRange, ReadDepth, ServerProperties, SystemProbe,
-    TrustMode, file_name,
+    CopySeries, FileGroups, LogOptions, Moment, MomentRange, ReadDepth, ServerProperties,
+    SystemProbe, TrustMode, file_name,
 };
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
@@ -131,6 +131,10 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(crate) is_answer_in_doubt: Arc<AtomicBool>,
 
+    /// The paths that are segments of one log.
+    #[arg(skip)]
+    pub(crate) file_groups: Arc<FileGroups>,
+
     /// The schemas loaded from `--schema`.
     #[arg(skip)]
     schemas: Option<Arc<Schemas>>,
@@ -170,6 +174,7 @@ impl GlobalArgs {
         LogOptions {
             mmap: !self.no_mmap,
             archives: self.archives.clone(),
+            file_groups: Arc::clone(&self.file_groups),
             max_batch_bytes: self.max_batch,
             max_unpacked_bytes: self.max_unpacked,
             base_decompression_budget: if self.max_batch > defaults.max_batch_bytes {

@@ -1,6 +1,7 @@
 //! The PATH and KIND of `list`. PATH comes first as in every command, but users of kubectl type
 //! the kind first, so both orders are accepted.
 
+use super::input_path;
 use crate::base::text::{Escaped, distance_if_similar};
 use crate::cli::exit_status::Failure;
 use crate::model::{Kind, Selector};
@@ -24,9 +25,9 @@ pub(crate) struct ListOperands {
 
 impl ListOperands {
     /// The input, which is the working directory if none was given.
-    pub(crate) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> PathBuf {
         let path = if self.is_kind_first() { &self.second } else { &self.first };
-        path.as_deref().unwrap_or(Path::new("."))
+        input_path::resolve(path.as_deref().unwrap_or(Path::new(".")))
     }
 
     /// The kind and which of its objects to list, or None if only PATH was given. Fails for an

@@ -4,6 +4,7 @@ pub(crate) mod at_flag;
 mod contradictions;
 pub(crate) mod fail_on;
 pub(crate) mod global;
+pub(crate) mod input_path;
 pub(crate) mod list_operands;
 pub(crate) mod max_age;
 pub(crate) mod open_input;

@@ -27,6 +27,7 @@ impl GlobalArgs {
         selects: &dyn Fn(Kind) -> bool,
     ) -> Result<(State, StateCaveats)> {
         let state = self.read_unchecked_state(path)?;
+        self.warnings.warn_if_damaged(&state);
         let caveats = self.check_state(&[path.to_owned()], &state, selects);
         Ok((state, caveats))
     }
@@ -173,7 +174,12 @@ impl GlobalArgs {
             checked.map_err(|message| Error::io(std::io::Error::other(message), &manifest))?;
         }
         self.check_offset_in_range(&log)?;
-        log.damage_handling_note()
+        // Two inputs may each have such a note.
+        let mut damage_note = log.damage_handling_note();
+        if self.include_damaged {
+            damage_note = damage_note.map(|note| format!("{note} in {}", path.display()));
+        }
+        damage_note
             .into_iter()
             .chain(log.deleted_files_note())
             .for_each(|note| self.queue_note(note));
@@ -276,7 +282,8 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
             parts.push(format!("node {id}"));
         }
         if node.has_records() {
-            parts.push(format!("up to offset {}, epoch {epoch}", end.plus(-1)));
+            parts.extend(end.plus(-1).known().map(|last| format!("up to offset {last}")));
+            parts.push(format!("epoch {epoch}"));
         }
         if time.0 > 0 {
             parts.push(HumanTime(time).to_string());

@@ -111,7 +111,7 @@ pub(crate) fn run(
     }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
-    let path = args.operands.path();
+    let path = &args.operands.path();
     let mut replicas = Vec::new();
     let (state, unlisted) = match kind {
         Kind::Replica => {
@@ -125,6 +125,7 @@ pub(crate) fn run(
         _ => (global.read_unchecked_state(path)?, 0),
     };
     let state = global.leak_if_exiting(state);
+    global.warnings.warn_if_damaged(&state);
     let caveats = global.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it));
     let files = global.find_server_properties(path);
     let with_elections = state_with_elections(&state, *kind);
@@ -189,7 +190,7 @@ pub(crate) fn run(
     if let Some(note) = note {
         writeln!(console.err, "note: {}", escape_keeping_shell_quotes(&note))?;
     }
-    Ok(Outcome { has_failed: unreadable > 0, ..Outcome::new(state.defects()) })
+    Ok(Outcome { has_failed: unreadable > 0, ..Outcome::from_state(&state) })
 }
 
 /// `list PATH`: each kind, with the number of rows that its table has.
@@ -202,7 +203,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
         return Err(usage_error("--where, --sort, --columns and --count-by need a KIND"));
     }
 
-    let path = args.operands.path();
+    let path = &args.operands.path();
     let files = &global.server_properties;
     let (state, caveats) = global.read_state_for(path, &|_| true)?;
     let state = global.leak_if_exiting(state);
@@ -241,7 +242,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
         }
     };
     writer.print(counts.len(), &write, console.out)?;
-    Ok(Outcome::new(state.defects()))
+    Ok(Outcome::from_state(&state))
 }
 
 /// Counts the partition directories without reading their segments.

@@ -1,7 +1,7 @@
 //! Notes and warnings that wait to be printed.
 
 use crate::base::text::Escaped;
-use crate::evidence::IncompleteState;
+use crate::evidence::{IncompleteState, describe_lost_records};
 use crate::image::State;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -24,6 +24,17 @@ impl MessageQueue {
             .into_iter()
             .flat_map(|incomplete| incomplete.summary);
         warnings.for_each(|warning| self.push_unique(warning));
+    }
+
+    /// Adds the warning that an answer is made from only a part of the state. A diagnosis needs
+    /// none, since damage is its subject.
+    pub(crate) fn warn_if_damaged(&self, state: &State) {
+        self.warn_if_incomplete(state);
+        if state.has_unaccepted_damage()
+            && let Some(reason) = describe_lost_records(state)
+        {
+            self.push_unique(format!("This answer may be incomplete: {reason}."));
+        }
     }
 
     /// Takes the messages that are new since the last call.

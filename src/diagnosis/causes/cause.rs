@@ -313,14 +313,11 @@ impl Cause {
             && matches!(other.code, Code::TruncatedBatch | Code::ZeroTail)
             || (problem.code, problem.severity, other.code)
                 == (Code::ZeroTail, Severity::Error, Code::MissingLogEnd);
-        let lacks_history = problem.code == Code::LoneSegment && other.kafka_behavior.is_none();
 
         // An owner says nothing about the content.
         is_same_kind
             || self.needs_action()
-                && (is_same_file && problem.code != Code::WrongOwner
-                    || is_same_cut
-                    || lacks_history)
+                && (is_same_file && problem.code != Code::WrongOwner || is_same_cut)
     }
 }
 

@@ -77,7 +77,23 @@ pub(crate) fn check_files(
         let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
         return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
     }
-    problems.into_problems()
+
+    let mut problems: Problems = problems.into_problems();
+    if node.metadata_dir().is_none() {
+        problems.update_each(advise_on_single_file);
+    }
+    problems
+}
+
+/// The general advice is about a node, but a file by itself may be a copy from anywhere.
+fn advise_on_single_file(problem: &mut Problem) {
+    let is_damage = problem.severity == Severity::Error && problem.lost.is_some();
+    if problem.fixes.is_empty() && (is_damage || problem.code == Code::NoFooter) {
+        problem.fixes.push(Fix::new(
+            "get another copy of this file. If a node uses it, back up that node's log directory \
+             and audit it before you start the node",
+        ));
+    }
 }
 
 fn has_only_empty_files(log: &Log) -> bool {

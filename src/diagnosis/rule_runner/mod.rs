@@ -363,7 +363,7 @@ fn run_rules_once(
 /// records.
 fn downgrade_absence_problem(problem: &mut Problem, missing: &Defect) {
     let why = match missing.code {
-        Code::LoneSegment | Code::NoBaseSnapshot => {
+        Code::PartialLog | Code::NoBaseSnapshot => {
             "the missing object may have been created before the start of the available log"
         }
         _ => "the missing object may be in records that cannot be read",

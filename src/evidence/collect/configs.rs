@@ -49,7 +49,7 @@ impl Collector<'_> {
             config
                 .metadata_and_log_dirs()
                 .iter()
-                .any(|named| named.file_name() == place.file_name())
+                .any(|named| [place.file_name(), dir.file_name()].contains(&named.file_name()))
         })
     }
 

@@ -79,6 +79,7 @@ fn collect_with(
     options: &LogOptions,
     equal_logs: Option<EqualLogs>,
 ) -> Evidence {
+    let paths = &options.file_groups.distinct_inputs(paths);
     let discovery = DiscoveredPaths::default();
     let mut collector = Collector { options, discovery, equal_logs, evidence: Evidence::default() };
     collector.preload_archives(paths);
@@ -188,6 +189,7 @@ impl Collector<'_> {
         self.discovery.server_properties_files.append(&mut found.server_properties_files);
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
+            Ok(_) if files.is_file(path) => self.discovery.single_files.push(path.to_owned()),
             Ok(log) => self
                 .discovery
                 .single_files
@@ -200,7 +202,8 @@ impl Collector<'_> {
     }
 
     fn load_nodes(&mut self) -> Vec<Node> {
-        let found = std::mem::take(&mut self.discovery);
+        let mut found = std::mem::take(&mut self.discovery);
+        self.remove_segments_of_found_dirs(&mut found);
         let denied = found
             .unreadable_dirs
             .iter()
@@ -248,6 +251,16 @@ impl Collector<'_> {
             nodes.extend(self.load_unformatted_node(&path, &nodes));
         }
         nodes
+    }
+
+    /// A segment that was given together with its directory is no second copy.
+    fn remove_segments_of_found_dirs(&self, found: &mut DiscoveredPaths) {
+        let place = |path: &Path| self.storage_for(path).canonical(path);
+        let dirs: HashSet<_> = found.metadata_dirs.iter().map(|dir| place(dir)).collect();
+        found.single_files.retain(|file| {
+            let is_segment = file.extension().is_some_and(|extension| extension == "log");
+            !(is_segment && place(file).parent().is_some_and(|dir| dirs.contains(dir)))
+        });
     }
 
     /// Among copies of the metadata, a plan would pass for the newest one, and hide every loss.

@@ -39,7 +39,7 @@ pub(super) struct VerifiedBundle {
 impl CopyReader {
     /// Searches the paths. A single directory is not even opened, unless it has only snapshots.
     pub(super) fn find_copies(paths: &[PathBuf], options: &LogOptions) -> (Self, Vec<LogCopy>) {
-        let sources = find_sources(paths);
+        let sources = find_sources(&options.file_groups.distinct_inputs(paths));
         let file_count = sources.iter().filter(|path| Storage::Disk.is_file(path)).count();
         let reader = Self {
             options: LogOptions {

@@ -20,6 +20,11 @@ pub(crate) fn check_epochs(state: &State) -> Defects {
             epochs.add_batch(&batch, &mut defects);
         }
     }
+
+    // The small files describe the whole directory, and not the part of it that was given.
+    if log.dir().is_none() {
+        return defects;
+    }
     if let Some(file) = &log.side_files().leader_epochs {
         epochs.check_leader_epochs(file, log, &mut defects);
     }

@@ -7,7 +7,7 @@ use crate::evidence::series::CopyPeriod;
 use crate::evidence::{Node, Sighting, can_check_unflushed_segments, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
-    BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, Log, LogFile, LogOptions, METADATA_DIR_SIDE_FILES,
+    BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, Log, LogOptions, METADATA_DIR_SIDE_FILES,
     ReadDepth, SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name,
     may_be_log_file,
 };
@@ -82,7 +82,7 @@ impl BundleContents {
         for node in nodes {
             contents.add_node(node, configs);
         }
-        for path in paths {
+        for path in &options.file_groups.distinct_inputs(paths) {
             let files = options.open_storage(path)?;
             if let Some(damage) = files
                 .archive_defects(path)
@@ -159,14 +159,7 @@ impl BundleContents {
         let mut config_dir = node.bundled_config_dir().map(Path::to_owned);
         let lacks_identity =
             log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
-        // A fault of the log directory around a single file only shows with that directory.
-        let mut damaged = log.defects().stored().iter().flat_map(|defect| &defect.location.file);
-        let needs_dir =
-            lacks_identity || damaged.any(|file| file.ends_with("bootstrap.checkpoint"));
-        let mut dir = log.dir();
-        if dir.is_none() && needs_dir {
-            dir = enclosing_metadata_dir(log.storage(), log.path());
-        }
+        let dir = log.dir();
 
         // A period has the ids from meta.properties, which must not come through a link.
         let identity = log.side_files().meta_properties.as_ref();
@@ -175,12 +168,10 @@ impl BundleContents {
             self.periods.insert(normalize_path(dir), period);
         }
 
-        match (dir, log.files().first()) {
-            (Some(dir), _) => self.add(PartKind::MetadataDir, dir),
-            (None, Some(file)) if node.log_dirs.is_empty() => {
-                config_dir = Some(self.add_single_file(log, file))
-            }
-            _ => {}
+        if let Some(dir) = dir {
+            self.add(PartKind::MetadataDir, dir);
+        } else if node.log_dirs.is_empty() {
+            config_dir = self.add_single_files(log).or(config_dir);
         }
         if node.log_dirs.is_empty()
             && let Some(parent) = dir.and_then(|dir| log.storage().parent(dir))
@@ -228,24 +219,25 @@ impl BundleContents {
         }
     }
 
-    /// Adds a segment or snapshot that is read by itself, with its side files. Returns the place of
-    /// their directory.
-    fn add_single_file(&mut self, log: &Log, file: &LogFile) -> PathBuf {
+    /// Adds the segments and snapshots that were given one by one, with their side files. Returns
+    /// the place of their directory, or `None` if there are no files.
+    fn add_single_files(&mut self, log: &Log) -> Option<PathBuf> {
+        let file = log.files().first()?;
         let path = normalize_path(&file.path);
-        let dir = path.parent().unwrap_or(&path);
-        let place = dir.with_file_name(format!("{}{SINGLE_FILES_SUFFIX}", file_name(dir)));
+        let dir = log.storage().canonical(path.parent().unwrap_or(&path));
+        let place = dir.with_file_name(format!("{}{SINGLE_FILES_SUFFIX}", file_name(&dir)));
+
         // Standard input has no name, and a search finds a single file by its extension.
         let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
-        let name =
-            format!("{}{}", file_name(&path), if may_be_log_file(&path) { "" } else { extension });
-        self.source_path_by_part
-            .insert((PartKind::LogFile, place.join(name)), file.path.to_path_buf());
-        let read = log.side_files().meta_properties.iter().map(|file| &file.path);
-        let mut read_or_damaged =
-            read.chain(log.defects().stored().iter().flat_map(|defect| &defect.location.file));
-        let identity = read_or_damaged
-            .find(|file| file.ends_with("meta.properties"))
-            .map(|file| file.to_path_buf());
+        let unused = log.ignored_files().iter().map(|file| &file.path);
+        for path in log.files().iter().map(|file| &file.path).chain(unused) {
+            let suffix = if may_be_log_file(path) { "" } else { extension };
+            let name = format!("{}{suffix}", file_name(path));
+            self.source_path_by_part
+                .insert((PartKind::LogFile, place.join(name)), path.to_path_buf());
+        }
+
+        let identity = log.side_files().meta_properties.as_ref().map(|it| it.path.to_path_buf());
         let others = enclosing_metadata_dir(log.storage(), &file.path)
             .map(|dir| METADATA_DIR_SIDE_FILES.map(|name| dir.join(name)));
         for side in
@@ -254,7 +246,7 @@ impl BundleContents {
             self.source_path_by_part
                 .insert((PartKind::SideFile, place.join(&*file_name(&side))), side);
         }
-        place
+        Some(place)
     }
 
     /// The directory that becomes the top of the bundle: the deepest one above all nodes.

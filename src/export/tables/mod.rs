@@ -7,7 +7,6 @@ mod parquet;
 pub(crate) use self::parquet::write_parquet;
 
 use crate::base::ids::Offset;
-use crate::evidence::IncompleteState;
 use crate::log::Origin;
 use crate::model::{Column, DerivedState, Field, FieldType as T, Kind, Object, ValueSink};
 use crate::plan::Assessment;
@@ -115,7 +114,7 @@ impl<'a> ExportTable<'a> {
             to.put(a.cluster.best_node().defects().has_damage_errors())
         }),
         ("incomplete", T::Bool, |(a, _), to| {
-            to.put(IncompleteState::from_state(a.cluster.best_node().state()).is_some());
+            to.put(!a.cluster.best_node().state().lost_records().is_empty());
         }),
         ("notSeen", T::Texts, |(a, unreadable_inputs), to| {
             to.put_all(a.diagnosis.not_checked.iter().chain(*unreadable_inputs).map(String::as_str))

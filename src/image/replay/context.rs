@@ -71,18 +71,17 @@ impl ReplayContext<'_> {
         let applied = conflict.is_applied();
         let mut defect = conflict.into_defect(self.log);
         if let Some(start) = missing_before {
-            if self.log.dir().is_none() {
-                // The node itself has the files that are missing here.
-                defect.kafka_behavior = None;
-                defect.loads_if_record_skipped = None;
-            }
             defect.severity = defect.severity.min(Severity::Warning);
             defect.summary.push_str(&format!(
                 " (it may date from before offset {start}, and that history is missing)"
             ));
         }
         self.observer.on_conflict(handle, &defect, applied);
-        self.result.record_defects.push(defect);
+
+        // If files were only left out, the node has the record that this one refers to.
+        if missing_before.is_none() || self.log.dir().is_some() {
+            self.result.record_defects.push(defect);
+        }
     }
 }
 
@@ -95,7 +94,6 @@ fn damage_may_hide_metadata_version(log: &Log) -> bool {
 
 /// The first offset in the files, if earlier records are missing.
 fn history_missing_before(log: &Log) -> Option<Offset> {
-    let missing =
-        |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
+    let missing = |defect: &&Defect| matches!(defect.code, Code::PartialLog | Code::NoBaseSnapshot);
     log.defects().stored().iter().find(missing)?.location.offset
 }

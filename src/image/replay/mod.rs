@@ -2,6 +2,7 @@
 // Kafka: MetadataLoader.
 
 mod context;
+mod lost_records;
 pub(crate) mod observer;
 mod parallel;
 mod reader;

@@ -1,17 +1,18 @@
 //! The result of one pass over a log: the image, record counts and defects.
 
 use super::context::{ReplayContext, ReplayResult};
+use super::lost_records;
 use super::observer::{ChangeCallback, EventFilter, NoDeferralObserver, NoObserver, Observer};
 use super::tally::Tally;
 use super::transactions::ImageBuilder;
 use super::unapplied::NewerKafkaRecords;
 use crate::base::ids::Position;
-use crate::base::problem::{Defects, Problem, Problems};
+use crate::base::problem::{Defect, Defects, Problem, Problems};
 use crate::image::checks::{defect_refinement, final_state};
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
 use crate::image::{Change, Image, Progress, Provenance};
 use crate::log::writer::BatchWriter;
-use crate::log::{HEADER_SIZE, Log};
+use crate::log::{HEADER_SIZE, Log, TrustMode};
 use crate::record::{self, ControlRecord, ParsedRecord, RecordBuilder};
 use crate::source::RecordRef;
 use std::ops::Range;
@@ -23,6 +24,7 @@ pub struct State {
     image: Image,
     transactions: Vec<Transaction>,
     defects: Defects,
+    lost_records: Vec<Defect>,
     diagnosed_problems: Vec<Problem>,
     snapshot_tally: Tally,
     log_tally: Tally,
@@ -84,6 +86,17 @@ impl State {
     /// All defects: damage, and records that could not be decoded or applied.
     pub fn defects(&self) -> &Defects {
         &self.defects
+    }
+
+    /// The defects that keep records out of this state: damage, records that are missing or in
+    /// files that were not given, and those of a newer Kafka.
+    pub(crate) fn lost_records(&self) -> &[Defect] {
+        &self.lost_records
+    }
+
+    /// Whether records are lost, and the user has not accepted that with `--include-damaged`.
+    pub(crate) fn has_unaccepted_damage(&self) -> bool {
+        !self.lost_records.is_empty() && self.image.log().trust_mode() != TrustMode::AllReadable
     }
 
     /// Adds the defects from another pass over the same files.
@@ -283,7 +296,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
 
     /// Returns the resulting state and the observer.
     pub(crate) fn finish_with_observer(self) -> (State, O) {
-        let (image, transactions) = self.replay.finish();
+        let (mut image, transactions) = self.replay.finish();
         let is_version_known = self.result.has_all_version_records();
         let ReplayResult {
             mut record_defects,
@@ -301,10 +314,15 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         if image.features().distribution().is_some() {
             newer_kafka_records.adjust_to_distribution(image.log(), &mut defects);
         }
+
+        let lost_records = lost_records::find(self.log, &defects, &newer_kafka_records);
+        image.is_incomplete =
+            lost_records.iter().any(|defect| !lost_records::is_overridden(defect, self.log));
         let state = State {
             image,
             transactions,
             defects,
+            lost_records,
             diagnosed_problems: Vec::new(),
             snapshot_tally,
             log_tally,

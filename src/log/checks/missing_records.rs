@@ -9,7 +9,7 @@ impl Log {
     pub(crate) fn find_record_loss_defect(&self) -> Option<&Defect> {
         let stored = || self.defects().stored().iter();
         let lacks_start =
-            |defect: &&Defect| matches!(defect.code, Code::LoneSegment | Code::NoBaseSnapshot);
+            |defect: &&Defect| matches!(defect.code, Code::PartialLog | Code::NoBaseSnapshot);
         stored()
             .find(lacks_start)
             .or_else(|| stored().find(|defect| self.defect_may_hide_records(defect)))

@@ -7,6 +7,7 @@ use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, StartupEffect};
 use crate::log::batch::scan::ScannedFile;
 use crate::log::file::{file_name, segment_name};
+use std::ops::Range;
 
 /// Checks that the segments are contiguous and match their names.
 pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
@@ -88,8 +89,13 @@ pub(crate) fn check_log_start(
 ) -> Option<Defect> {
     let from = snapshot_end.unwrap_or_default();
     let start = first.kind.base_offset().filter(|start| *start > from)?;
-    let defect = |code, message: String| {
-        Defect::new(code, Location::new(&first.path, Position(0), start), message)
+    let location = Location::new(&first.path, Position(0), start);
+    if !is_dir_input {
+        return Some(partial_log_defect(location, from..start));
+    }
+
+    let defect = |message: String| {
+        Defect::new(Code::NoBaseSnapshot, location, message)
             .lost(DataLoss::from_offsets(from..start))
     };
     Some(if from > Offset(0) {
@@ -97,18 +103,23 @@ pub(crate) fn check_log_start(
             "offsets {from}-{} are missing between the snapshot and the log",
             start.plus(-1)
         );
-        defect(Code::NoBaseSnapshot, message).kafka_behavior(
+        defect(message).kafka_behavior(
             "Kafka would ignore this snapshot and refuse to start, because no snapshot covers the \
              start of the log.",
         )
-    } else if is_dir_input {
+    } else {
         let message =
             format!("no snapshot covers the metadata before offset {start}, where the log begins");
-        defect(Code::NoBaseSnapshot, message).kafka_behavior("Kafka would refuse to start.")
-    } else {
-        defect(
-            Code::LoneSegment,
-            format!("this is a single segment, so the history before offset {start} is missing"),
-        )
+        defect(message).kafka_behavior("Kafka would refuse to start.")
     })
+}
+
+/// The note about `offsets`, whose files were not given. `location` is where the log resumes.
+pub(crate) fn partial_log_defect(location: Location, offsets: Range<Offset>) -> Defect {
+    let message = format!(
+        "offsets {}-{} are in files that were not given",
+        offsets.start,
+        offsets.end.plus(-1)
+    );
+    Defect::new(Code::PartialLog, location, message).lost(DataLoss::from_offsets(offsets))
 }

@@ -137,6 +137,15 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
 /// damage.
 // Kafka: RecordsIterator and FileLogInputStream.
 fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
+    // The offsets in a snapshot count its records from 0, and would be taken for those of the log.
+    defect.location.offset = None;
+    if let Some(lost) = &mut defect.lost {
+        lost.first_and_last_offset = None;
+    }
+    if defect.code == Code::CrcMismatch {
+        "a batch of the snapshot failed its CRC check".clone_into(&mut defect.summary);
+    }
+
     let ends_snapshot = defect.code == Code::TruncatedBatch
         || tail_reads_as_eof && matches!(defect.code, Code::ZeroTail | Code::NotABatch);
     defect.startup_effect = ends_snapshot.then_some(StartupEffect::LoadsPartialSnapshot);

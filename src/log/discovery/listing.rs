@@ -47,7 +47,7 @@ impl IgnoredFile {
 }
 
 /// The files of a directory.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct DirListing {
     /// All of them, sorted.
     pub(crate) paths: Vec<PathBuf>,

@@ -8,6 +8,7 @@ use crate::base::sort::sort_by;
 use crate::log::file::{
     FileKind, METADATA_DIR, file_name, has_metadata_dir_name, has_partition_dir_name,
 };
+use crate::log::file_selection::file_groups::FileGroups;
 use crate::log::side_files::is_data_partition;
 use crate::source::{DirEntry, EntryKind, Storage};
 use std::collections::{HashSet, VecDeque};
@@ -171,9 +172,10 @@ impl DiscoveredPaths {
     ) -> Vec<DirEntry> {
         let has = |wanted: &str| entries.iter().any(|entry| entry.path.ends_with(wanted));
         if file_name(dir).ends_with(SINGLE_FILES_SUFFIX) {
-            self.single_files.extend(
-                entries.into_iter().map(|entry| entry.path).filter(|path| may_be_log_file(path)),
-            );
+            let mut paths: Vec<_> = entries.into_iter().map(|entry| entry.path).collect();
+            paths.retain(|path| may_be_log_file(path));
+            let groups = FileGroups::find(paths.iter().map(PathBuf::as_path));
+            self.single_files.extend(groups.distinct_inputs(&paths));
             return Vec::new();
         }
         if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())

@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Epoch, Offset, Position};
-use crate::base::problem::{Code, DataLoss, Defect, DefectSpecialCase, StartupEffect};
+use crate::base::problem::{Code, DataLoss, Defect, DefectSpecialCase, Defects, StartupEffect};
 use crate::base::sort::sort_by_key;
 use crate::log::batch::chunked_list::ChunkedList;
 use crate::log::batch::decompression_limits::DecompressionLimits;
@@ -10,14 +10,17 @@ use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::scan::{ScannedFile, scannable_length};
 use crate::log::checks::continuity::OFFSET_OVERFLOW_BEHAVIOR;
 use crate::log::checks::file_names::check_missing_meta_properties;
-use crate::log::checks::segments::{check_empty_last_segment, check_log_start, check_segments};
+use crate::log::checks::segments::{
+    check_empty_last_segment, check_log_start, check_segments, partial_log_defect,
+};
 use crate::log::checks::snapshot::{check_and_find_replay_start, check_snapshot};
 use crate::log::discovery::file_type::{FileContent, classify};
-use crate::log::file::file_name;
+use crate::log::file::{file_name, segment_name};
+use crate::log::file_selection::file_groups::is_bundled_single_file;
 use crate::log::plan_container::{PLAN_MAGIC, PlanContainer, PlanIdentity};
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
-use crate::log::side_files::{SideFiles, enclosing_metadata_dir, is_data_partition};
+use crate::log::side_files::{SideFiles, is_data_partition};
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
 use crate::source::{
     BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_SKIPPED_MESSAGE,
@@ -245,6 +248,28 @@ impl LogLoader {
         defect
     }
 
+    /// A gap between two segments that were given one by one is no damage if the directory has the
+    /// segment that fills it. A bundle does not show that.
+    fn excuse_gaps_between_given_files(&mut self) {
+        let Log { defects, storage, .. } = &mut self.log;
+        defects.update_each(|defect| {
+            let Some((first, last)) = defect.lost_offsets() else { return };
+            let Some(path) = &defect.location.file else { return };
+            let is_between_files = defect.code == Code::OffsetGap
+                && defect.location.position.is_none_or(|position| position == Position(0));
+            if !is_between_files {
+                return;
+            }
+
+            let left_out = path.with_file_name(segment_name(first));
+            let is_left_out = *left_out != **path && storage.is_file(&left_out);
+            if is_left_out || is_bundled_single_file(path) {
+                let location = Location::new(path, Position(0), last.plus(1));
+                *defect = partial_log_defect(location, first..last.plus(1));
+            }
+        });
+    }
+
     /// Checks the files against each other, and builds the log.
     pub(super) fn finish(
         mut self,
@@ -264,6 +289,9 @@ impl LogLoader {
             });
             self.log.defects.push(defect);
         }
+        if self.log.dir.is_none() {
+            self.excuse_gaps_between_given_files();
+        }
         let missing_start = segments
             .first()
             .and_then(|first| check_log_start(first, snapshot_end, self.log.dir.is_some()));
@@ -281,13 +309,16 @@ impl LogLoader {
                 Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path))
             })?);
         }
-        if !log.is_recovery_plan() {
-            let side_dir = log.dir().or_else(|| enclosing_metadata_dir(&log.storage, &log.path));
-            log.defects.push_all(
-                side_dir.and_then(|dir| check_missing_meta_properties(&log.storage, dir)),
-            );
-            log.side_files =
-                SideFiles::load(&log.storage, log.dir.as_deref(), &log.path, &mut log.defects);
+        if let Some(dir) = &log.dir {
+            log.defects.push_all(check_missing_meta_properties(&log.storage, dir));
+            log.side_files = SideFiles::load(&log.storage, Some(dir), &log.path, &mut log.defects);
+        } else if !log.is_recovery_plan() {
+            // They say whose files these are. What is wrong with them was not asked.
+            let mut defects = Defects::default();
+            log.side_files = SideFiles::load(&log.storage, None, &log.path, &mut defects);
+            if log.path.ends_with("bootstrap.checkpoint") {
+                log.defects.extend(defects);
+            }
         }
         log.add_files(snapshot.into_iter().chain(segments).collect());
         Ok(log)

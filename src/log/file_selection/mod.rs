@@ -3,6 +3,7 @@
 
 mod deleted_files;
 mod errors;
+pub(super) mod file_groups;
 pub(super) mod joined;
 pub(super) mod loader;
 pub(super) mod reset;
@@ -94,7 +95,12 @@ pub(crate) fn scan_and_salvage_file(
 
 fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
     if !storage.is_dir(path) {
-        return open_file(storage, path, options);
+        return match options.file_groups.listing_for(storage, path) {
+            Some(listing) => {
+                load_files(LogLoader::new(storage, path, None, options), &mut (*listing).clone())
+            }
+            None => open_file(storage, path, options),
+        };
     }
     if DirListing::load(storage, path)?.has_log_files() {
         return open_dir(storage, path, path, options);
@@ -176,10 +182,19 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
     let mut loader = LogLoader::new(storage, path, Some(dir), options);
     loader.log.ignored_files.clone_from(&listing.ignored_files);
     file_names::check_names(storage, dir, &listing.paths, &mut loader.log.defects);
+
+    let mut log = load_files(loader, &mut listing)?;
+    log.defects.push_all(missing_end::check_log_end(&log, &listing.paths));
+    Ok(log)
+}
+
+/// Reads the segments of a listing, and the snapshot that they start from.
+fn load_files(mut loader: LogLoader, listing: &mut DirListing) -> Result<Log> {
+    let LogOptions { follow, trust, .. } = loader.log.options;
     let mut segments = Vec::new();
     let mut first_invalid = None;
     for (index, (base, path)) in listing.segments.iter().enumerate() {
-        let is_growing = options.follow && index + 1 == listing.segments.len();
+        let is_growing = follow && index + 1 == listing.segments.len();
         match loader.read_or_ignore(path, FileContent::Segment, is_growing)? {
             LoadOutcome::File(file) => segments.push(*file),
             LoadOutcome::InvalidSegment if first_invalid.is_none() => {
@@ -191,21 +206,15 @@ fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions
             _ => {}
         }
     }
-    loader.log.startup_truncation = trust_mode::mark_applicable_and_find_truncation(
-        &mut segments,
-        first_invalid,
-        options.trust,
-    );
-    deleted_files::prepend_deleted_files(&mut loader, &mut listing, &mut segments);
+    loader.log.startup_truncation =
+        trust_mode::mark_applicable_and_find_truncation(&mut segments, first_invalid, trust);
+    deleted_files::prepend_deleted_files(&mut loader, listing, &mut segments);
     let snapshot = snapshot_selection::select_snapshot(&mut loader, &listing.snapshots, &segments)?;
     if segments.is_empty() && snapshot.is_none() && listing.has_log_files() {
-        return Err(errors::no_usable_files_error(
-            storage,
-            dir,
-            &loader.log.ignored_files[listing.ignored_files.len()..],
-        ));
+        let log = &loader.log;
+        let dir = log.dir().or(log.path.parent()).unwrap_or(&log.path);
+        let unusable = &log.ignored_files[listing.ignored_files.len()..];
+        return Err(errors::no_usable_files_error(&log.storage, dir, unusable));
     }
-    let mut log = loader.finish(snapshot, segments)?;
-    log.defects.push_all(missing_end::check_log_end(&log, &listing.paths));
-    Ok(log)
+    loader.finish(snapshot, segments)
 }

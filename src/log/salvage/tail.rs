@@ -168,6 +168,7 @@ fn truncated_batch_defect(
         None => counted(rest.len(), "byte", "bytes"),
     };
     let place = match offsets {
+        _ if file.kind.is_snapshot() => " of the snapshot".to_owned(),
         Some((first, last)) if first == last => format!(" at offset {first}"),
         Some((first, last)) => format!(" at offsets {first}-{last}"),
         None => String::new(),

@@ -173,6 +173,7 @@ impl SideFiles {
         let load_meta = |dir: &Path, defects: &mut Defects| {
             load_or_report(storage, &dir.join("meta.properties"), defects, parse_meta_properties)
         };
+        let is_single_file = dir.is_none();
         let Some(dir) = dir.or_else(|| enclosing_metadata_dir(storage, path)) else {
             let log_dir = if path.ends_with("bootstrap.checkpoint") { path.parent() } else { None };
             return Self {
@@ -180,7 +181,10 @@ impl SideFiles {
                 ..Self::default()
             };
         };
-        let log_dir = storage.parent(dir);
+        let mut log_dir = storage.parent(dir);
+        if is_single_file && storage.is_link(dir) && !has_metadata_dir_name(dir) {
+            log_dir = Some(dir.join(".."));
+        }
         let meta_properties =
             load_meta(dir, defects).or_else(|| load_meta(log_dir.as_ref()?, defects));
         if let Some(file) = &meta_properties {

@@ -12,6 +12,8 @@ pub struct Authorizer {
     pub acls: AclSet,
     /// The static configs, and which of them had to be assumed.
     pub settings: AuthorizerSettings,
+    /// Whether records are lost, so that nothing follows from the absence of an ACL.
+    pub(crate) may_lack_acls: bool,
 }
 
 /// What the authorizer answers, and why.
@@ -41,7 +43,11 @@ pub enum Reason<'a> {
 impl Authorizer {
     /// `files` are the `server.properties` of any nodes, or empty.
     pub fn new(image: &Image, files: &[ServerProperties]) -> Self {
-        Self { acls: AclSet::from_image(image), settings: AuthorizerSettings::new(image, files) }
+        Self {
+            acls: AclSet::from_image(image),
+            settings: AuthorizerSettings::new(image, files),
+            may_lack_acls: image.is_incomplete(),
+        }
     }
 
     /// Decides on a request: one principal, resource and address. For a wider scope, this is the
@@ -65,7 +71,9 @@ impl Authorizer {
     /// Whether nothing suggests that an authorizer is enabled. Kafka's default is none, and a
     /// cluster that has one almost always has ACLs. Decisions still assume StandardAuthorizer.
     pub(crate) fn is_probably_disabled(&self) -> bool {
-        !self.settings.knows_authorizer() && self.acls.iter().next().is_none()
+        !self.settings.knows_authorizer()
+            && !self.may_lack_acls
+            && self.acls.iter().next().is_none()
     }
 
     pub(crate) fn is_super_user(&self, principal: &Principal) -> bool {
@@ -76,6 +84,7 @@ impl Authorizer {
     /// matches.
     pub(crate) fn is_open_by_default(&self, resources: &Resources) -> bool {
         self.settings.allow_everyone_if_no_acl_found
+            && !self.may_lack_acls
             && self.acls.for_resources(resources).next().is_none()
     }
 

@@ -268,6 +268,6 @@ impl AccessHistory {
     /// the earlier ones. The files do not show which were in effect.
     pub(crate) fn alternative_authorizer(&self) -> Option<Authorizer> {
         let settings = self.past_settings.alternative()?.clone();
-        Some(Authorizer { acls: self.authorizer.acls.clone(), settings })
+        Some(Authorizer { settings, ..self.authorizer.clone() })
     }
 }

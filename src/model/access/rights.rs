@@ -118,6 +118,10 @@ impl AccessHistory {
             }
         }
 
+        // The ACL that ends this default may be among the lost records.
+        if self.authorizer.may_lack_acls {
+            return rights;
+        }
         for open in past.periods_where(|settings| settings.allow_everyone_if_no_acl_found) {
             let acls = self.all_acls.for_resources(&filter.scope.resources);
             for period in open.without(acls.map(|acl| acl.period).collect()) {

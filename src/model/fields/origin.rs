@@ -41,7 +41,7 @@ pub(super) static ORIGIN: &[Field] = &[
         "its offset; for a snapshot, the last offset it contains",
     )
     .same_for_snapshot_objects()
-    .derive(|o, to| to.put(o.origin().map(|origin| origin.offset))),
+    .derive(|o, to| to.put(o.origin().and_then(|origin| origin.offset.known()))),
     Field::number("originEpoch", "epoch", "its leader epoch")
         .same_for_snapshot_objects()
         .derive(|o, to| to.put(o.origin().map(|origin| origin.epoch))),
@@ -78,7 +78,7 @@ pub(crate) fn origin_fields(image: &Image, record: RecordRef) -> Option<Fields> 
         Fields::new()
             .with("file", origin.file.to_string_lossy())
             .with("position", origin.position)
-            .with("offset", origin.offset)
+            .with("offset", origin.offset.known())
             .with("epoch", origin.epoch)
             .with("time", origin.time)
             .with("leader", leader.map(|leader| leader.leader)),

@@ -9,7 +9,7 @@ pub(super) static PROVENANCE: &[Field] = &[
     Field::number("offset", "offset", "the last record")
         .default_column()
         .volatile()
-        .read(|o, to| to.put(provenance(o).map(|p| p.offset))),
+        .read(|o, to| to.put(provenance(o).and_then(|p| p.offset.known()))),
     Field::number("epoch", "epoch", "its leader epoch")
         .default_column()
         .volatile()

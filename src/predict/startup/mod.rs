@@ -161,7 +161,7 @@ pub(crate) fn truncated_ranges(events: &[StartupEvent]) -> impl Iterator<Item = 
 // RecordsIterator.
 fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupEvent> {
     // A single segment cannot predict a start: the earlier files may still be on the node.
-    if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::LoneSegment) {
+    if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::PartialLog) {
         return Vec::new();
     }
     let refusals = defects.stored().iter().filter(|defect| prevents_start(log, defect));
@@ -430,11 +430,10 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
         _ => is_undecodable(defect) && defect.severity > Severity::Info,
     };
     let all = || reached.iter().copied();
-    let describe_offset = |defect: &Defect| {
-        defect
-            .location
-            .offset
-            .map_or_else(|| "a record".to_owned(), |offset| format!("offset {offset}"))
+    let describe_offset = |defect: &Defect| match defect.location.offset.map(Offset::known) {
+        Some(Some(offset)) => format!("offset {offset}"),
+        Some(None) => "a record of this snapshot".to_owned(),
+        None => "a record".to_owned(),
     };
     let mut events = Vec::new();
     if let Some(defect) = all().filter(stops_reader).min_by_key(|defect| defect.location.offset) {

@@ -1,13 +1,16 @@
-//! Gaps and contradictions, in the same form in the output of every command.
+//! Gaps, contradictions and damage, in the same form in the output of every command.
 
 use super::csv::CsvWriter;
 use super::rows::RowWriter;
+use crate::base::ids::{Offset, Position};
+use crate::base::problem::Defect;
 use crate::history::{Contradiction, Gap};
+use crate::image::State;
 use serde::Serialize;
 use serde_json::json;
 use std::io::{self, Write};
 
-/// What could make an answer about the past wrong.
+/// What could make an answer wrong.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Caveats<'a> {
@@ -15,6 +18,45 @@ pub(crate) struct Caveats<'a> {
     pub gaps: &'a [Gap],
     /// The contradictions that the answer depends on. With any, the exit status is 2.
     pub contradictions: &'a [Contradiction],
+    /// Why records are missing from the answer. With any, the exit status is 1 (2 for `diff`), or 0
+    /// with `--include-damaged`.
+    pub damage: &'a [Damage],
+}
+
+/// Damaged data, or records that are missing or not understood.
+#[derive(Clone, Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Damage {
+    /// Only in `diff`: which of the two states it is in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(test, schemars(extend("enum" = ["before", "after"])))]
+    pub state: Option<&'static str>,
+    /// For `kraftlens explain`.
+    code: &'static str,
+    summary: String,
+    file: Option<String>,
+    position: Option<Position>,
+    /// Null if it is unknown, and for a damaged batch of a snapshot.
+    offset: Option<Offset>,
+}
+
+impl Damage {
+    pub(crate) fn new(defect: &Defect) -> Self {
+        let location = &defect.location;
+        Self {
+            state: None,
+            code: defect.code.as_str(),
+            summary: defect.summary.clone(),
+            file: location.file.as_ref().map(|file| file.to_string_lossy().into_owned()),
+            position: location.position,
+            offset: location.offset.and_then(Offset::known),
+        }
+    }
+
+    /// What keeps records out of a state.
+    pub(crate) fn of_state(state: &State) -> Vec<Self> {
+        state.lost_records().iter().map(Self::new).collect()
+    }
 }
 
 /// Where a command's CSV has room for a caveat.

@@ -162,10 +162,11 @@ impl TableWriter<'_> {
                 let [kind, list] = self.json_kind_and_key;
                 let gaps = serde_json::to_string(self.caveats.gaps)?;
                 let contradictions = serde_json::to_string(self.caveats.contradictions)?;
+                let damage = serde_json::to_string(self.caveats.damage)?;
                 write!(
                     out,
                     "{{\"version\":{JSON_OUTPUT_VERSION},\"kind\":\"{kind}\",\"gaps\":{gaps},\
-                     \"contradictions\":{contradictions},\"{list}\":["
+                     \"contradictions\":{contradictions},\"damage\":{damage},\"{list}\":["
                 )?;
                 writeln!(out, "{}", if row_count == 0 { "]}" } else { "" })?;
             }

@@ -13,8 +13,7 @@ use crate::model::nodes::EventTime;
 use crate::model::{Kind, Selector, TopicNames, suggest_selectors};
 use std::collections::BTreeSet;
 
-pub(crate) const INCOMPLETE_ACLS_NOTE: &str =
-    "Some records could not be read, so ACLs may be missing.";
+const INCOMPLETE_ACLS_NOTE: &str = "Some records could not be read, so ACLs may be missing.";
 
 const PROBABLY_NO_AUTHORIZER: &str = "Probably no authorizer is enabled, so everyone \
     may do everything: there are no ACLs, and Kafka has no authorizer by default.";
@@ -144,6 +143,10 @@ pub(crate) fn summarize_rights(
 
     let granted = rights.iter().filter(|right| right.reason.is_allow());
     let principals: BTreeSet<&Principal> = granted.map(|right| &right.scope.principal).collect();
+    if principals.is_empty() && authorizer.may_lack_acls {
+        return "Unknown: no ACL in the records that were read grants access.".to_owned();
+    }
+
     let is_plural = principals.len() > 1 && !principals.contains(&Principal::Everyone);
     let mut granted = rights.iter().filter(|right| right.reason.is_allow());
     let is_doubtful = period.is_some_and(|bounds| {
@@ -163,6 +166,9 @@ pub(crate) fn summarize_rights(
         (None, asked) => format!("{asked} {verb} no"),
         (Some(Principal::Everyone), _) => format!("Everyone {verb} some"),
         (Some(only), _) if !is_plural => format!("{only} {verb}"),
+        _ if authorizer.may_lack_acls => {
+            format!("At least {} principals {verb}", Thousands(principals.len() as u64))
+        }
         _ => format!("{} principals {verb}", Thousands(principals.len() as u64)),
     };
 
@@ -217,8 +223,12 @@ pub(crate) fn access_notes(
     let authorizer = &history.authorizer;
     let scope = &filter.scope;
     let mut notes = authorizer.describe_doubts();
+    if image.is_incomplete() {
+        notes.insert(0, INCOMPLETE_ACLS_NOTE.to_owned());
+    }
     notes.extend(missing_topic_note(image, &scope.resources));
     if let Principal::Named(name) = &scope.principal
+        && !image.is_incomplete()
         && !history.has_acl_for(&scope.principal)
         && !history.was_super_user(name)
         && !find_users(image, authorizer).contains_key(name)
@@ -244,7 +254,7 @@ pub(crate) fn access_notes(
 
 fn missing_topic_note(image: &Image, resources: &Resources) -> Option<String> {
     let is_topic = resources.resource_type == AclResourceType::TOPIC && resources.is_single;
-    if !is_topic || image.topics().by_name(&resources.name).is_some() {
+    if !is_topic || image.is_incomplete() || image.topics().by_name(&resources.name).is_some() {
         return None;
     }
 

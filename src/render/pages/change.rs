@@ -145,7 +145,7 @@ impl Page {
         let note = event.note.as_deref();
         if !event.kind.is_object_event() {
             return self.line(
-                format!("-- {} (offset {})", note.unwrap_or_default(), event.offset),
+                format!("-- {}{}", note.unwrap_or_default(), event.offset.in_parentheses()),
                 Tone::Dim,
             );
         }
@@ -156,10 +156,10 @@ impl Page {
         let time = time.map_or_else(String::new, |time| format!("{before}{}  ", HumanTime(time)));
         self.line(
             format!(
-                "{time}{} {} (offset {})",
+                "{time}{} {}{}",
                 event.subject.describe(),
                 event.kind.label(),
-                event.offset
+                event.offset.in_parentheses()
             ),
             tone,
         );

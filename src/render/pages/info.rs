@@ -5,13 +5,16 @@ use super::plan::{help_rows, loss_on_start_rows, step_rows};
 use super::problem::evidence_rows;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{HumanDuration, Thousands, counted, join_and, join_with_noun, to_sentence};
+use crate::base::text::{
+    HumanDuration, HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence,
+};
 use crate::diagnosis::{Diagnosis, Situation};
 use crate::evidence::{IdCollision, Node, NodeProfile};
 use crate::history::BrokerPhase;
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
 use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
+use crate::log::Log;
 use crate::plan::{Assessment, InstructionOptions};
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
@@ -442,6 +445,7 @@ fn describe_node(node: &Node, profile: NodeProfile) -> String {
         (Some(id), []) => format!("node {id}"),
         (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
         (None, _) if node.log.is_recovery_plan() => "the state after the recovery plan".to_owned(),
+        (None, _) if node.metadata_dir().is_none() => describe_given_files(&node.log),
         (None, _) => "node ID unknown (cannot read meta.properties)".to_owned(),
     };
     let name = if node.log.is_masked() { format!("{name}, masked") } else { name };
@@ -459,6 +463,23 @@ fn describe_node(node: &Node, profile: NodeProfile) -> String {
         _ if last.0 < 0 => name,
         _ => format!("{name}, up to offset {last}{age}"),
     }
+}
+
+/// What was given in place of a directory: `a snapshot`, `3 segments`.
+fn describe_given_files(log: &Log) -> String {
+    let segments = counted(Thousands(log.segments().len() as u64), "segment", "segments");
+    match log.snapshot() {
+        Some(_) if log.segments().is_empty() => "a snapshot".to_owned(),
+        Some(_) => format!("a snapshot and {segments}"),
+        None => segments,
+    }
+}
+
+/// The last line of an answer about a state. `None` if the state has no time.
+pub(crate) fn describe_last_record(image: &Image) -> Option<String> {
+    let end = image.provenance();
+    (end.time.0 > 0)
+        .then(|| format!("Read up to {}{}.", HumanTime(end.time), end.offset.in_parentheses()))
 }
 
 /// `audited` is the state before a shutdown, which shows the combined nodes that were down.
@@ -507,6 +528,7 @@ fn describe_brokers(image: &Image, diagnosis: &Diagnosis) -> String {
         _ => "",
     };
     match (brokers.len(), brokers.len() - down) {
+        (0, _) if image.is_incomplete() => "unknown".to_owned(),
         (0, _) => "none registered".to_owned(),
         (all, _) if is_stopped_and_all_fenced(image, situation) => format!("{all} stopped"),
         (all, 0) if starting == all => format!("{all} starting"),
@@ -520,8 +542,9 @@ fn describe_brokers(image: &Image, diagnosis: &Diagnosis) -> String {
 fn describe_topics(image: &Image) -> String {
     let topics = image.topics();
     if topics.is_empty() {
-        return "none".to_owned();
+        return if image.is_incomplete() { "unknown" } else { "none" }.to_owned();
     }
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
-    format!("{} ({partitions})", Thousands(topics.len() as u64))
+    let doubt = if image.is_incomplete() { " in the records that were read" } else { "" };
+    format!("{} ({partitions}){doubt}", Thousands(topics.len() as u64))
 }

@@ -65,6 +65,7 @@ fn time_suffix(time: impl Into<Option<Timestamp>>) -> String {
 fn since_suffix(log: &Log, record: RecordRef) -> String {
     match log.origin(record) {
         None => String::new(),
+        Some(origin) if origin.offset.known().is_none() => String::new(),
         Some(origin) if origin.in_snapshot => format!(", since offset {} or before", origin.offset),
         Some(origin) => format!(", since offset {}{}", origin.offset, time_suffix(origin.time)),
     }

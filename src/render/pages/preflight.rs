@@ -536,9 +536,9 @@ impl PreflightPageBuilder<'_> {
         let blockers = blockers.into_values().filter_map(|blocker| {
             let registered = blocker.registered?;
             let message = format!(
-                "{}, registered {registered} (offset {})",
+                "{}, registered {registered}{}",
                 blocker.endpoints.join(", "),
-                registered.offset
+                registered.offset.in_parentheses()
             );
             Some(Row::new(capitalize(&format_blockers([blocker])), message))
         });

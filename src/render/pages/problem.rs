@@ -360,7 +360,7 @@ fn describe_log_offset(location: &Location) -> Option<String> {
         return None;
     }
 
-    location.offset.map(|offset| format!("offset {offset}"))
+    location.offset?.known().map(|offset| format!("offset {offset}"))
 }
 
 /// A place, with its file by its name in the directory.

@@ -145,6 +145,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
     let mut parts =
         vec![match cluster.damaged_headers.get(&index).and_then(|place| place.offset) {
             Some(offset) => format!("damaged at offset {offset}"),
+            None if node.has_records() && end.0 == 0 => format!("epoch {epoch}, offset unknown"),
             None if node.has_records() => format!("up to offset {}, epoch {epoch}", end.plus(-1)),
             None if is_damaged => "the log is missing".to_owned(),
             None => "no records".to_owned(),

@@ -175,7 +175,9 @@ pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
         } } } }
     };
     html! {
-        @if rows.is_empty() {
+        @if rows.is_empty() && derived.state().image().is_incomplete() {
+            p.empty { "Unknown: some records could not be read." }
+        } @else if rows.is_empty() {
             p.empty { "None found." }
         } @else {
             (table(&head, rows.iter().map(row)))

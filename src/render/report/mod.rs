@@ -17,6 +17,7 @@ use crate::base::problem::Severity;
 use crate::base::text::{
     HumanTime, Thousands, capitalize, counted, escape, to_sentence, zone_name,
 };
+use crate::evidence::describe_lost_records;
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds};
@@ -152,8 +153,11 @@ impl ClusterReport<'_> {
         let incomplete = IncompleteState::from_state(node.state())
             .map(|incomplete| incomplete.summary.join(" "));
         let read_errors = report.read_errors.iter().map(|error| format!("Not read: {error}"));
+        let lost = describe_lost_records(node.state())
+            .map(|reason| format!("The tables below may be incomplete: {reason}."));
         incomplete
             .into_iter()
+            .chain(lost)
             .chain(read_errors)
             .chain(node.log.damage_handling_note().map(|note| to_sentence(&note)))
             .collect()
@@ -240,7 +244,9 @@ impl ClusterReport<'_> {
                 h1 { (text_to_html(&self.title())) }
                 p.intro {
                     @if end.time.0 > 0 {
-                        "State as of " (HumanTime(end.time)) ", up to offset " (end.offset) ". "
+                        "State as of " (HumanTime(end.time))
+                        @if let Some(offset) = end.offset.known() { ", up to offset " (offset) }
+                        ". "
                     }
                     "All times are in " (zone_name(end.time)) "."
                 }

@@ -4,7 +4,6 @@ use super::{PageBuilder, Subject, address_rows, field_rows};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
-use crate::evidence::IncompleteState;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
 use crate::image::{Broker, BrokerState, ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
@@ -147,8 +146,7 @@ fn describe_stop(
         rows.push(Row::new("Topics", describe_topics(outage)));
     }
     rows.extend(outage_summary_rows(outage));
-    let state = derived.state();
-    if state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some() {
+    if derived.state().image().is_incomplete() {
         let text = "some records, which are missing or cannot be read";
         rows.push(Row::new("Not checked", text).with_tone(Tone::Warning));
     }

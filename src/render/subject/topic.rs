@@ -63,7 +63,12 @@ impl<'a> PageBuilder<'_, 'a> {
             }
         }
 
-        if topic.partitions().is_empty() {
+        if counts.is_empty() && self.image().is_incomplete() {
+            page.line(
+                "! Its health is unknown, because some records could not be read.",
+                Tone::Warning,
+            );
+        } else if topic.partitions().is_empty() {
             page.line("! It has no partitions.", Tone::Warning);
         } else if counts.is_empty() {
             page.line("● All partitions are online and in sync.", Tone::Added);

@@ -5,14 +5,13 @@ use super::{PageBuilder, Subject};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{HumanTime, join_and};
 use crate::diff::format_setting_value;
-use crate::evidence::IncompleteState;
 use crate::history::{ClusterEventKind, ClusterHistory};
 use crate::kafka::codes::{AclOperation, AclResourceType, ScramMechanism};
 use crate::model::access::{Hosts, Principal, Reason, Right, User};
 use crate::model::{Id, Value};
 use crate::render::lanes::Lane;
 use crate::render::pages::access::{
-    INCOMPLETE_ACLS_NOTE, access_notes, describe_resources, describe_rule, summarize_rights,
+    access_notes, describe_resources, describe_rule, summarize_rights,
 };
 use crate::render::{Link, Page, Row, Tone};
 use std::cmp::Reverse;
@@ -26,7 +25,7 @@ impl PageBuilder<'_, '_> {
 
         let mut page = Page::default();
         if let Some(user) = user {
-            page.line(Self::describe_login(principal, user), None);
+            page.line(self.describe_login(principal, user), None);
         } else if Principal::new(principal) != Principal::Everyone {
             let events = history.as_ref()?.expanded_events();
             let last =
@@ -55,9 +54,11 @@ impl PageBuilder<'_, '_> {
         Some(page)
     }
 
-    fn describe_login(principal: &str, user: &User) -> String {
+    fn describe_login(&self, principal: &str, user: &User) -> String {
         if Principal::new(principal) == Principal::Everyone {
             "These rights and quotas apply to everyone.".to_owned()
+        } else if user.logins.is_empty() && self.image().is_incomplete() {
+            "Its credentials are unknown, because some records could not be read.".to_owned()
         } else if user.logins.is_empty() {
             "The metadata has no credential for it. It may log in another way.".to_owned()
         } else {
@@ -85,16 +86,12 @@ impl PageBuilder<'_, '_> {
         current.sort_by_key(|right| matches!(right.reason, Reason::Acl(acl) if acl.is_allow()));
 
         let mut body = Page::from(self.right_rows(&current, subject));
-        let state = self.derived.state();
-        if state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some() {
-            body.note(INCOMPLETE_ACLS_NOTE);
-        }
-
         if current.is_empty() {
             let authorizer = self.derived.authorizer();
             if matches!(subject, Subject::User(_))
                 && filter.scope.principal == Principal::Everyone
                 && !authorizer.is_probably_disabled()
+                && !authorizer.may_lack_acls
             {
                 body.note("No ACL applies to everyone. Single users may have rights of their own.");
             } else {

@@ -123,6 +123,14 @@ pub(crate) struct Context {
 }
 
 impl Context {
+    /// What a view without rows says: `text`, unless its rows may be in records that are lost.
+    pub(crate) fn empty_message<'a>(&self, text: &'a str) -> &'a str {
+        if self.state.image().is_incomplete() {
+            return "Unknown: some records could not be read.";
+        }
+        text
+    }
+
     pub(crate) fn new(loaded: LoadedState, settings: &Settings) -> Self {
         let LoadedState {
             state,

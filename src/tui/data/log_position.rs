@@ -73,7 +73,9 @@ impl LogPosition {
     pub(crate) fn describe(&self) -> String {
         let offset = self.offset;
         match self.time {
-            _ if self.offset.0 < 0 => "before the first record".to_owned(),
+            // A renamed snapshot has a time, but no offset.
+            Some(time) if offset.0 < 0 && time.0 > 0 => BareTime(time).to_string(),
+            _ if offset.0 < 0 => "before the first record".to_owned(),
             Some(time) => format!("{} (offset {offset})", BareTime(time)),
             None => format!("offset {offset}"),
         }

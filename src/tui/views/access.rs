@@ -10,14 +10,13 @@ use super::list_view::{ListRow, ListView, Listing, SortOrder};
 use super::{Target, View};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted};
-use crate::evidence::IncompleteState;
 use crate::kafka::codes::AclResourceType;
 use crate::model::Id;
 use crate::model::access::{AccessHistory, Reason, Right};
 use crate::model::nodes::EventTime;
 use crate::query::tree::Node;
 use crate::render::pages::access::{
-    INCOMPLETE_ACLS_NOTE, access_notes, describe_resources, describe_rule, summarize_rights,
+    access_notes, describe_resources, describe_rule, summarize_rights,
 };
 use crate::render::subject::Subject;
 use crate::render::time_axis::short_event_time;
@@ -50,11 +49,7 @@ fn load(
 ) -> Option<Listing> {
     let filter = subject.map(Subject::access_filter).unwrap_or_default();
     let rights = history.rights(&filter);
-    let mut notes = access_notes(history, ctx.state.image(), &filter);
-    if ctx.state.defects().has_damage_errors() || IncompleteState::from_state(&ctx.state).is_some()
-    {
-        notes.insert(0, INCOMPLETE_ACLS_NOTE.to_owned());
-    }
+    let notes = access_notes(history, ctx.state.image(), &filter);
 
     let mut rows = Vec::new();
     for right in &rights {

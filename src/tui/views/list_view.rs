@@ -445,13 +445,13 @@ impl View for ListView {
         }))
     }
 
-    fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         if !self.matching_rows.is_empty() {
             self.grid.draw(self.rows_from_top(), &self.list, canvas);
         } else if self.is_stale {
             Grid::draw_empty("reading …", canvas);
         } else if self.listing.rows.is_empty() {
-            Grid::draw_empty(&escape(&self.listing.empty_message), canvas);
+            Grid::draw_empty(&escape(ctx.empty_message(&self.listing.empty_message)), canvas);
         } else {
             Grid::draw_empty("no match", canvas);
         }

@@ -100,7 +100,8 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
     } else {
         format!("{up} of {} up", brokers.len())
     };
-    let listing = Listing::new(rows, "No broker is registered.").with_summary(summary);
+    let listing =
+        Listing::new(rows, "No broker is registered.").with_summary(qualify_count(summary, ctx));
     Listing { counts_with_clock: up < brokers.len(), ..listing }
 }
 
@@ -184,7 +185,12 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
     });
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     let summary = format!("{} with {partitions}", Thousands(topics.len() as u64));
-    Some(Listing::new(rows.collect(), "No topics.").with_summary(summary))
+    Some(Listing::new(rows.collect(), "No topics.").with_summary(qualify_count(summary, ctx)))
+}
+
+/// A count from a state that lacks records is not that of the cluster.
+fn qualify_count(count: String, ctx: &Context) -> String {
+    if ctx.state.image().is_incomplete() { count + " (incomplete)" } else { count }
 }
 
 /// Which cluster it is, and what was read.
@@ -210,14 +216,15 @@ fn list_cluster_facts(ctx: &Context, _: bool, _: &TaskProgress) -> Option<Listin
     };
 
     let id = log.side_files().cluster_id();
-    let offset = ctx.log_position.offset;
+    let offset = ctx.log_position.offset.known();
+    let end = offset.map_or("offset unknown".to_owned(), |offset| format!("up to offset {offset}"));
     let mut rows = vec![
         fact("id", id.unwrap_or("unknown"), ScreenId::Files)
             .with_copy_items(Vec::from_iter(id.map(|id| CopyItem::new("ID", id)))),
         fact("version", &format!("metadata.version {level}"), ScreenId::Features)
             .with_copy_items(vec![CopyItem::new("version", &level)]),
-        fact("files", &format!("up to offset {offset}"), ScreenId::Files)
-            .with_copy_items(vec![CopyItem::new("offset", offset)]),
+        fact("files", &end, ScreenId::Files)
+            .with_copy_items(Vec::from_iter(offset.map(|offset| CopyItem::new("offset", offset)))),
         fact("copies", &copies, ScreenId::Copies),
     ];
     if !ctx.has_log_history() {

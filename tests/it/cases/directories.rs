@@ -248,26 +248,18 @@ fn dir_is_snapshot_plus_later_log() {
 }
 
 #[test]
-fn single_segment_reports_missing_history() {
+fn single_segment_has_only_a_note_about_the_earlier_ones() {
     let segment =
         |base: u64| format!("segments/three-segments-two-snapshots/node/{LOG}/{base:020}.log");
     let first = Case::open(&segment(0));
     first.assert_no_problems();
     first.assert_provenance(7, 1, "2026-01-01T00:00:00.500Z");
-    for (base, unknown_topic_offset) in [(8, 13), (16, 19)] {
+    for base in [8, 16] {
+        // Each has a record for a topic that an earlier segment created.
         let case = Case::open(&segment(base));
-        let missing = (Code::LoneSegment, base as i64);
-        case.assert_problems(Severity::Error, &[]);
-        case.assert_problems(
-            Severity::Warning,
-            &[missing, (Code::UnknownTopic, unknown_topic_offset)],
-        );
-        let message = format!("history before offset {base} is missing");
-        assert!(
-            case.problems(Severity::Warning)[0].summary.contains(&message),
-            "{}",
-            case.context(&message)
-        );
+        let note = case.sole_problem(Code::PartialLog, Severity::Info);
+        let offsets = note.lost.as_ref().and_then(|lost| lost.first_and_last_offset);
+        assert_eq!(offsets.map(|(first, last)| (first.0, last.0 + 1)), Some((0, base as i64)));
         case.assert_info_shows(&["metadata.version unknown"]);
     }
 }

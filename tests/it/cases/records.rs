@@ -96,7 +96,8 @@ fn vendor_record_types_are_shown_raw() {
     case.assert_info_shows(&[]);
     let dir = input(&case.name);
     let ran = kraftlens(["cat", arg(&dir), "/problems/3"]);
-    assert_eq!(ran.status, 0, "{}", case.context("status of cat"));
+    // Nothing identifies the fork, so these records may be a newer Kafka's.
+    assert_eq!(ran.status, 1, "{}", case.context("status of cat"));
     assert!(
         contains_all(&ran.out, &["type 300", "01ac0200"]),
         "{}",

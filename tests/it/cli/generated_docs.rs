@@ -122,10 +122,11 @@ fn table_schema_is_current() {
   "kind": {{"type": "string"}},
   "gaps": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Gap"}}}},
   "contradictions": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Contradiction"}}}},
+  "damage": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Damage"}}}},
   "rows": {{"type": "array"}},
   "counts": {counts}
 }},
-"required": ["version", "kind", "gaps", "contradictions"],
+"required": ["version", "kind", "gaps", "contradictions", "damage"],
 "anyOf": [
   {{"properties": {{"kind": {{"const": "kinds"}}}}, "required": ["counts"]}},
 "#

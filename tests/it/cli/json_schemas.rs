@@ -395,7 +395,7 @@ fn schema_violations_are_detected() {
         ),
         (r#""version":1,"nodes":[{"path":"/","kind":"topic"}]"#, "/nodes/0/directory", "required"),
     ] {
-        let answer = format!(r#"{{"gaps":[],"contradictions":[],{answer}}}"#);
+        let answer = format!(r#"{{"gaps":[],"contradictions":[],"damage":[],{answer}}}"#);
         let checked = schema.check(&serde_json::from_str(&answer).unwrap());
         assert_eq!(checked, Err((location.to_owned(), keyword)), "{answer}");
     }

@@ -59,10 +59,11 @@ fn every_command_answers_and_changes_nothing() {
     let every_record = samples().join("every-record");
     for args in command_lines(arg(&every_record)) {
         let ran = kraftlens(&args);
-        assert_eq!(ran.status, 0, "{args:?}: {}", ran.err);
-        // `info` reports the damage on stdout; the other commands print one line on stderr.
+        // `info` reports the damage on stdout; the other commands end with one line on stderr.
         let is_info = args[0] == "info" || args.len() == 1;
-        assert_eq!(ran.err.lines().count(), usize::from(!is_info), "{args:?}: {}", ran.err);
+        let errors = ran.err.lines().filter(|line| !line.starts_with("note: ")).count();
+        assert_eq!(ran.status, i32::from(!is_info), "{args:?}: {}", ran.err);
+        assert_eq!(errors, usize::from(!is_info), "{args:?}: {}", ran.err);
     }
     assert!(file_states(&samples()) == before, "a sample changed");
 }

@@ -31,7 +31,7 @@ fn exit_status_follows_diff_convention() {
     let damaged = arg(&damaged);
     for (args, status, expected) in [
         (vec![intact, intact], 0, ""),
-        (vec![intact, damaged], 2, "unreadable"),
+        (vec![intact, damaged], 2, "the comparison is incomplete"),
         (vec![&path, damaged], 2, "crc-mismatch"),
         (vec![&path, "--from", "100", "--to", "200"], 1, ""),
         (vec![&path, "--from", "100", "--to", "200", "--only", "token"], 0, ""),
@@ -341,7 +341,8 @@ fn truncated_snapshot_is_damage_not_deletion() {
         }
     }
     let lines = kraftlens(["tree", arg(&truncated), "-o", "lines"]);
-    assert_eq!((lines.status, lines.out.as_str()), (2, ""));
+    assert_eq!(lines.status, 1);
+    assert!(lines.err.contains("[no-footer]"), "{}", lines.err);
 
     // An intact snapshot may have any file name; its time comes from its header.
     let renamed = temp.path().join("monday.checkpoint");

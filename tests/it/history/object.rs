@@ -193,7 +193,7 @@ fn refused_records_are_reported() {
     let fence = |id: i32| record("FenceBrokerRecord", 0).set("Id", id).set("Epoch", 7i64);
     builder::write(dir.path(), &[fence(5)]);
     let ran = kraftlens(["history", arg(dir.path()), "broker:5", "--format", "jsonl"]);
-    assert_eq!(ran.status, 0, "{}", ran.err);
+    assert_eq!(ran.status, 1, "{}", ran.err);
     let event: Value = serde_json::from_str(ran.out.trim()).unwrap();
     assert_eq!(event["event"], "refused");
     let note = event["note"].as_str().unwrap();

@@ -393,7 +393,7 @@ fn predictions_need_a_state_and_whatif_also_a_controller() {
         ("quorum/one-voter-left-of-three", true, false),
         ("elections/majority-stopped/left-running", true, false),
         ("elections/scram-between-controllers/all-were-off-at-once", true, false),
-        (SEGMENT, true, false),
+        (SEGMENT, true, true),
         // One copy says nothing about the other voters.
         ("quorum/one-voter-left-of-three/controller-1", false, false),
         ("brokers/healthy-restarts/kafka-3.5.2/k3", false, false),

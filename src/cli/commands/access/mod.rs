@@ -3,26 +3,22 @@
 mod json;
 mod question;
 
-use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::{AtArg, FromToArgs};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::period::NeededCopies;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
-use crate::evidence::IncompleteState;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::kafka::codes::AclOperation;
 use crate::log::{BaseSnapshot, Log, Moment, ServerProperties};
 use crate::model::Kind;
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
-use crate::render::pages::access::{
-    INCOMPLETE_ACLS_NOTE, access_notes, describe_answer, rights_table, summarize_rights,
-};
-use crate::render::{Page, Tone};
+use crate::render::pages::access::{access_notes, describe_answer, rights_table, summarize_rights};
+use crate::render::{Page, Tone, describe_last_record};
 use clap::{Args, ValueEnum};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -96,6 +92,7 @@ struct AccessReview<'a> {
     rights: Vec<Right<'a>>,
     gaps: Vec<Gap>,
     contradictions: Vec<Contradiction>,
+    damage: Vec<Damage>,
     notes: Vec<String>,
 }
 
@@ -124,8 +121,12 @@ pub(crate) fn run(
     let gap_at_moment = Gap::after_cutoff(state.image().log())
         .or_else(|| gap_after_log(state.image().log(), &coverage, global.at?));
     review.gaps.extend(gap_at_moment);
-    if is_incomplete(&state) {
-        review.notes.push(INCOMPLETE_ACLS_NOTE.to_owned());
+    review.damage = Damage::of_state(&state);
+    global.warnings.warn_if_damaged(&state);
+    // A record that was not read may be an ALLOW or a DENY, so neither answer is safe.
+    if state.image().is_incomplete() && review.answer.take().is_some() {
+        "Unknown: an ACL that allows or denies this may be missing."
+            .clone_into(&mut review.summary);
     }
     if gap_at_moment.is_some() {
         review.summary =
@@ -168,12 +169,11 @@ pub(crate) fn run(
         }
     }
 
-    let mut outcome = Outcome::new(state.defects());
+    let mut outcome = Outcome::from_state(&state);
     outcome.has_failed = !coverage.covers_any(bounds) || gap_at_moment.is_some();
     outcome.has_failed |= filter.operation.is_some() && review.answer.is_none();
     if let Some(answer) = review.answer {
-        // A record that was not read may be an ALLOW or a DENY, so neither answer is safe.
-        let has_doubts = is_incomplete(&state) || !history.authorizer.describe_doubts().is_empty();
+        let has_doubts = !history.authorizer.describe_doubts().is_empty();
         let may_be_in_gap = is_period && answer == Answer::No && !review.gaps.is_empty();
         outcome.has_failed |= has_doubts || may_be_in_gap || answer == Answer::Partly;
         outcome.is_negative_verdict = answer == Answer::No && !outcome.has_failed;
@@ -221,10 +221,6 @@ fn gap_after_log(log: &Log, coverage: &Coverage, moment: Moment) -> Option<Gap> 
     let gaps = coverage.gaps(HistoryBounds { from: None, to: Some(moment) });
     gaps.into_iter()
         .find(|gap| gap.first_offset.is_some() && gap.last_offset.is_none() && gap.to.is_none())
-}
-
-fn is_incomplete(state: &State) -> bool {
-    state.defects().has_damage_errors() || IncompleteState::from_state(state).is_some()
 }
 
 impl<'a> AccessReview<'a> {
@@ -314,12 +310,13 @@ impl<'a> AccessReview<'a> {
             rights,
             gaps: Vec::new(),
             contradictions: Vec::new(),
+            damage: Vec::new(),
             notes: Vec::new(),
         }
     }
 
     fn caveats(&self) -> Caveats<'_> {
-        Caveats { gaps: &self.gaps, contradictions: &self.contradictions }
+        Caveats { gaps: &self.gaps, contradictions: &self.contradictions, damage: &self.damage }
     }
 
     fn remarks(&self) -> impl Iterator<Item = String> {
@@ -338,13 +335,7 @@ impl<'a> AccessReview<'a> {
         for caveat in self.remarks() {
             page.line(caveat, None);
         }
-        let end = state.image().provenance();
-        if end.time.0 > 0 {
-            page.line(
-                format!("Read up to {} (offset {}).", HumanTime(end.time), end.offset),
-                Tone::Dim,
-            );
-        }
+        page.optional_line(describe_last_record(state.image()), Some(Tone::Dim));
         page
     }
 }

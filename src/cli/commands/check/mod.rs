@@ -14,6 +14,7 @@ pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
+use crate::base::problem::Code;
 use crate::base::problem::{Problem, Severity};
 use crate::base::text::escape;
 
@@ -224,6 +225,7 @@ fn assess_paths_once(
         clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
     let mut args: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
     args.sort();
+    args.dedup();
     let args: Vec<&str> = ["recover"].into_iter().chain(args.iter().map(AsRef::as_ref)).collect();
     for assessment in &mut clusters {
         assessment.set_recover_command(&global.suggested_command(&args));
@@ -381,6 +383,15 @@ impl CheckReport<'_> {
                 outcome.defects.extend(node.defects().clone());
             }
         }
+        // No problem tells the reader that the counts are of a part of the cluster.
+        if let [assessment] = self.clusters.as_slice()
+            && self.request.command != CheckCommand::Verify
+        {
+            let state = assessment.cluster.best_node().state();
+            if state.lost_records().iter().all(|defect| defect.code == Code::PartialLog) {
+                global.warnings.warn_if_damaged(state);
+            }
+        }
         // Rows have no place for it.
         if let Some(answer) = &self.server_log
             && matches!(self.request.check_args.format, CheckFormat::Jsonl | CheckFormat::Csv)
@@ -496,7 +507,9 @@ pub(crate) fn audit(
     let server_log = args.read_server_log()?;
 
     let mut lone_files = Vec::new();
-    let mut report = match config_files::read_all(&args.check_args.paths)? {
+    let mut report = match config_files::read_all(
+        &global.file_groups.distinct_inputs(&args.check_args.paths),
+    )? {
         Some(files) => {
             lone_files = files;
             lone_files.extend(global.server_properties.iter().cloned());

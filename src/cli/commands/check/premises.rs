@@ -54,15 +54,18 @@ impl CheckedCluster {
         }
         let audit =
             without_given_files(global).suggested_command(&["audit", &path.to_string_lossy()]);
-        if prevents_answer(&assessment.diagnosis) {
-            let message = format!("no prediction is possible. {}", Escaped(&assessment.headline()));
+        let premises = Premises::new(&assessment, &global.server_properties);
+        let mut obstacle = prevents_answer(&assessment.diagnosis).then(|| assessment.headline());
+        if obstacle.is_none() && premises.unsafe_because.is_none() {
+            obstacle = Premises::describe_incomplete_state(&assessment);
+        }
+        if let Some(obstacle) = obstacle {
             return Err(Failure::Other {
-                message,
+                message: format!("no prediction is possible. {}", Escaped(&obstacle)),
                 hint: Some(format!("for details, run `{audit}`")),
             });
         }
 
-        let premises = Premises::new(&assessment, &global.server_properties);
         if let Some(error) = &premises.error
             && premises.unsafe_because.is_none()
         {

@@ -13,7 +13,7 @@ use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::log::BaseSnapshot;
 use crate::log::{Moment, ServerProperties};
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
@@ -52,6 +52,14 @@ impl<'a> DiffInput<'a> {
 
     pub(super) fn is_damaged(&self) -> bool {
         damage_defects(&self.state).next().is_some()
+    }
+
+    fn list_damage(&self, side: &'static str) -> Vec<Damage> {
+        let mut all: Vec<_> = damage_defects(&self.state).map(Damage::new).collect();
+        for damage in &mut all {
+            damage.state = Some(side);
+        }
+        all
     }
 
     /// The gap after the last record of the state, if the requested moment is in it.
@@ -118,6 +126,7 @@ pub(super) struct DiffInputs<'a> {
     pub(super) coverage_gaps: Vec<Gap>,
     /// What puts the selected part of either state in doubt.
     pub(super) contradictions: Vec<Contradiction>,
+    damage: Vec<Damage>,
 }
 
 impl<'a> DiffInputs<'a> {
@@ -190,7 +199,10 @@ impl<'a> DiffInputs<'a> {
             || (args.paths.len() == 2
                 && !always_compares_by_id
                 && are_different_clusters(before.state.image(), after.state.image()));
+        let mut damage = before.list_damage("before");
+        damage.extend(after.list_damage("after"));
         let mut inputs = Self {
+            damage,
             before,
             after,
             compares_by_name,
@@ -215,11 +227,15 @@ impl<'a> DiffInputs<'a> {
     }
 
     pub(super) fn caveats(&self) -> Caveats<'_> {
-        Caveats { gaps: &self.coverage_gaps, contradictions: &self.contradictions }
+        Caveats {
+            gaps: &self.coverage_gaps,
+            contradictions: &self.contradictions,
+            damage: &self.damage,
+        }
     }
 
     pub(super) fn is_damaged(&self) -> bool {
-        self.before.is_damaged() || self.after.is_damaged()
+        !self.damage.is_empty()
     }
 
     pub(super) fn is_masked(&self) -> bool {

@@ -1,8 +1,7 @@
 //! The JSON of `diff` (a head, a stream of changes, and the totals) and its CSV.
 
 use super::DiffInputs;
-use crate::base::ids::{Offset, Position};
-use crate::diff::{self, Risk, damage_defects};
+use crate::diff::{self, Risk};
 use crate::evidence::CopyIdentity;
 use crate::history::EventSubject;
 use crate::model::{FieldChange, Kind, ObjectKey, Value};
@@ -25,45 +24,14 @@ pub(super) struct DocumentHeader<'a> {
     /// was set again.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     masked: bool,
-    /// Why the comparison is incomplete. If there is anything here, the exit status is 2.
-    damage: Vec<Damage<'a>>,
     /// With a gap in `--from` or `--to`, the exit status is not 0.
     #[serde(flatten)]
     caveats: Caveats<'a>,
 }
 
-/// Damaged data, or records that are missing or not understood.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-struct Damage<'a> {
-    #[cfg_attr(test, schemars(extend("enum" = ["before", "after"])))]
-    state: &'static str,
-    /// For `kraftlens explain`.
-    code: &'static str,
-    summary: &'a str,
-    file: Option<String>,
-    position: Option<Position>,
-    offset: Option<Offset>,
-}
-
 impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
         let DiffInputs { before, after, compares_by_name, .. } = inputs;
-        let damage =
-            [("before", before), ("after", after)].into_iter().flat_map(|(state, input)| {
-                damage_defects(&input.state).map(move |defect| Damage {
-                    state,
-                    code: defect.code.as_str(),
-                    summary: &defect.summary,
-                    file: defect
-                        .location
-                        .file
-                        .as_ref()
-                        .map(|file| file.to_string_lossy().into_owned()),
-                    position: defect.location.position,
-                    offset: defect.location.offset,
-                })
-            });
         let [before, after] =
             [before, after].map(|input| CopyIdentity::new(&input.state, input.path));
         Self {
@@ -71,7 +39,6 @@ impl<'a> DocumentHeader<'a> {
             after,
             by_name: *compares_by_name,
             masked: inputs.is_masked(),
-            damage: damage.collect(),
             caveats: inputs.caveats(),
         }
     }

@@ -18,6 +18,7 @@ use crate::diff::{
     AssessedDifference, Comparison, RiskCode, Selection, SelectionTerm, Totals,
     server_properties_differences,
 };
+use crate::evidence::describe_lost_records;
 use crate::model::Kind;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -180,10 +181,11 @@ pub(crate) fn run(
                 .to_owned(),
         );
     }
-    if inputs.is_damaged() {
-        global.queue_note(
-            "the comparison is incomplete: an input is damaged, or partly unreadable".to_owned(),
-        );
+    for input in [&inputs.before, &inputs.after].into_iter().filter(|it| it.is_damaged()) {
+        let reason = describe_lost_records(&input.state)
+            .unwrap_or_else(|| "some data is damaged or unreadable".to_owned());
+        let path = input.path.display();
+        global.queue_note(format!("the comparison is incomplete: in {path}, {reason}"));
     }
     if is_gate_blind {
         let codes: Vec<&str> = hidden_risks.iter().map(|risk| risk.name()).collect();

@@ -163,10 +163,9 @@ fn origin_row(label: &str, state: &State, record: Option<RecordRef>) -> Option<R
     let bound = if origin.in_snapshot { "at or before " } else { "" };
     let time =
         if origin.time.0 >= 0 { format!(", {}", HumanTime(origin.time)) } else { String::new() };
-    let text = format!(
-        "{bound}offset {}, epoch {}{time}, {file} byte {}",
-        origin.offset, origin.epoch, origin.position
-    );
+    let offset = origin.offset.known().map_or_else(String::new, |it| format!("offset {it}, "));
+    let text =
+        format!("{bound}{offset}epoch {}{time}, {file} byte {}", origin.epoch, origin.position);
     Some(Row::new(label, text).with_tone(Tone::Dim))
 }
 

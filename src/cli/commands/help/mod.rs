@@ -57,16 +57,20 @@ const EXIT_STATUS_HELP: &str = "\
 The exit status means the same for every command:
 
   0  success
-  1  found something: a difference, a refusal, damaged data, or a problem that
-     --fail-on counts
+  1  found something: a difference, a refusal, a problem that --fail-on counts,
+     or damage that leaves the answer incomplete
   2  failed to run: wrong usage, unreadable input, no such object
 
 --fail-on is the lowest severity that counts: error, warning, info or never.
-The default is warning for audit and verify, and never for info. Like
-info, the other read-only commands exit with 0 whenever they have an answer.
+The default is warning for audit and verify, and never for info.
 
---strict gives 2 as soon as any data is damaged or unknown. A command that would
-say \"equal\" or \"yes\" also gives 2 when such data may hide the opposite.
+If records are damaged, missing or not understood, then list, cat, ls, find,
+tree, access, history and export print what they have and exit with 1. So does
+a segment without the files before it. --include-damaged accepts such an answer
+and exits with 0. A half-written batch at the end of the log is not damage.
+
+A question whose answer may be in those records gives 2: diff, whatif, preflight
+and access --operation. --strict gives 2 if any data is damaged or unknown.
 
 Results go to standard output, errors and notes to standard error. -q prints no
 results. A closed pipe (| head) does not change the status of a check. It gives

@@ -11,13 +11,13 @@ use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{
-    ClusterEvent, ClusterHistory, Contradiction, Coverage, Gap, HistoryBounds, HistoryOptions,
-    HistoryRecorder, ObjectHistory,
+    ClusterEvent, ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, HistoryRecorder,
+    ObjectHistory,
 };
 use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::Selector;
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone};
@@ -36,19 +36,23 @@ pub(super) fn run(
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
     pass.read_all();
     let (state, recorder) = pass.finish_with_observer();
-    global.warnings.warn_if_incomplete(&state);
-    args.selection
-        .check_names_exist(&[state.image()], |selector| is_mentioned_in_log(selector, &log))?;
+    global.warnings.warn_if_damaged(&state);
+    let may_exist =
+        |selector: &Selector| state.has_unaccepted_damage() || is_mentioned_in_log(selector, &log);
+    args.selection.check_names_exist(&[state.image()], may_exist)?;
     if let Some(object) = &args.object
         && object.names_specific_objects()
         && object.find(state.image()).next().is_none()
-        && !is_mentioned_in_log(object, &log)
+        && !may_exist(object)
     {
         return Err(usage_error("no record mentions this object"));
     }
 
     let history = recorder.finish();
-    print(args, &log, &history, bounds, &contradictions, console)?;
+    let gaps = history.coverage.gaps(bounds);
+    let damage = Damage::of_state(&state);
+    let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
+    print(args, &log, &history, bounds, caveats, console)?;
 
     let is_covered = history.coverage.covers_any(bounds);
     if !is_covered {
@@ -56,11 +60,12 @@ pub(super) fn run(
     } else if history.replayed_range.is_none() {
         let hint = "a snapshot has no history; open the whole metadata directory to read the log";
         writeln!(console.err, "note: {hint}")?;
-    } else if history.events.is_empty() && !args.intervals {
+    } else if history.events.is_empty() && !args.intervals && damage.is_empty() {
         writeln!(console.err, "note: no events; name an object to see all of its changes")?;
     }
 
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
+    outcome.is_negative_verdict = state.has_unaccepted_damage();
     outcome.has_failed = !is_covered;
     Ok(outcome)
 }
@@ -70,11 +75,9 @@ fn print(
     log: &Log,
     history: &ClusterHistory,
     bounds: HistoryBounds,
-    contradictions: &[Contradiction],
+    caveats: Caveats<'_>,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
-    let gaps = history.coverage.gaps(bounds);
-    let caveats = Caveats { gaps: &gaps, contradictions };
     let mut intervals = history
         .intervals
         .iter()
@@ -82,7 +85,7 @@ fn print(
 
     match args.format.row_format() {
         None if args.format == HistoryFormat::Text => {
-            console.show(&build_page(args, log, history, &gaps))
+            console.show(&build_page(args, log, history, caveats.gaps))
         }
         None => {
             markdown::begin(args, bounds, caveats, console.out)?;
@@ -100,9 +103,9 @@ fn print(
             let header = IntervalRow::CSV_HEADER;
             let mut writer =
                 begin_rows(RowFormat::Csv, log, Caveats::default(), header, console.out)?;
-            let only_contradictions = Caveats { gaps: &[], contradictions };
+            let only_contradictions = Caveats { gaps: &[], ..caveats };
             writer.write_caveats(only_contradictions, IntervalRow::CAVEAT_COLUMNS, console.out)?;
-            for gap in &gaps {
+            for gap in caveats.gaps {
                 writer.write(&IntervalRow::from_gap(gap), console.out)?;
             }
             intervals.try_for_each(|row| writer.write(&row, console.out))
@@ -138,7 +141,7 @@ pub(super) fn follow(
     let mut writer = None;
     match args.format.row_format() {
         Some(format) => {
-            let caveats = Caveats { gaps: &gaps, contradictions: &[] };
+            let caveats = Caveats { gaps: &gaps, ..Caveats::default() };
             writer = Some(begin_rows(format, log, caveats, EventRow::CSV_HEADER, console.out)?)
         }
         None => console.show(&gaps_page(&gaps))?,
@@ -175,7 +178,7 @@ pub(super) fn follow(
             }
         }
     }
-    Ok(Outcome::new(following.live_state.to_state().defects()))
+    Ok(Outcome::from_state(&following.live_state.to_state()))
 }
 
 fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory, gaps: &[Gap]) -> Page {
@@ -237,8 +240,7 @@ fn add_event(
     days: &mut DayHeadings,
     page: &mut Page,
 ) {
-    let offset =
-        if is_expanded { format!(" (offset {})", event.start.offset) } else { String::new() };
+    let offset = if is_expanded { event.start.offset.in_parentheses() } else { String::new() };
     let text = format!("{}{}{offset}", "| ".repeat(depth), event.summary());
     days.add_line(event.start.time, text, event.severity().and_then(Tone::from_severity), page);
 

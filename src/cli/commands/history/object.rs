@@ -15,9 +15,11 @@ use crate::history::{
     Coverage, HistoryBounds, HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory,
 };
 use crate::image::LiveUpdate;
+use crate::image::State;
 use crate::log::{BaseSnapshot, FileKind, FormerLog, Log};
 use crate::model::{Id, Kind, Selector, Value, suggest_selectors};
 use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::Damage;
 use crate::render::formats::rows::RowWriter;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone, UNKNOWN_DELETER_NOTE, event_summary, event_tone};
@@ -42,7 +44,13 @@ pub(super) fn run(
     let coverage = Coverage::with_former_logs(&log);
     let contradictions = check_contradictions(args, options, &log, global);
     let gaps = coverage.gaps(options.bounds);
-    printer.begin(&log, Caveats { gaps: &gaps, contradictions: &contradictions }, &mut out)?;
+    // Events are printed as they are read, but a JSON document has the damage in its head.
+    let mut damage = Vec::new();
+    if args.format == HistoryFormat::Json {
+        damage = Damage::of_state(&State::read(Arc::clone(&log)));
+    }
+    let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
+    printer.begin(&log, caveats, &mut out)?;
     let former_event_count = printer.print_former_logs(object, &log, options.bounds, &mut out)?;
     let write_error = std::cell::OnceCell::new();
     let history =
@@ -66,7 +74,7 @@ pub(super) fn run(
     };
     drop(history);
     write_error.into_inner().map_or(Ok(()), Err)?;
-    global.warnings.warn_if_incomplete(&state);
+    global.warnings.warn_if_damaged(&state);
     // `history PATH orders-1`: the name is not a topic, but it matches another object.
     let is_name = |hint: &str| match (object, hint.split_once(':')) {
         (Selector::Named(Kind::Topic, name), Some((kind, intended))) => {
@@ -88,7 +96,10 @@ pub(super) fn run(
     out.flush()?;
     drop(out);
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
-    if is_unknown {
+    outcome.is_negative_verdict = state.has_unaccepted_damage();
+    if is_unknown && state.has_unaccepted_damage() {
+        writeln!(console.err, "note: no record that was read mentions this object")?;
+    } else if is_unknown {
         writeln!(console.err, "error: no record mentions this object")?;
         for hint in hints {
             writeln!(console.err, "help: did you mean {}", Escaped(&hint))?;
@@ -135,7 +146,7 @@ pub(super) fn follow(
     let gaps = gaps_before_following(following.live_state.log(), options.bounds);
     printer.begin(
         following.live_state.log(),
-        Caveats { gaps: &gaps, contradictions: &[] },
+        Caveats { gaps: &gaps, ..Caveats::default() },
         console.out,
     )?;
     let mut update = None;
@@ -185,7 +196,7 @@ pub(super) fn follow(
             following.next_update()?
         };
         if update.is_none() {
-            return Ok(Outcome::new(following.live_state.to_state().defects()));
+            return Ok(Outcome::from_state(&following.live_state.to_state()));
         }
     }
 }
@@ -348,7 +359,7 @@ impl<'a> EventPrinter<'a> {
         if event.kind == ObjectEventKind::SnapshotTaken {
             return Ok(());
         }
-        let line = || format!("{} (offset {})", event_summary(event, reveal), event.offset);
+        let line = || format!("{}{}", event_summary(event, reveal), event.offset.in_parentheses());
         let partition = event
             .subject
             .id

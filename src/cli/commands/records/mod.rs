@@ -7,20 +7,22 @@ use crate::base::ids::Offset;
 use crate::base::text::{Escaped, join_and};
 use crate::cli::args::at_flag::{MomentSpec, check_from_not_after_to, parse_moment};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
+use crate::cli::args::input_path;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{Coverage, HistoryBounds};
-use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
+use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name, has_kafka_name, may_be_log_file};
 use crate::model::{Selector, TopicNames};
 use crate::render::records::formats::filter::{RecordFilter, parse_type};
 use crate::render::records::formats::formatter::RecordFormatter;
 use crate::render::records::formats::walk::{Printer, RecordWalker};
 use crate::render::records::formats::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
+use crate::source::Storage;
 use clap::{Args, ValueEnum};
 use itertools::Itertools as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Print the records of the log, one by one
@@ -34,14 +36,15 @@ Examples:
   kraftlens records /var/lib/kafka topic:orders
   kraftlens records /var/lib/kafka --type REMOVE_TOPIC_RECORD --from yesterday
   kraftlens records /var/lib/kafka -f --from end
-  kraftlens records 00000000000000000000.log -o dump-log")]
+  kraftlens records __cluster_metadata-0/*.log -o dump-log")]
 pub(crate) struct RecordsArgs {
     /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
-    /// An object such as topic:orders: see `kraftlens help objects`
-    object: Option<Selector>,
+    /// More segments of the same log, or an object such as topic:orders
+    #[arg(id = "more", value_name = "SEGMENT|OBJECT")]
+    more: Vec<PathBuf>,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = RecordsFormat::Text)]
@@ -95,6 +98,51 @@ enum RecordsFormat {
     DumpLog,
 }
 
+impl RecordsArgs {
+    /// Splits the operands. Those after PATH are more files of the same log, as a shell expands
+    /// `DIR/*.log`, and at most one OBJECT.
+    fn path_and_object(&self, global: &GlobalArgs) -> Result<(PathBuf, Option<Selector>), Failure> {
+        let mut paths = vec![self.path.clone()];
+        let mut objects = Vec::new();
+        for operand in &self.more {
+            if self.is_path(operand) {
+                paths.push(input_path::resolve(operand));
+            } else {
+                objects.push(operand.to_string_lossy());
+            }
+        }
+
+        let Ok([path]) = <[PathBuf; 1]>::try_from(global.file_groups.distinct_inputs(&paths))
+        else {
+            return Err(usage_error(
+                "records prints one log: pass one path, or several segments of one directory",
+            ));
+        };
+        if self.follow && paths.len() > 1 {
+            return Err(usage_error("--follow takes one path: pass the directory"));
+        }
+
+        let object = match objects.as_slice() {
+            [] => None,
+            [text] => Some(
+                text.parse()
+                    .map_err(|why| usage_error(format!("invalid OBJECT '{text}': {why}")))?,
+            ),
+            [_, extra, ..] => return Err(usage_error(format!("unexpected argument '{extra}'"))),
+        };
+        Ok((path, object))
+    }
+
+    /// A bare word is the name of a topic, even if a file has that name too.
+    fn is_path(&self, operand: &Path) -> bool {
+        let is_bare_word = operand.file_name() == Some(operand.as_os_str());
+        has_kafka_name(operand)
+            || operand == self.path
+            || (Storage::Disk.size(operand).is_some()
+                && (!is_bare_word || may_be_log_file(operand)))
+    }
+}
+
 pub(crate) fn run(
     args: &RecordsArgs,
     global: &GlobalArgs,
@@ -104,27 +152,28 @@ pub(crate) fn run(
         return Err(usage_error("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
+    let (path, object) = args.path_and_object(global)?;
     let parse = |text: &String| {
         parse_type(text, global.schemas())
             .map_err(|why| usage_error(format!("--type {text}: {why}")))
     };
     let types = args.types.iter().map(parse).collect::<Result<_, _>>()?;
-    let follow = || FollowSession::open(&args.path, global, BaseSnapshot::Earliest);
+    let follow = || FollowSession::open(&path, global, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
     let log = match &session {
         Some(session) => Arc::clone(session.live_state.log()),
         // An older snapshot precedes the log and has the names of topics deleted since.
-        None => global.open_log_with_base(&args.path, BaseSnapshot::Earliest)?,
+        None => global.open_log_with_base(&path, BaseSnapshot::Earliest)?,
     };
     let resolve =
-        |when: Option<MomentSpec>| when.map(|when| when.resolve(&args.path, global)).transpose();
+        |when: Option<MomentSpec>| when.map(|when| when.resolve(&path, global)).transpose();
     let from = match args.from {
         Some(MomentSpec::End) => log.segments_end().map(Moment::Offset),
         when => resolve(when)?,
     };
     let bounds = HistoryBounds { from, to: resolve(args.to)? };
     check_from_not_after_to(bounds.from, bounds.to)?;
-    let filter = RecordFilter { types, object: args.object.clone(), bounds };
+    let filter = RecordFilter { types, object, bounds };
     let files = files_to_print(&log);
 
     global.print_queued_messages(console.err);
@@ -185,7 +234,7 @@ pub(crate) fn run(
 
 /// The files to print. The snapshot is included only if the log does not cover it.
 fn files_to_print(log: &Log) -> &[LogFile] {
-    let covered = log.dir().is_some()
+    let covered = !log.segments().is_empty()
         && log
             .snapshot()
             .and_then(|file| file.kind.snapshot_end())

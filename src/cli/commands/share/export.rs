@@ -95,7 +95,8 @@ pub(crate) fn run(
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
-        global.warnings.warn_if_incomplete(state);
+        global.warnings.warn_if_damaged(state);
+        outcome.is_negative_verdict |= state.has_unaccepted_damage();
         outcome.defects.extend(state.defects().clone());
         // One cluster that fails must not cost the others their export.
         match export_cluster(args, &assessed, assessment, global) {
@@ -227,10 +228,8 @@ fn export_cluster(
     let tables = files.len();
     let rows = counted(Thousands(rows), "row", "rows");
     OutputFile::commit_with_marker_last(files)?;
-    Ok(format!(
-        "cluster {id} up to offset {offset}: {rows} in {tables} tables. {}",
-        assessment.headline()
-    ))
+    let end = offset.known().map_or_else(String::new, |offset| format!(" up to offset {offset}"));
+    Ok(format!("cluster {id}{end}: {rows} in {tables} tables. {}", assessment.headline()))
 }
 
 fn write_table(

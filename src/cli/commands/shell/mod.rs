@@ -8,6 +8,7 @@ pub(crate) mod tokens;
 
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::input_path;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, report_damage, usage_error};
 use crate::cli::output::console::{Colorizer, Console};
 use crate::image::State;
@@ -70,14 +71,12 @@ pub(crate) fn run(
         ));
     }
     if !args.compat {
-        let state = global.read_state(path)?;
-        return run_shell(
-            &mut NativeShell::new(path.to_owned(), global, &state),
-            &tokens,
-            &state,
-            global,
-            console,
-        );
+        let path = input_path::resolve(path);
+        let state = global.read_state(&path)?;
+        let mut shell = NativeShell::new(path, global, &state);
+        let mut outcome = run_shell(&mut shell, &tokens, &state, global, console)?;
+        outcome.is_negative_verdict = !tokens.is_empty() && state.has_unaccepted_damage();
+        return Ok(outcome);
     }
     let log = global.open_log(path)?;
     if log.dir().is_some() {

@@ -1,7 +1,7 @@
 //! `cat`: the page of an object, or the fields of a tree entry.
 
 use super::entries::{EntryArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note};
-use crate::base::text::{GlobPattern, HumanTime, escape};
+use crate::base::text::{GlobPattern, escape};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::exit_status::{CommandResult, Outcome};
@@ -11,11 +11,11 @@ use crate::log::ServerProperties;
 use crate::model::DerivedState;
 use crate::plan::Premises;
 use crate::query::tree::{Node, Secrets, Tree};
-use crate::render::fields_page;
 use crate::render::formats::rows::RowFormat;
 use crate::render::subject::{
     PageOptions, StopPredictions, Subject, TopicWarnings, build_history_index, subject_page,
 };
+use crate::render::{describe_last_record, fields_page};
 use clap::{Args, ValueEnum};
 use std::cell::LazyCell;
 use std::io;
@@ -179,9 +179,9 @@ fn show_text<'a>(
     }
 
     // The times on a page leave out the date of the state.
-    let end = tree.state().image().provenance();
-    if printer.has_printed_page && end.time.0 > 0 {
-        let text = format!("Read up to {} (offset {}).", HumanTime(end.time), end.offset);
+    if printer.has_printed_page
+        && let Some(text) = describe_last_record(tree.state().image())
+    {
         writeln!(console.out, "\n{}", console.paint.colorize(Tone::Dim, &text))?;
     }
     Ok(Outcome::failed_if(has_failed))

@@ -156,7 +156,8 @@ impl<'a> WorkingDir<'a> {
                 if !report_deleted_topic(&self.tree, argument, &path, console.err) {
                     report_missing_path(&self.tree, &path, console.err);
                 }
-                is_missing = true;
+                // The status of a damaged state says "unknown", and this one "no such object".
+                is_missing |= !self.tree.state().has_unaccepted_damage();
             }
             found.extend(nodes);
         }
@@ -187,6 +188,7 @@ fn schema_matches_types() {
     struct Document {
         gaps: Vec<crate::history::Gap>,
         contradictions: Vec<crate::history::Contradiction>,
+        damage: Vec<crate::render::formats::caveats::Damage>,
         nodes: Vec<TreeEntryJson<'static>>,
     }
     crate::cli::json_schemas::check_shared_schema::<Document>("nodes", "ls, cat, find, tree");

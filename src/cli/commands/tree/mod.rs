@@ -59,7 +59,7 @@ impl TreeCommand {
             }
             _ => self.show(root, global, console)?,
         };
-        Ok(Outcome { defects: state.defects().clone(), ..outcome })
+        Ok(Outcome { has_failed: outcome.has_failed, ..Outcome::from_state(&state) })
     }
 
     /// If a part of the request has no answer, the reason is already on stderr.

@@ -5,9 +5,8 @@ use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Colorizer, Console, Tone};
-use crate::diff::{damage_defects, write_state_lines};
+use crate::diff::write_state_lines;
 use crate::image::Topic;
-use crate::log::TrustMode;
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
 use crate::query::tree::{
     Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names,
@@ -103,26 +102,18 @@ pub(super) fn show(
     Ok(Outcome::failed_if(has_failed))
 }
 
-/// Damaged input is no answer: in git, whatever it lacks would look deleted.
 fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> CommandResult {
     let mut terms = args.selection.clone();
     terms.only.extend_from_slice(&args.entries.nodes);
     let selection = terms.parse()?;
 
     let image = tree.state().image();
-    let is_damaged = damage_defects(tree.state()).next().is_some();
-    if is_damaged && image.log().trust_mode() != TrustMode::AllReadable {
-        writeln!(
-            console.err,
-            "error: the input is damaged, or partly unreadable; --include-damaged prints the rest"
-        )?;
-        return Ok(Outcome::failed_if(true));
-    }
-    terms.check_names_exist(&[image], |_| false)?;
+    // An object that the state lacks may be in its damaged records.
+    terms.check_names_exist(&[image], |_| image.is_incomplete())?;
     write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| {
         console.out.write_all(lines.as_bytes())
     })?;
-    Ok(Outcome::failed_if(is_damaged))
+    Ok(Outcome::default())
 }
 
 const INDENT: &str = "  ";

@@ -52,7 +52,12 @@ pub(super) fn report_deleted_topic(
 pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
     // A bare word has been resolved against the root.
     let shown = path.strip_prefix('/').filter(|name| !name.contains('/')).unwrap_or(path);
-    let _ = writeln!(err, "error: no topic or path named '{}'", Escaped(shown));
+    let shown = Escaped(shown);
+    let _ = if tree.state().image().is_incomplete() {
+        writeln!(err, "error: '{shown}' is not in the records that were read, but it may exist")
+    } else {
+        writeln!(err, "error: no topic or path named '{shown}'")
+    };
     if let Some((pattern, found)) = search_by_name(tree, path) {
         let _ = match found.as_slice() {
             [one] => writeln!(err, "help: did you mean {}", tree.path(one)),

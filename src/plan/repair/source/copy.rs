@@ -142,8 +142,8 @@ impl<'a> MetadataCopy<'a> {
 
 /// Whether a defect keeps records out of a node's state, or is a record that was left out.
 fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
-    // Even where no file shows how far the log went.
-    if defect.code == Code::MissingLogEnd {
+    // Even where no file shows how far the log went, or the files were only left out.
+    if matches!(defect.code, Code::MissingLogEnd | Code::PartialLog) {
         return true;
     }
     let is_serious = defect.severity == Severity::Error
@@ -173,7 +173,7 @@ fn leaves_state_incomplete(node: &Node, defect: &Defect) -> bool {
 fn is_in_segments(node: &Node, defect: &Defect) -> bool {
     match defect.code {
         Code::MissingLogEnd => true,
-        Code::NoBaseSnapshot => false,
+        Code::NoBaseSnapshot | Code::PartialLog => false,
         _ => defect.location.file.as_deref().is_some_and(|file| node.log.has_segment(file)),
     }
 }

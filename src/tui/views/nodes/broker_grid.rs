@@ -319,9 +319,13 @@ impl View for BrokerGrid {
         self.column = self.column.min(cells.len().saturating_sub(1));
     }
 
-    fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         if self.brokers.cells.is_empty() {
-            let text = if self.is_loaded { "No broker is registered." } else { "reading …" };
+            let text = if self.is_loaded {
+                ctx.empty_message("No broker is registered.")
+            } else {
+                "reading …"
+            };
             return Grid::draw_empty(text, canvas);
         }
 

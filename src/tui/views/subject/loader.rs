@@ -82,7 +82,7 @@ impl PageLoader {
         });
         let build_final = Arc::new(move |ctx: &Context, progress: &TaskProgress| {
             ctx.with_derived_state(progress, |derived| LoadedPage {
-                page: build(derived, ctx, progress).unwrap_or_else(missing_page),
+                page: build(derived, ctx, progress).unwrap_or_else(|| missing_page(ctx)),
                 origin_offset: node.as_ref().and_then(|node| origin_offset(node, derived)),
             })
         });
@@ -130,8 +130,9 @@ fn origin_offset(node: &Node, derived: &DerivedState<'_>) -> Option<Offset> {
     time.is_exact.then_some(time.offset)
 }
 
-fn missing_page() -> Page {
+fn missing_page(ctx: &Context) -> Page {
     let mut page = Page::default();
-    page.line("It does not exist at this moment, and these files show no deletion.", Tone::Dim);
+    let text = "It does not exist at this moment, and these files show no deletion.";
+    page.line(ctx.empty_message(text), Tone::Dim);
     page
 }

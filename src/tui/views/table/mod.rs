@@ -327,10 +327,10 @@ impl View for TableView {
         self.build_visible_rows(ctx, self.list.page_height(height));
     }
 
-    fn draw(&self, _: &Context, canvas: &mut Canvas<'_>) {
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         match (self.visible_rows.is_empty(), &self.result) {
             (false, _) => self.grid.draw(&self.visible_rows, &self.list, canvas),
-            (true, Some(_)) => Grid::draw_empty("none", canvas),
+            (true, Some(_)) => Grid::draw_empty(ctx.empty_message("none"), canvas),
             (true, None) => Grid::draw_empty("reading …", canvas),
         }
     }

@@ -144,7 +144,7 @@ fn junit_escapes_input() {
     let case = project().join("tests/cases/partitions/offline");
     let dir = tempfile::tempdir().unwrap();
     let named = dir.path().join("a\"<b>&\u{1b}[31m\u{202e}");
-    std::os::unix::fs::symlink(case, &named).unwrap();
+    crate::support::copy_dir(&case, &named);
     let ran = kraftlens(["audit", arg(&named), "--format", "junit"]);
     assert!(ran.out.contains("a&quot;&lt;b&gt;&amp;\u{fffd}[31m&#8238;\""), "{}", ran.out);
 }

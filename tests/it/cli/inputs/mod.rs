@@ -3,6 +3,8 @@
 pub(crate) mod archives;
 pub(crate) mod copies;
 pub(crate) mod permissions;
+mod single_files;
+mod spellings;
 pub(crate) mod stdin;
 pub(crate) mod truncated_while_mapped;
 pub(crate) mod unstartable_nodes;

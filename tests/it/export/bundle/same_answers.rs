@@ -242,10 +242,10 @@ fn file_that_is_given_beside_a_metadata_directory_is_kept() {
 }
 
 #[test]
-fn single_file_shows_that_its_log_directory_has_no_identity() {
+fn single_file_is_packed_without_the_faults_of_its_log_directory() {
     let file = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0")
         .join("00000000000000000000.log");
-    assert_eq!(codes(&assess_path(&file)), ["no-identity"]);
+    assert_eq!(codes(&assess_path(&file)), [""; 0]);
 }
 
 #[test]

@@ -1,0 +1,112 @@
+//! PATH as people type it. Readers go by the name of a Kafka directory and by what lies beside it,
+//! which `.`, `..` and a link do not show.
+
+use crate::log::{METADATA_DIR, MetaProperties, ServerProperties, contains_metadata, file_name};
+use crate::source::{Storage, default_to_current_dir};
+use clap::Command;
+use clap::builder::{PathBufValueParser, TypedValueParser as _, ValueParser};
+use std::path::{Component, Path, PathBuf};
+
+/// Makes every PATH of a command go through [`resolve`].
+pub(crate) fn with_resolved_paths(command: Command) -> Command {
+    // Either operand of `list` may be its PATH, so it resolves that itself.
+    if command.get_name() == "list" {
+        return command;
+    }
+
+    let command = command.mut_args(|arg| {
+        let is_input = ["path", "paths"].contains(&arg.get_id().as_str());
+        if is_input && arg.get_value_parser().type_id() == ValueParser::path_buf().type_id() {
+            return arg.value_parser(PathBufValueParser::new().map(|path| resolve(&path)));
+        }
+        arg
+    });
+    command.mut_subcommands(with_resolved_paths)
+}
+
+/// The same directory, spelled so that it and its log directory have their real names. Files, and
+/// directories that are not Kafka's, stay as they were typed.
+pub(crate) fn resolve(typed: &Path) -> PathBuf {
+    let storage = Storage::Disk;
+    if !storage.is_dir(typed) {
+        return typed.to_owned();
+    }
+
+    // This drops a trailing slash, which would hide a link.
+    let path: PathBuf = typed.components().collect();
+    if hides_kafka_dir(&path) {
+        return resolve(&storage.canonical(&path));
+    }
+
+    // The log directory around a metadata directory is read too. The latter may be a link.
+    if let Some((parent, name)) = path.parent().zip(path.file_name())
+        && is_metadata_dir(&path)
+        && hides_kafka_dir(default_to_current_dir(parent))
+    {
+        return storage.canonical(default_to_current_dir(parent)).join(name);
+    }
+    path
+}
+
+/// Whether a path leads to a metadata directory or log directory under another name.
+fn hides_kafka_dir(path: &Path) -> bool {
+    let storage = Storage::Disk;
+    let real = storage.canonical(path);
+    let is_kafka_dir = is_metadata_dir(&real) || is_log_dir(&real);
+    if !is_kafka_dir || real == path {
+        return false;
+    }
+
+    match path.components().next_back() {
+        Some(Component::CurDir | Component::ParentDir) => true,
+        _ => storage.is_link(path) && !is_part_of_installation(path, &real),
+    }
+}
+
+fn is_metadata_dir(dir: &Path) -> bool {
+    let storage = Storage::Disk;
+    file_name(dir) == METADATA_DIR
+        || storage.is_file(&dir.join("quorum-state"))
+        || contains_metadata(&storage, dir)
+}
+
+fn is_log_dir(dir: &Path) -> bool {
+    let storage = Storage::Disk;
+    storage.is_file(&dir.join("meta.properties")) || storage.is_dir(&dir.join(METADATA_DIR))
+}
+
+/// Whether Kafka itself uses the link, so that the files of the node are beside the link and not
+/// beside its target.
+fn is_part_of_installation(link: &Path, target: &Path) -> bool {
+    let storage = Storage::Disk;
+    let home = default_to_current_dir(link.parent().unwrap_or(link));
+    if link.ends_with(METADATA_DIR) && storage.is_file(&home.join("meta.properties")) {
+        return true;
+    }
+
+    let configs = ServerProperties::USUAL_PATHS
+        .map(|name| ServerProperties::load(&storage, &home.join(name)).ok());
+    let is_configured = configs.iter().flatten().any(|config| {
+        config.metadata_and_log_dirs().iter().any(|dir| dir.file_name() == link.file_name())
+    });
+    is_configured || has_other_disk_beside(home, target)
+}
+
+/// Whether `home` has another log directory of the node that `disk` belongs to, and `disk` is
+/// somewhere else.
+fn has_other_disk_beside(home: &Path, disk: &Path) -> bool {
+    let storage = Storage::Disk;
+    let identity = |dir: &Path| {
+        let file = MetaProperties::load(&storage, &dir.join("meta.properties")).ok()??;
+        Some((file.cluster_id, file.node_id))
+    };
+    let Some(node) = identity(disk) else { return false };
+    if disk.parent() == Some(&storage.canonical(home)) {
+        return false;
+    }
+
+    let neighbors = storage.list(home).unwrap_or_default();
+    neighbors
+        .iter()
+        .any(|dir| identity(dir).as_ref() == Some(&node) && storage.canonical(dir) != disk)
+}
