@@ -17,6 +17,8 @@ pub(crate) enum Link<'a> {
     Rights(&'a str),
     /// The partitions that stopping this broker would harm.
     Outage(i32),
+    /// The cause with this index in the diagnosis.
+    Problem(usize),
     /// All objects of the cause with this index in the diagnosis.
     Affected(usize),
     /// The partitions that a cause counts, by its index and that of its consequence.
@@ -37,6 +39,7 @@ impl<'a> Link<'a> {
             "<" => Self::Moment(Offset(rest.parse().ok()?)),
             "+" => Self::Rights(rest),
             "-" => Self::Outage(rest.parse().ok()?),
+            "*" => Self::Problem(rest.parse().ok()?),
             "!" => Self::Affected(rest.parse().ok()?),
             "=" => {
                 let (cause, consequence) = rest.split_once('.')?;
@@ -57,6 +60,7 @@ impl From<Link<'_>> for String {
             Link::Moment(offset) => format!("<{offset}"),
             Link::Rights(subject) => format!("+{subject}"),
             Link::Outage(broker) => format!("-{broker}"),
+            Link::Problem(cause) => format!("*{cause}"),
             Link::Affected(cause) => format!("!{cause}"),
             Link::Counted(cause, consequence) => format!("={cause}.{consequence}"),
         }

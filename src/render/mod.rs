@@ -73,6 +73,8 @@ pub struct Page {
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Block {
     Text(String, Option<Tone>),
+    /// Like `Text`, with a link.
+    LinkedText(Row),
     /// `error[code]:` as the label, and the headline.
     ProblemHeading(Row),
     /// The minimum width of the labels, and the rows.
@@ -236,6 +238,28 @@ impl Page {
         self.blocks.push(Block::Text(text.into(), tone.into()));
     }
 
+    fn linked_line(&mut self, row: Row) {
+        self.blocks.push(Block::LinkedText(row));
+    }
+
+    /// Dims what says that something is fine. Lanes keep their colors, since they show the past.
+    fn dim_good_states(&mut self) {
+        let dim = |tone: &mut Option<Tone>| {
+            if *tone == Some(Tone::Added) {
+                *tone = Some(Tone::Dim);
+            }
+        };
+        for block in &mut self.blocks {
+            match block {
+                Block::Text(_, tone) => dim(tone),
+                Block::Rows(_, rows) => rows.iter_mut().for_each(|row| dim(&mut row.tone)),
+                Block::Line(line) => line.spans.iter_mut().for_each(|(tone, _)| dim(tone)),
+                Block::Section(section) => section.body.dim_good_states(),
+                _ => {}
+            }
+        }
+    }
+
     /// A remark below rows.
     pub(crate) fn note(&mut self, text: impl Into<String>) {
         self.blocks.push(Block::Note(text.into()));
@@ -329,6 +353,7 @@ impl Page {
                         wrap_text(&escape_keeping_shell_quotes(text), width.unwrap_or(usize::MAX));
                     lines.extend(wrapped.into_iter().map(|line| StyledLine::new(*tone, line)));
                 }
+                Block::LinkedText(row) => lay_out_linked_text(row, width, &mut lines),
                 Block::ProblemHeading(row) => lay_out_problem_heading(row, width, &mut lines),
                 Block::Rows(min_label_width, rows) => {
                     lay_out_rows(*min_label_width, rows, width, wraps_commands, &mut lines)
@@ -368,6 +393,16 @@ fn lay_out_problem_heading(row: &Row, width: Option<usize>, lines: &mut Vec<Styl
     lines.push(StyledLine::from_spans(spans));
     for text in wrapped {
         lines.push(StyledLine::new(Tone::Heading, format!("{CONTINUATION}{text}")));
+    }
+}
+
+/// The first line begins with a symbol, and the others are indented past it.
+fn lay_out_linked_text(row: &Row, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+    let row = Arc::new(row.clone());
+    let mut indent = "";
+    for text in wrap::wrap_hanging(&escape_keeping_shell_quotes(&row.text), width, 2) {
+        lines.push(StyledLine::of_row(&row, vec![(None, indent.to_owned()), (row.tone, text)]));
+        indent = "  ";
     }
 }
 

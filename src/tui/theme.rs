@@ -3,6 +3,7 @@
 
 use crate::base::problem::Severity;
 use crate::query::tree::StatusMark;
+use crate::render::subject::Mark;
 use ratatui::buffer::{Buffer, Cell};
 use ratatui::style::{Color, Modifier, Style};
 
@@ -93,6 +94,8 @@ pub(crate) enum Status {
     /// Former, stopped or left at its default.
     Inactive,
     Decommissioned,
+    /// Fine as of the last record, but nothing shows that it still is.
+    LastSeen,
     #[default]
     Plain,
     Good,
@@ -103,11 +106,17 @@ pub(crate) enum Status {
 }
 
 impl Status {
+    /// The worse of this state and that of a problem.
+    pub(super) fn with_mark(self, mark: Option<&Mark>) -> Self {
+        mark.map_or(self, |mark| self.max(mark.severity.into()))
+    }
+
     /// One column wide.
     pub(super) fn symbol(self) -> &'static str {
         match self {
             Self::Plain | Self::Inactive => " ",
             Self::Decommissioned => "⊘",
+            Self::LastSeen => "?",
             Self::Good => "●",
             Self::Leader => "★",
             Self::Warning => "!",
@@ -137,7 +146,7 @@ impl Status {
     pub(super) fn text_style(self) -> Style {
         match self {
             Self::Plain | Self::Good | Self::Leader => TEXT,
-            Self::Inactive | Self::Decommissioned => DIM,
+            Self::Inactive | Self::Decommissioned | Self::LastSeen => DIM,
             Self::Warning => WARNING,
             Self::Error => ERROR,
         }

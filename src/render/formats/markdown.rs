@@ -26,6 +26,7 @@ pub(crate) fn write_page(page: &Page, out: &mut dyn Write) -> io::Result<()> {
         match block {
             Block::Text(text, _) if text.is_empty() => continue,
             Block::Text(text, _) => writeln!(out, "{}", escape_line(text))?,
+            Block::LinkedText(row) => writeln!(out, "{}", escape_line(&row.text))?,
             Block::ProblemHeading(row) => {
                 writeln!(out, "{}", escape_line(&format!("{} {}", row.label, row.text)))?;
             }

@@ -1,14 +1,21 @@
 //! The report's grid of the broker configs that differ.
 
-use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
+use super::markup::{MAX_ROWS, severity_class, table, text_to_html, truncation_note};
+use crate::base::problem::Severity;
 use crate::model::DerivedState;
-use crate::render::config_grid::{ConfigCell, ConfigGrid, format_id_ranges, legend};
+use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges, legend};
+use crate::render::subject::ProblemMarks;
 use maud::{Markup, html};
 
-pub(super) fn to_html(derived: &DerivedState<'_>) -> Markup {
+pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Markup {
     let keys = derived.broker_configs().compare_all();
     let grid = ConfigGrid::new(&keys);
-    let notable = Vec::from_iter(grid.rows.iter().filter(|row| row.is_notable()));
+    let severity = |row: &ConfigRow<'_>| {
+        let marked = marks.of_broker_config(&row.comparison.key).first().map(|mark| mark.severity);
+        marked.or(row.differs.then_some(Severity::Warning))
+    };
+    let mut notable = Vec::from_iter(&grid.rows);
+    notable.retain(|row| row.is_notable() || severity(row).is_some());
     if notable.is_empty() {
         return html! { p.empty { "None found." } };
     }
@@ -24,7 +31,7 @@ pub(super) fn to_html(derived: &DerivedState<'_>) -> Markup {
     }
 
     let rows = notable.iter().take(MAX_ROWS).map(|row| {
-        html! { tr.(if row.differs { "warning" } else { "plain" }) {
+        html! { tr.(severity_class(severity(row))) {
             td.what.key { (text_to_html(&row.comparison.key)) }
             @for cell in &row.cells { td { (cell_to_html(cell)) } }
             @if has_remarks { td.intro { (row.remark()) } }

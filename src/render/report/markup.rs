@@ -5,12 +5,16 @@ use crate::base::problem::Severity;
 use crate::base::text::{
     HumanTime, Thousands, capitalize, counted, escape, escape_keeping_shell_quotes, zone_label,
 };
+use crate::image::BrokerState;
+use crate::model::nodes::ControllerState;
 use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
 use crate::record::schema::snake_case;
 use crate::render::formats::table::is_name_column;
-use crate::render::{Block, Page, Row, Tone};
+use crate::render::subject::{Mark, ProblemMarks, Subject};
+use crate::render::{Block, Page, Row, Tone, stopped_cluster_note};
 use maud::{Markup, PreEscaped, html};
 use regex::Regex;
+use std::cmp::Reverse;
 
 /// The longest list that a reader can be expected to go through.
 pub(super) const MAX_ROWS: usize = 200;
@@ -75,6 +79,7 @@ fn tone_class(tone: Option<Tone>) -> &'static str {
 pub(super) fn page_to_html(page: &Page) -> Markup {
     html! { @for block in &page.blocks { @match block {
         Block::Text(sentence, tone) => p.(tone_class(*tone)) { (text_to_html(sentence)) },
+        Block::LinkedText(row) => p.(tone_class(row.tone)) { (text_to_html(&row.text)) },
         Block::ProblemHeading(row) => h4.(tone_class(row.tone)) {
             b { (row.label) } " " span { (text_to_html(&row.text)) }
         },
@@ -144,46 +149,107 @@ pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
 
 /// The objects of a kind with the usual columns of `list`, except those that are empty in every
 /// row.
-pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind) -> Markup {
+pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind, marks: &ProblemMarks) -> Markup {
     let mut ids = derived.ids(kind);
-    // The fold must not hide a broker that is down.
-    ids.sort_by_key(|id| matches!(id, Id::Broker(id) if derived.is_broker_unfenced(*id)));
+    // The fold must not hide a node that is down, or that a problem is about.
+    ids.sort_by_cached_key(|id| {
+        let severity = worst_mark(id, marks).map(|mark| mark.severity);
+        (Reverse(severity), matches!(id, Id::Broker(id) if derived.is_broker_unfenced(*id)))
+    });
 
     let mut fields: Vec<&Field> = kind.fields().filter(|field| has_column(kind, field)).collect();
-    let values = |id: &Id| {
-        let object = derived.object(id.clone())?;
-        Some(fields.iter().map(|field| (field.name, field.value(&object, Some(derived)))).collect())
-    };
-    let rows: Vec<Vec<(&str, Value)>> = ids.iter().take(MAX_ROWS).filter_map(values).collect();
-    fields.retain(|field| {
-        rows.iter().flatten().any(|(name, value)| *name == field.name && !value.is_empty())
-    });
-    let head: Vec<String> = fields.iter().map(|field| column_heading(field.name)).collect();
-    let row = |cells: &Vec<(&str, Value)>| {
-        let shown = cells.iter().filter(|(name, _)| fields.iter().any(|field| field.name == *name));
-        html! { tr { @for (name, value) in shown { @match value {
-            Value::Time(time) if time.0 >= 0 => td.time { (HumanTime(*time)) },
-            Value::TimeAtOrBefore(time, Some(after)) if time.0 >= 0 => td {
-                "between " (HumanTime(*after)) " and " (HumanTime(*time))
-            },
-            Value::TimeAtOrBefore(time, None) if time.0 >= 0 => td.time {
-                "before " (HumanTime(*time))
-            },
-            _ if value.is_empty() => td { "–" },
-            Value::Text(text) if is_name_column(name) => td { (name_to_html(text)) },
-            _ => td { (value.format(ValueFormat::Inline)) },
-        } } } }
-    };
+    let objects: Vec<_> =
+        ids.iter().take(MAX_ROWS).filter_map(|id| derived.object(id.clone())).collect();
+    fields.retain(|field| objects.iter().any(|it| !field.value(it, Some(derived)).is_empty()));
+
+    let mut head: Vec<String> = fields.iter().map(|field| column_heading(field.name)).collect();
+    let has_problems = objects.iter().any(|object| worst_mark(object.id(), marks).is_some());
+    if has_problems {
+        head.push("Problem".to_owned());
+    }
+
+    let mut rows = Vec::new();
+    for object in &objects {
+        let mark = worst_mark(object.id(), marks);
+        rows.push(html! { tr {
+            @for field in &fields {
+                @let value = field.value(object, Some(derived));
+                @if field.name == "state" { (state_cell(object.id(), &value, derived, marks)) }
+                @else { (value_cell(field.name, &value)) }
+            }
+            @if let Some(mark) = mark {
+                td.state.(severity_class(Some(mark.severity))) title=(escape(&mark.title)) {
+                    (mark.label())
+                }
+            } @else if has_problems { td {} }
+        } });
+    }
     html! {
         @if rows.is_empty() && derived.state().image().is_incomplete() {
             p.empty { "Unknown: some records could not be read." }
         } @else if rows.is_empty() {
             p.empty { "None found." }
         } @else {
-            (table(&head, rows.iter().map(row)))
+            (table(&head, rows.into_iter()))
         }
         (truncation_note(ids.len(), &format!("kraftlens list PATH {}", kind.plural())))
     }
+}
+
+fn worst_mark<'m>(id: &Id, marks: &'m ProblemMarks) -> Option<&'m Mark> {
+    match id {
+        Id::Broker(id) => marks.of_subject(Subject::Broker(*id)).first(),
+        Id::Controller(id) => marks.of_subject(Subject::Controller(*id)).first(),
+        _ => marks.of_tree_path(id.path(None)).first(),
+    }
+}
+
+/// The state of a node in its color. It is not green beside an error, or if it is out of date.
+fn state_cell(id: &Id, state: &Value, derived: &DerivedState<'_>, marks: &ProblemMarks) -> Markup {
+    let mut class = state_class(id, derived);
+    let is_last_seen = class == "good" && marks.is_state_outdated;
+    let has_error = worst_mark(id, marks).is_some_and(|mark| mark.severity == Severity::Error);
+    if is_last_seen || class == "good" && has_error {
+        class = "unknown";
+    }
+    html! { td.state.(class) {
+        @if is_last_seen { "last seen: " }
+        (state.format(ValueFormat::Inline))
+    } }
+}
+
+fn state_class(id: &Id, derived: &DerivedState<'_>) -> &'static str {
+    let image = derived.state().image();
+    match id {
+        Id::Broker(id) => match image.cluster().brokers().get(id).map(|it| it.state()) {
+            Some(BrokerState::Active) => "good",
+            _ if stopped_cluster_note(image).is_some() => "unknown",
+            Some(BrokerState::ShuttingDown) => "warning",
+            _ => "error",
+        },
+        Id::Controller(id) => match derived.controller_lifecycle(*id).map(|it| it.state) {
+            Some(ControllerState::Leader | ControllerState::Voter) => "good",
+            Some(ControllerState::NotAVoter) => "warning",
+            Some(ControllerState::DecommissionedVoter) => "error",
+            _ => "unknown",
+        },
+        _ => "plain",
+    }
+}
+
+fn value_cell(column: &str, value: &Value) -> Markup {
+    html! { @match value {
+        Value::Time(time) if time.0 >= 0 => td.time { (HumanTime(*time)) },
+        Value::TimeAtOrBefore(time, Some(after)) if time.0 >= 0 => td {
+            "between " (HumanTime(*after)) " and " (HumanTime(*time))
+        },
+        Value::TimeAtOrBefore(time, None) if time.0 >= 0 => td.time {
+            "before " (HumanTime(*time))
+        },
+        _ if value.is_empty() => td { "–" },
+        Value::Text(text) if is_name_column(column) => td { (name_to_html(text)) },
+        _ => td { (value.format(ValueFormat::Inline)) },
+    } }
 }
 
 fn has_column(kind: Kind, field: &Field) -> bool {

@@ -11,6 +11,7 @@ mod markup;
 mod timeline;
 
 use super::pages::info::cluster_summary_rows;
+use super::subject::ProblemMarks;
 use super::{Page, Row, describe_not_checked, loss_on_start_rows, step_rows, stopped_cluster_note};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
@@ -185,7 +186,8 @@ impl ClusterReport<'_> {
         let derived = DerivedState::with_server_properties(state, &self.server_properties)
             .with_full_replay()
             .revealing_secrets(self.reveals_secrets);
-        let objects = |kind| object_table(&derived, kind);
+        let marks = ProblemMarks::new(self.assessment);
+        let objects = |kind| object_table(&derived, kind, &marks);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
         };
@@ -215,7 +217,7 @@ impl ClusterReport<'_> {
                 h3 { "Copies of the metadata" } (page_to_html(&copies))
             },
             html! {
-                (configs::to_html(&derived))
+                (configs::to_html(&derived, &marks))
                 @if let Some(limit) = &unknown_configs { p { (limit) } }
             },
             html! {

@@ -2,6 +2,7 @@
 
 use super::{PageBuilder, Subject, address_rows, field_rows};
 use crate::base::lazy::get_or_init_parallel;
+use crate::base::problem::Code;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
@@ -14,7 +15,7 @@ use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Outage};
 use crate::render::lanes::{Lane, LaneState};
 use crate::render::pages::whatif::{describe_impact, describe_shutdown, outage_summary_rows};
-use crate::render::{Link, Page, Row, Tone};
+use crate::render::{Link, Page, Row, RowValue, Tone};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
@@ -166,14 +167,17 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut page = Page::default();
         let since = self.since(self.derived.broker_state_since(&object));
-        let (state, tone) = match (broker.state(), history.as_ref().and_then(last_phase)) {
-            (BrokerState::Active, _) => ("● Up", Tone::Added),
-            (BrokerState::ShuttingDown, _) => ("! Shutting down", Tone::Warning),
-            (_, Some(BrokerPhase::Starting)) => ("! Starting", Tone::Warning),
-            (_, Some(BrokerPhase::StoppedCleanly)) => ("! Shut down", Tone::Warning),
-            _ => ("✗ Down", Tone::Error),
+        let (symbol, state, tone) = match (broker.state(), history.as_ref().and_then(last_phase)) {
+            (BrokerState::Active, _) => ("●", "up", Tone::Added),
+            (BrokerState::ShuttingDown, _) => ("!", "shutting down", Tone::Warning),
+            (_, Some(BrokerPhase::Starting)) => ("!", "starting", Tone::Warning),
+            (_, Some(BrokerPhase::StoppedCleanly)) => ("!", "shut down", Tone::Warning),
+            _ => ("✗", "down", Tone::Error),
         };
-        page.line(format!("{state}{since}."), tone);
+        // That problem stands right above, and says the same.
+        if self.marks().first().is_none_or(|mark| mark.code != Some(Code::BROKER_DOWN)) {
+            self.add_state(symbol, &format!("{state}{since}"), tone, &mut page);
+        }
         self.add_stopped_cluster_note(&mut page);
 
         let differences = self.config_difference_rows(id);
@@ -244,6 +248,12 @@ impl<'a> PageBuilder<'_, 'a> {
         } else {
             Row::new(&**key, text + "; overridden").with_tone(Tone::Dim)
         };
+
+        let value = match &group.value {
+            ConfigValue::Text(text) => Some(text.clone()),
+            _ => None,
+        };
+        let row = row.with_value(RowValue::config(key, value));
 
         // A value from a file has no place in the tree.
         let is_in_log = self.derived.object(id.clone()).is_some();

@@ -2,7 +2,6 @@
 
 use super::history::add_period;
 use super::{PageBuilder, Subject, address_rows};
-use crate::base::text::capitalize;
 use crate::history::{ClusterHistory, IntervalKind};
 use crate::model::Id;
 use crate::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState};
@@ -18,9 +17,9 @@ impl PageBuilder<'_, '_> {
             ControllerState::DecommissionedVoter => ("✗", Tone::Error),
             ControllerState::Decommissioned | ControllerState::Unregistered => ("⊘", Tone::Heading),
         };
-        let state = capitalize(controller.state.name());
+        let state = format!("{}{}", controller.state.name(), self.since(controller.state_since));
         let mut page = Page::default();
-        page.line(format!("{symbol} {state}{}.", self.since(controller.state_since)), tone);
+        self.add_state(symbol, &state, tone, &mut page);
 
         let mut upgrades = Vec::new();
         if let Some(blocked) = controller.describe_blocked_upgrades() {

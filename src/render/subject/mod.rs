@@ -6,22 +6,23 @@
 mod broker;
 mod controller;
 mod history;
+mod marks;
 mod name;
 mod partition;
 mod topic;
 mod user;
-mod warnings;
 
 pub(crate) use broker::{LeaderBalance, StopPredictions, simulate_stop};
 pub(crate) use history::build_history_index;
+pub(crate) use marks::{Mark, ProblemMarks};
 pub(crate) use name::Subject;
-pub(crate) use warnings::TopicWarnings;
 
 use super::time_axis::{format_event_time, format_since, short_time};
 use super::{Link, Page, Row, RowValue, Tone, stopped_cluster_note};
 use crate::base::ids::Timestamp;
+use crate::base::problem::Severity;
 use crate::base::text::HumanTime;
-use crate::base::text::to_sentence;
+use crate::base::text::{capitalize, to_sentence};
 use crate::history::{BrokerChange, ClusterEventKind, HistoryIndex};
 use crate::image::{Image, State};
 use crate::kafka::codes::SecurityProtocol;
@@ -45,7 +46,10 @@ pub(crate) struct PageOptions<'a> {
     pub(crate) has_date_heading: bool,
     /// With those of the same state, the page of a broker says what stopping it would do.
     pub(crate) stop_predictions: Option<&'a StopPredictions>,
-    pub(crate) topic_warnings: Option<&'a TopicWarnings>,
+    /// With those of the same state, a page begins with the problems of its subject.
+    pub(crate) marks: Option<&'a ProblemMarks>,
+    /// Whether the state only shows how its subjects were last seen, so that none is shown as fine.
+    pub(crate) is_state_outdated: bool,
 }
 
 /// The page of a subject, without a title. Something that was deleted is shown as it last was.
@@ -58,7 +62,16 @@ pub(crate) fn subject_page(
     options: PageOptions<'_>,
 ) -> Option<Page> {
     let builder = PageBuilder { subject, derived, options, is_removed: false };
-    builder.build().or_else(|| builder.build_as_it_last_was())
+    let mut body = builder.build().or_else(|| builder.build_as_it_last_was())?;
+
+    let marks = builder.marks();
+    if options.is_state_outdated || marks.iter().any(|mark| mark.severity == Severity::Error) {
+        body.dim_good_states();
+    }
+    let mut page = Page::default();
+    page.add_marks(marks);
+    page.append(body);
+    Some(page)
 }
 
 struct PageBuilder<'b, 'a> {
@@ -120,7 +133,8 @@ impl<'a> PageBuilder<'_, 'a> {
             options: PageOptions {
                 history: history.as_ref(),
                 stop_predictions: None,
-                topic_warnings: None,
+                marks: None,
+                is_state_outdated: false,
                 ..self.options
             },
             is_removed: true,
@@ -154,6 +168,19 @@ impl<'a> PageBuilder<'_, 'a> {
             }
             // These go in steps, all of which their pages show.
             Subject::Controller(_) | Subject::User(_) => None,
+        }
+    }
+
+    fn marks(&self) -> &[Mark] {
+        self.options.marks.map_or(&[], |marks| marks.of_subject(self.subject.clone()))
+    }
+
+    /// Adds the sentence about the subject's state. `state` begins in lowercase.
+    fn add_state(&self, symbol: &str, state: &str, tone: Tone, page: &mut Page) {
+        if tone == Tone::Added && self.options.is_state_outdated {
+            page.line(format!("? Last seen: {state}."), Tone::Dim);
+        } else {
+            page.line(format!("{symbol} {}.", capitalize(state)), tone);
         }
     }
 

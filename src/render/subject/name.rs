@@ -9,7 +9,7 @@ use std::fmt;
 use std::sync::Arc;
 
 /// Something that has a page. Unlike a [`Node`], it has a meaning in every state.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Subject {
     /// By name or by id.
     Topic(Arc<str>),

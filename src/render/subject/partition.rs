@@ -1,7 +1,7 @@
 //! The page of a partition: who leads it, and what each replica does.
 
 use super::{PageBuilder, Subject, field_rows};
-use crate::base::text::{capitalize, join_with_noun};
+use crate::base::text::join_with_noun;
 use crate::image::{Partition, Topic};
 use crate::model::Id;
 use crate::model::availability::{OfflineCause, ReplicaSet};
@@ -105,8 +105,8 @@ impl<'a> PageBuilder<'_, 'a> {
             page.line(format!("✗ Offline{since}: {cause}."), Tone::Error);
         } else {
             let health = self.health(topic, partition);
-            let state = capitalize(&health.describe(&self.lagging_brokers(partition)));
-            page.line(format!("{} {state}.", health.symbol()), health.tone());
+            let state = health.describe(&self.lagging_brokers(partition));
+            self.add_state(health.symbol(), &state, health.tone(), &mut page);
             let is = if since.is_empty() { "is" } else { "has been" };
             page.line(format!("Broker {} {is} the leader{since}.", partition.leader()), None);
         }

@@ -10,7 +10,7 @@ use crate::kafka::codes::{ConfigResourceType, NO_LEADER};
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::model::{Id, NamedValue, Value};
 use crate::query::tree::Node;
-use crate::render::{Link, Page, Row, Tone};
+use crate::render::{Link, Page, Row, RowValue, Tone};
 use itertools::{Itertools as _, MinMaxResult};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +23,6 @@ impl<'a> PageBuilder<'_, 'a> {
     pub(super) fn topic_page(&self, topic: &'a Topic) -> Option<Page> {
         let object = self.derived.object(Id::Topic(topic.id()))?;
         let mut page = Page::default();
-        self.add_topic_warnings(topic, &mut page);
         self.add_topic_health(topic, &mut page);
         self.add_stopped_cluster_note(&mut page);
 
@@ -39,12 +38,6 @@ impl<'a> PageBuilder<'_, 'a> {
         page.section("Replicas", self.replica_map(topic));
         self.add_availability_history(&object, &mut page);
         Some(page)
-    }
-
-    fn add_topic_warnings(&self, topic: &Topic, page: &mut Page) {
-        if let Some(warnings) = self.options.topic_warnings {
-            warnings.add_to_page(topic.name(), page);
-        }
     }
 
     /// A line for each kind of trouble, the worst first.
@@ -71,7 +64,7 @@ impl<'a> PageBuilder<'_, 'a> {
         } else if topic.partitions().is_empty() {
             page.line("! It has no partitions.", Tone::Warning);
         } else if counts.is_empty() {
-            page.line("● All partitions are online and in sync.", Tone::Added);
+            self.add_state("●", "all partitions are online and in sync", Tone::Added, page);
         }
 
         let lagging_brokers = Vec::from_iter(lagging_brokers);
@@ -96,7 +89,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
         for key in MAIN_CONFIGS {
             if rows.iter().all(|row| row.label != key) {
-                rows.push(Row::new(key, self.describe_inherited_config(key, &brokers)));
+                rows.push(self.inherited_config_row(key, &brokers));
             }
         }
         rows
@@ -117,7 +110,7 @@ impl<'a> PageBuilder<'_, 'a> {
         rows
     }
 
-    fn describe_inherited_config(&self, key: &str, brokers: &BTreeSet<i32>) -> String {
+    fn inherited_config_row(&self, key: &str, brokers: &BTreeSet<i32>) -> Row {
         let configs_of = |broker: i32| {
             let mut files = self.derived.server_properties().iter();
             EffectiveConfigs::new(self.image(), files.find(|file| file.node_id() == Some(broker)))
@@ -139,7 +132,6 @@ impl<'a> PageBuilder<'_, 'a> {
                 (ConfigSource::Default, Some(value)) => value.clone(),
                 _ => self.derived.broker_configs().display_value(setting).to_string(),
             };
-            let value = format_setting_value(key, &Value::Text(value));
             brokers_by_value.entry(value).or_default().push(broker);
             sources.insert(match setting.source {
                 ConfigSource::Topic | ConfigSource::Broker => "per broker",
@@ -151,18 +143,20 @@ impl<'a> PageBuilder<'_, 'a> {
             });
         }
 
-        let mut text = if let Ok(value) = brokers_by_value.keys().exactly_one() {
-            format!("{value} · {}", join_and(sources))
+        let show = |value: &String| format_setting_value(key, &Value::Text(value.clone()));
+        let only_value = brokers_by_value.keys().exactly_one().ok();
+        let mut text = if let Some(value) = only_value {
+            format!("{} · {}", show(value), join_and(sources))
         } else {
             let groups = brokers_by_value.iter();
-            join_and(
-                groups.map(|(value, ids)| format!("{value} on {}", join_with_noun("broker", ids))),
-            )
+            join_and(groups.map(|(value, ids)| {
+                format!("{} on {}", show(value), join_with_noun("broker", ids))
+            }))
         };
         if !known.is_empty() && !assumed.is_empty() {
             text += &format!("; unknown on {}", join_with_noun("broker", &assumed));
         }
-        text
+        Row::new(key, text).with_value(RowValue::config(key, only_value.cloned()))
     }
 
     /// A line for each partition, the worst first.

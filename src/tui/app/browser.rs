@@ -431,14 +431,15 @@ impl Browser {
                 self.focus = Focus::Detail;
             }
             Target::Screen(id) => self.show_main_screen(id),
-            Target::Problem(code) => {
+            Target::Problems => {
                 self.show_main_screen(ScreenId::Overview);
                 self.screen_mut().0.active_panel = overview::PROBLEMS_PANEL;
-                if code.is_some() {
-                    let (view, ctx) = self.active_view_mut();
-                    view.select_target(&target, ctx);
-                    return self.go(Target::Details);
-                }
+            }
+            Target::Problem(_) => {
+                self.go(Target::Problems);
+                let (view, ctx) = self.active_view_mut();
+                view.select_target(&target, ctx);
+                return self.go(Target::Details);
             }
             Target::Node(node) => self.open_node(node),
             Target::NodeInTree(node) => self.show_and_select(ScreenId::Tree, &Target::Node(node)),
@@ -511,7 +512,7 @@ impl Browser {
     /// Opens the best view for a node: its page, or else its table.
     fn open_node(&mut self, node: Node) {
         if node == Node::Objects(Kind::Problem) {
-            self.go(Target::Problem(None));
+            self.go(Target::Problems);
             return;
         }
         if let Some(id) = ScreenId::for_directory_node(&node) {

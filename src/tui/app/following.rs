@@ -47,9 +47,9 @@ impl Browser {
             _ => 0,
         };
 
-        let is_silent = matches!(liveness, Some(Liveness::Silent | Liveness::Stopped));
-        if self.ctx.is_log_silent != is_silent {
-            self.ctx.is_log_silent = is_silent;
+        let silence = liveness.filter(|it| matches!(it, Liveness::Silent | Liveness::Stopped));
+        if self.ctx.silence != silence {
+            self.ctx.silence = silence;
             self.ctx.results_revision += 1;
         }
     }

@@ -132,7 +132,7 @@ impl Browser {
                 };
             }
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
-            ("audit" | "verify" | "problems", "") => self.go(Target::Problem(None)),
+            ("audit" | "verify" | "problems", "") => self.go(Target::Problems),
             ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
             ("diff", "") => self.go(Target::Screen(ScreenId::Changes)),
             ("diff", path) => {

@@ -3,6 +3,7 @@
 use super::diagnosis::DiagnosisSummary;
 use super::event_history::EventHistory;
 use super::inputs::{Inputs, ReadOptions};
+use super::liveness::Liveness;
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
@@ -14,7 +15,7 @@ use crate::model::nodes::NodeHistory;
 use crate::model::{DerivedState, Id, Kind};
 use crate::query::table::Table;
 use crate::query::tree::{Annotation, Node, Secrets, StatusMark, Tree};
-use crate::render::subject::build_history_index;
+use crate::render::subject::{Mark, ProblemMarks, Subject, build_history_index};
 use crate::tui::task::{Executor, Task, TaskProgress, Uncancelable};
 use crate::tui::theme::Status;
 use std::collections::HashSet;
@@ -113,8 +114,8 @@ pub(crate) struct Context {
     pub(crate) results_revision: usize,
     /// How long ago the last record arrived, while a node is live.
     pub(crate) live_age_ms: i64,
-    /// Whether the log of a followed node has fallen silent.
-    pub(crate) is_log_silent: bool,
+    /// Set once the log of a followed node has fallen silent.
+    pub(crate) silence: Option<Liveness>,
     tables: Arc<[OnceLock<Arc<OwnedTable>>; Kind::ALL.len()]>,
     derived: Arc<DerivedCache>,
     history_index: Arc<OnceLock<Option<HistoryIndex>>>,
@@ -156,7 +157,7 @@ impl Context {
             mark,
             results_revision: 0,
             live_age_ms: 0,
-            is_log_silent: false,
+            silence: None,
             tables: Arc::default(),
             history_index: Arc::default(),
             replay_lock: Arc::default(),
@@ -230,12 +231,37 @@ impl Context {
             .map_or_else(may_have_events, |events| events.log_range.is_some())
     }
 
+    /// Whether the state only shows how nodes and partitions were last seen.
+    pub(crate) fn is_state_outdated(&self) -> bool {
+        self.silence.is_some() || self.marks().is_some_and(|marks| marks.is_state_outdated)
+    }
+
+    /// None until the diagnosis is ready.
+    pub(crate) fn marks(&self) -> Option<&ProblemMarks> {
+        Some(&self.diagnosis.as_ref()?.marks)
+    }
+
+    /// The worst problem that is about a subject.
+    pub(crate) fn subject_mark(&self, subject: Subject) -> Option<&Mark> {
+        self.marks()?.of_subject(subject).first()
+    }
+
+    /// The worst problem that is about a node of the tree.
+    pub(crate) fn node_mark(&self, node: &Node) -> Option<&Mark> {
+        let marks = self.marks()?;
+        match (Subject::from_node(node, self.state.image()), node.object_id()?) {
+            (Some(subject), _) => self.subject_mark(subject),
+            (None, Id::Voter(id)) => self.subject_mark(Subject::Controller(id)),
+            (None, _) => marks.of_tree_path(self.tree().path(node)).first(),
+        }
+    }
+
     /// The state of a node, given its annotation.
-    pub(crate) fn annotation_status(&self, annotation: &Annotation) -> Status {
+    pub(crate) fn node_status(&self, node: &Node, annotation: &Annotation) -> Status {
         let mark = annotation
             .status
             .filter(|mark| !self.is_cluster_stopped() || *mark == StatusMark::Decommissioned);
-        mark.map_or(Status::Plain, Status::from)
+        mark.map_or(Status::Plain, Status::from).with_mark(self.node_mark(node))
     }
 
     /// The position of the open copy in [`Inputs::copies_if_several`].

@@ -9,7 +9,7 @@ use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
 use crate::evidence::IncompleteState;
 use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
-use crate::render::subject::{StopPredictions, TopicWarnings};
+use crate::render::subject::{ProblemMarks, StopPredictions};
 use crate::render::{
     Link, Page, Row, consequence_row, describe_not_checked, evidence_rows, fix_rows,
     loss_on_start_rows, partition_filter_for, step_rows,
@@ -17,6 +17,11 @@ use crate::render::{
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use std::sync::Arc;
+
+/// The most rows that one problem marks.
+const MAX_MARKED_SUBJECTS: usize = 10_000;
+/// The most subjects in the details of a problem. A link there lists all of them.
+const MAX_SUBJECTS_IN_DETAILS: usize = 100;
 
 /// The diagnosis of the state on the screen. Texts are raw.
 #[derive(Debug)]
@@ -35,7 +40,7 @@ pub(crate) struct DiagnosisSummary {
     /// Whether the state lacks records that could not be decoded.
     pub(crate) lacks_newer_kafka_records: bool,
     pub(crate) stop_predictions: StopPredictions,
-    pub(crate) topic_warnings: TopicWarnings,
+    pub(crate) marks: ProblemMarks,
 }
 
 #[derive(Debug)]
@@ -50,7 +55,9 @@ pub(crate) struct ProblemSummary {
 impl DiagnosisSummary {
     /// None if canceled.
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
-        let assessment = assess_moment(DiagnoseOptions::default(), ctx, progress)?;
+        let mut options = DiagnoseOptions::default();
+        options.audit_options.max_listed_objects = MAX_MARKED_SUBJECTS;
+        let assessment = assess_moment(options, ctx, progress)?;
         let incomplete =
             IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
         let is_cluster_stopped =
@@ -77,7 +84,7 @@ impl DiagnosisSummary {
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
             is_cluster_stopped,
             stop_predictions: StopPredictions::new(premises),
-            topic_warnings: TopicWarnings::new(&assessment),
+            marks: ProblemMarks::new(&assessment),
         })
     }
 
@@ -219,6 +226,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     rows.extend(find_rule(problem.code).map(|rule| Row::note(rule.meaning)));
     let objects = problem.subjects.listed.iter().filter(|subject| !subject.tree_path.is_empty());
     let others = objects
+        .take(MAX_SUBJECTS_IN_DETAILS)
         .filter(|object| rows.iter().all(|row| row.link.as_ref() != Some(&object.tree_path)));
     let others = others
         .map(|object| Row::new(&object.name, &object.description).with_link(&object.tree_path))

@@ -213,7 +213,7 @@ impl Inputs {
 
     /// At the end of the log, all nodes of the cluster as their files are. Of an earlier state only
     /// the log knows.
-    pub(super) fn load_cluster_at(&self, state: &State, is_end: bool) -> Cluster {
+    pub(crate) fn load_cluster_at(&self, state: &State, is_end: bool) -> Cluster {
         let opened = self.preloaded_cluster.lock().ok().and_then(|mut cluster| cluster.take());
         let current = is_end.then(|| {
             let depth = self.options.depth_for_diagnosis();

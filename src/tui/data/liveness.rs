@@ -1,7 +1,8 @@
 //! Whether the screen keeps up with a running node, and whether that node still runs.
 
+use super::context::Context;
 use crate::base::ids::Timestamp;
-use crate::base::text::HumanDuration;
+use crate::base::text::{HumanDuration, HumanTime};
 use crate::tui::theme::Status;
 
 /// A running node gets a record twice a second, and an election takes a few seconds.
@@ -33,4 +34,24 @@ impl Liveness {
             }
         }
     }
+}
+
+/// Why the end of a running node's log is not the present.
+pub(crate) fn describe_staleness(
+    liveness: Option<Liveness>,
+    ctx: &Context,
+) -> Option<(Status, String)> {
+    let time = HumanTime(ctx.log_position.time?);
+    Some(match liveness? {
+        Liveness::Stopped => {
+            (Status::Error, format!("This node has stopped. Its last record is from {time}."))
+        }
+        Liveness::Silent => {
+            (Status::Warning, format!("This node has received no record since {time}."))
+        }
+        Liveness::Paused if ctx.log_position.is_end => {
+            (Status::Warning, format!("Paused at {time}. Press F to resume."))
+        }
+        Liveness::Live | Liveness::Behind | Liveness::Paused => return None,
+    })
 }

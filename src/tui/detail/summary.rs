@@ -79,6 +79,9 @@ fn describe_node(
         return page;
     }
 
+    if let Some(marks) = ctx.marks() {
+        page.add_marks(marks.of_tree_path(tree.path(node)));
+    }
     page.append(fields_page(&tree, node, derived, shows_all_fields));
     if let Some(owner) = owner(node, &tree) {
         page.paragraph(vec![Row::new("Parent", owner.title()).with_link(owner.to_string())]);

@@ -1,9 +1,9 @@
 //! The text above the panels: the verdict, or what is true of all rows.
 
-use crate::base::text::{HumanTime, PadRight, capitalize, escape};
+use crate::base::text::{PadRight, capitalize, escape};
 use crate::diff::format_ids;
 use crate::tui::data::context::Context;
-use crate::tui::data::liveness::Liveness;
+use crate::tui::data::liveness::{Liveness, describe_staleness};
 use crate::tui::theme::{self, Status};
 use crate::tui::views::ScreenId;
 use ratatui::style::Style;
@@ -93,21 +93,4 @@ impl Banner {
         let text = format!("{} {verb} down.", capitalize(&format_ids("broker", &ids)));
         self.add(Status::Warning, &text, theme::TITLE);
     }
-}
-
-/// Why the end of a running node's log is not the present.
-fn describe_staleness(liveness: Option<Liveness>, ctx: &Context) -> Option<(Status, String)> {
-    let time = HumanTime(ctx.log_position.time?);
-    Some(match liveness? {
-        Liveness::Stopped => {
-            (Status::Error, format!("This node has stopped. Its last record is from {time}."))
-        }
-        Liveness::Silent => {
-            (Status::Warning, format!("This node has received no record since {time}."))
-        }
-        Liveness::Paused if ctx.log_position.is_end => {
-            (Status::Warning, format!("Paused at {time}. Press F to resume."))
-        }
-        Liveness::Live | Liveness::Behind | Liveness::Paused => return None,
-    })
 }

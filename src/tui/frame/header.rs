@@ -127,7 +127,8 @@ fn title_parts(browser: &Browser, now: Option<Timestamp>) -> Vec<(String, Style)
     });
     if let (None, Some(now), Some(time)) = (liveness, now, ctx.log_position.time) {
         let age = now.millis_since(time);
-        if time.0 > 0 && age >= 1000 {
+        // At an earlier moment, an age would be read as the distance from the end of the log.
+        if time.0 > 0 && age >= 1000 && ctx.log_position.is_end {
             parts.push((format!("{} ago", round_duration(age)), theme::DIM));
         }
     }

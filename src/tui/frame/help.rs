@@ -15,11 +15,12 @@ use ratatui::widgets::{Clear, Paragraph, Widget as _};
 const KEYS_WIDTH: usize = 19;
 const MAX_WIDTH: u16 = 80;
 
-const LEGEND: [(Status, &str); 5] = [
-    (Status::Error, "an error: a broker is down, a partition is offline"),
+const LEGEND: [(Status, &str); 6] = [
+    (Status::Error, "broken, or named by an error; its page says why"),
     (Status::Warning, "needs attention"),
     (Status::Good, "up, or a voter"),
     (Status::Leader, "the leader of the quorum"),
+    (Status::LastSeen, "last seen up, before the cluster or this node stopped"),
     (Status::Decommissioned, "a decommissioned controller"),
 ];
 

@@ -165,7 +165,7 @@ fn draw_copy_menu(menu: &CopyMenu, area: Rect, buffer: &mut Buffer) {
     for (key, item) in &menu.items {
         let label = format!("{}  {:label_width$}", key.unwrap_or(' '), item.label);
         let text = truncate_end(&item.text, width.saturating_sub(label_width + MARGINS));
-        lines.push((label, text));
+        lines.push((format!("{label}  {text}"), String::new()));
     }
     let area = Rect { width: width as u16, ..area };
     draw_menu("Copy", lines, Some(menu.list.cursor()), area, buffer);

@@ -41,7 +41,8 @@ fn problem_gives_its_command_on_one_line() {
     let mut model = open_overview(DEMO, (60, 24));
     keys(&mut model, "jyy");
     let words = shlex::split(&model.copied_texts[0]).unwrap();
-    assert_eq!(words[1..4], ["unregister-controller", "--id", "3000"]);
+    assert_eq!(words[1], "unregister-controller");
+    assert!(words.windows(2).any(|pair| pair == ["--id", "3000"]), "{words:?}");
     assert!(words.iter().all(|word| !word.contains([' ', '\\'])), "{words:?}");
 }
 

@@ -7,13 +7,11 @@ mod hostile;
 mod pages;
 pub(super) mod pictures;
 mod prompt;
-mod records;
 mod running_node;
 mod save;
 mod scenarios;
 mod search;
 mod time_travel;
-mod tree;
 mod views;
 
 use super::app::browser::Browser;

@@ -129,11 +129,13 @@ fn node_is_followed_from_the_start_and_turns_red_when_it_dies() {
     line_with(&node.model, &["✗ no record for 1m 40s"]);
     line_with(&node.model, &["✗ This node has stopped"]);
     assert!(node.heading_has(Color::Red) && !node.heading_has(Color::Green));
+    line_with(&node.model, &[" 2  last seen up"]);
+    line_with(&node.model, &["┃ ✗ This node has stopped"]);
 
     node.machine.is_kafka_running.store(true, Ordering::Relaxed);
     node.idle_for_seconds(1);
     line_with(&node.model, &["● live"]);
-    assert!(!text(&node.model).contains("has stopped"));
+    assert!(!text(&node.model).contains("has stopped") && !text(&node.model).contains("last seen"));
 }
 
 #[test]

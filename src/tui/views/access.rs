@@ -121,7 +121,8 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     let user = Subject::User(right.scope.principal.to_string().into());
     let details = right_details(right, &user, notes);
     let title = format!("{} on {}", cells[2], cells[1]);
-    ListRow::new(status, &cells)
+    let mark = acl.as_ref().and_then(|node| ctx.node_mark(node));
+    ListRow::new(status.with_mark(mark), &cells)
         .with_copy_items(subject_items(&user, ctx))
         .with_saved_time(3, right.period.since)
         .with_saved_time(4, right.period.until)

@@ -29,6 +29,7 @@ use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
 use ratatui::text::{Line, Span};
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The most chains that the details of a key show.
@@ -77,7 +78,8 @@ fn grid_listing(
 fn key_row(row: &ConfigRow<'_>, layer_renderer: &ConfigLayerRenderer<'_>) -> ListRow {
     let key = &*row.comparison.key;
     let status = if row.differs { Status::Warning } else { Status::Plain };
-    let mut list_row = ListRow::new(status, [key]);
+    let marks = layer_renderer.ctx.marks().map_or(&[][..], |marks| marks.of_broker_config(key));
+    let mut list_row = ListRow::new(status.with_mark(marks.first()), [key]);
     list_row.grid_row.cells.extend(row.cells.iter().map(value_cell));
     list_row.grid_row.cells.push(Span::styled(row.remark(), theme::DIM).into());
 
@@ -89,7 +91,9 @@ fn key_row(row: &ConfigRow<'_>, layer_renderer: &ConfigLayerRenderer<'_>) -> Lis
             layer_renderer.plain_value(group.brokers[0], key).as_deref(),
         ));
     }
-    let details = layer_renderer.comparison_page(row.comparison);
+    let mut details = Page::default();
+    details.add_marks(marks);
+    details.append(layer_renderer.comparison_page(row.comparison));
     list_row.with_copy_items(items).with_details(key, details, None)
 }
 
@@ -120,8 +124,13 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
 
     // With nothing that differs, there is room for the rest.
     let mut rows = Vec::from_iter(&grid.rows);
-    if !shows_all && rows.iter().any(|row| row.is_notable()) {
-        rows.retain(|row| row.is_notable());
+    let severity = |row: &ConfigRow<'_>| {
+        Some(ctx.marks()?.of_broker_config(&row.comparison.key).first()?.severity)
+    };
+    let is_listed = |row: &&ConfigRow<'_>| row.is_notable() || severity(row).is_some();
+    rows.sort_by_key(|row| Reverse(severity(row)));
+    if !shows_all && rows.iter().any(is_listed) {
+        rows.retain(is_listed);
     }
     let hidden = grid.rows.len() - rows.len();
     let mut listing = grid_listing(&grid, rows, &layer_renderer)?;

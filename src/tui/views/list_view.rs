@@ -34,6 +34,8 @@ pub(super) struct ListRow {
     /// Where Enter leads, if not to the details.
     enter_target: Option<Target>,
     copy_items: Vec<CopyItem>,
+    /// In the list of problems, its index in the diagnosis.
+    pub(super) problem_index: Option<usize>,
     /// The times that cells show in short, by column.
     saved_times: Vec<(usize, EventTime)>,
 }
@@ -206,8 +208,10 @@ pub(super) struct ListView {
     grid: Grid,
     width: usize,
     list: ListCursor,
-    /// The title of the details whose row is to be selected once it is there.
-    title_to_select: Option<&'static str>,
+    /// The problem whose row is to be selected once it is there.
+    problem_to_select: Option<usize>,
+    /// Whether it would have no rows, if that can be told without loading them.
+    is_empty: fn(&Context) -> bool,
 }
 
 impl ListView {
@@ -217,8 +221,27 @@ impl ListView {
         commands: &'static [Command],
         load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
     ) -> Box<dyn View> {
+        Box::new(Self::new(title, columns, commands, load))
+    }
+
+    /// A list that its tab offers only while it has rows.
+    pub(super) fn open_unless_empty(
+        title: &str,
+        columns: Vec<Column>,
+        is_empty: fn(&Context) -> bool,
+        load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
+    ) -> Box<dyn View> {
+        Box::new(Self { is_empty, ..Self::new(title, columns, &[], load) })
+    }
+
+    fn new(
+        title: &str,
+        columns: Vec<Column>,
+        commands: &'static [Command],
+        load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
+    ) -> Self {
         let grid = Grid::new(columns);
-        Box::new(Self {
+        Self {
             title: escape(title).into_owned(),
             load: Arc::new(load),
             commands,
@@ -235,8 +258,9 @@ impl ListView {
             list: ListCursor::with_header(grid.header_height()),
             grid,
             width: usize::MAX,
-            title_to_select: None,
-        })
+            problem_to_select: None,
+            is_empty: |_| false,
+        }
     }
 
     fn invalidate(&mut self) {
@@ -290,11 +314,9 @@ impl ListView {
         self.list.select(found.unwrap_or(0));
     }
 
-    fn select_details_with_title(&mut self, title: &str) {
-        let found = (0..self.matching_rows.len()).find(|line| {
-            let details = self.row_at_line(*line).and_then(|row| row.detail_subject.as_ref());
-            matches!(details, Some(Selection::Custom(details)) if details.title == title)
-        });
+    fn select_problem(&mut self, index: usize) {
+        let mut rows = self.matching_rows.iter().map(|row| &self.listing.rows[*row]);
+        let found = rows.position(|row| row.problem_index == Some(index));
         self.list.select(found.unwrap_or(0));
     }
 
@@ -342,6 +364,10 @@ impl View for ListView {
 
     fn wanted_width(&self) -> Option<usize> {
         Some(self.grid.wanted_width())
+    }
+
+    fn is_known_empty(&self, ctx: &Context) -> bool {
+        (self.is_empty)(ctx)
     }
 
     fn legend(&self) -> &str {
@@ -412,8 +438,8 @@ impl View for ListView {
             if jumps_to_end {
                 self.list.select(usize::MAX);
             }
-            if let Some(title) = self.title_to_select.take() {
-                self.select_details_with_title(title);
+            if let Some(index) = self.problem_to_select.take() {
+                self.select_problem(index);
             }
         }
         self.fit_to_height(height);
@@ -500,8 +526,8 @@ impl View for ListView {
     }
 
     fn select_target(&mut self, target: &Target, _: &Context) {
-        if let Target::Problem(code) = target {
-            self.title_to_select = *code;
+        if let Target::Problem(index) = target {
+            self.problem_to_select = Some(*index);
             self.matcher = Matcher::default();
             self.show_all = true;
             self.invalidate();

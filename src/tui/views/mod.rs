@@ -40,6 +40,7 @@ use crate::tui::widgets::layout::DetailPlacement;
 use nodes::{controllers, copies};
 use std::path::PathBuf;
 use std::sync::Arc;
+use subject::missing;
 use table::TableView;
 pub(super) use timeline::outages;
 pub(super) use tree::find_results;
@@ -97,7 +98,7 @@ pub(super) static SCREENS: &[ScreenEntry] = &[
         vec![timeline::open()]
     }),
     screen(ScreenId::Topics, "Topics", "topics and their partitions", |_| {
-        vec![TableView::open(Kind::Topic)]
+        vec![TableView::open(Kind::Topic), missing::open_topics()]
     }),
     screen(
         ScreenId::Nodes,
@@ -241,8 +242,10 @@ pub(crate) enum Target {
     /// With the index of a consequence, only the partitions that it counts.
     Affected(usize, Option<usize>),
     Screen(ScreenId),
-    /// The problems on the overview, and the details of the one with this code.
-    Problem(Option<&'static str>),
+    /// The problems on the overview.
+    Problems,
+    /// The details of the problem with this index in the diagnosis.
+    Problem(usize),
     /// The view in which a node is best seen.
     Node(Node),
     /// The same by its path or its notation (`broker:2`); it may not exist in this state.
@@ -285,6 +288,7 @@ impl Target {
             Link::Moment(offset) => Self::OverviewAt(Destination::Offset(offset)),
             Link::Rights(subject) => Self::Rights(Subject::parse(subject)),
             Link::Outage(broker) => Self::Outage(broker),
+            Link::Problem(cause) => Self::Problem(cause),
             Link::Affected(cause) => Self::Affected(cause, None),
             Link::Counted(cause, consequence) => Self::Affected(cause, Some(consequence)),
         }

@@ -1,8 +1,10 @@
 //! The first screen: the verdict, and panels that each lead to a view with more.
 
 use super::list_view::{ListRow, ListView, Listing};
-use super::nodes::broker_grid;
-use super::{ScreenId, Target, View, controllers, problems, render_bar, round_duration, timeline};
+use super::nodes::{broker_grid, error_cell, error_column};
+use super::{
+    ScreenId, Target, View, controllers, missing, problems, render_bar, round_duration, timeline,
+};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
@@ -22,6 +24,7 @@ pub(crate) const BROKERS_PANEL: usize = 0;
 pub(crate) const PROBLEMS_PANEL: usize = 2;
 pub(crate) const TOPICS_PANEL: usize = 5;
 const MAX_BROKER_LANES: usize = 6;
+const MIN_VISIBLE_BROKERS: usize = 3;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
@@ -42,6 +45,7 @@ fn open_brokers() -> Box<dyn View> {
     let mut columns = vec![
         Column::name("id"),
         Column::whole("state").with_status_color(),
+        error_column(),
         Column::number("leaders"),
     ];
     columns.extend([Column::bar(), Column::text("rack")]);
@@ -78,24 +82,36 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
         let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
         let (status, state) = describe_broker_state(broker, ctx);
         let leader_count = derived.broker_load(broker.id).leader_count;
+        let mark = ctx.subject_mark(Subject::Broker(broker.id));
         let cells = [
             broker.id.to_string(),
             state,
+            error_cell(status, mark),
             Thousands(leader_count).to_string(),
             render_bar(leader_count as usize, balance.max as usize, BAR_WIDTH),
             rack.map_or("-".to_owned(), |rack| rack.to_str().into_owned()),
         ];
+        let marked = status.with_mark(mark);
         let bar_style = match status {
+            _ if marked == Status::Error => theme::TEXT,
             Status::Good if balance.is_outlier(leader_count) => theme::WARNING,
             Status::Good => theme::GOOD,
             _ => theme::TEXT,
         };
-        let row = ListRow::new(status, cells).with_cell_style(3, bar_style);
+        let row = ListRow::new(marked, cells).with_cell_style(4, bar_style);
         rows.push(row.with_page(Subject::Broker(broker.id), ctx));
     }
 
+    for (id, mark) in missing::nodes(ctx) {
+        rows.push(missing::row(mark, &[&id.to_string(), "unregistered", mark.label()]));
+    }
+    // The panel may have room for only a few rows.
+    if rows.len() > MIN_VISIBLE_BROKERS {
+        rows.sort_by_key(|row| row.grid_row.status != Status::Error);
+    }
+
     let up = brokers.values().filter(|broker| !broker.fenced).count();
-    let summary = if ctx.is_cluster_stopped() || up == brokers.len() {
+    let summary = if ctx.is_cluster_stopped() || ctx.is_state_outdated() || up == brokers.len() {
         brokers.len().to_string()
     } else {
         format!("{up} of {} up", brokers.len())
@@ -108,6 +124,9 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
 pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
     match broker.state() {
+        BrokerState::Active if ctx.is_state_outdated() => {
+            (Status::LastSeen, "last seen up".to_owned())
+        }
         BrokerState::Active => (Status::Good, "up".to_owned()),
         _ if ctx.is_cluster_stopped() => (Status::Inactive, "stopped".to_owned()),
         BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
@@ -148,44 +167,78 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
     }
 }
 
+/// How badly off a topic is, and how large. The greatest is listed first.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct TopicRank {
+    status: Status,
+    offline: usize,
+    under_replicated: usize,
+    partitions: usize,
+}
+
+impl TopicRank {
+    fn new(topic: &Topic, ctx: &Context) -> Self {
+        let mut rank = Self { partitions: topic.partitions().len(), ..Self::default() };
+        if !ctx.is_cluster_stopped() {
+            for partition in topic.partitions() {
+                rank.offline += usize::from(partition.is_offline());
+                rank.under_replicated += usize::from(partition.is_under_replicated());
+            }
+        }
+        let mark = ctx.subject_mark(Subject::Topic(topic.name().clone()));
+        rank.status = rank.describe_partitions().0.with_mark(mark);
+        rank
+    }
+
+    fn describe_partitions(self) -> (Status, String) {
+        let count = |n: usize| Thousands(n as u64);
+        let all = count(self.partitions);
+        match (self.offline, self.under_replicated) {
+            (0, 0) => (Status::Plain, counted(all, "partition", "partitions")),
+            (0, some) => (Status::Warning, format!("{} of {all} under-replicated", count(some))),
+            (some, _) => (Status::Error, format!("{} of {all} offline", count(some))),
+        }
+    }
+}
+
+fn topic_row(topic: &Topic, rank: TopicRank, ctx: &Context) -> ListRow {
+    let (status, mut note) = rank.describe_partitions();
+    if let Some(mark) = ctx.subject_mark(Subject::Topic(topic.name().clone()))
+        && rank.status > status
+    {
+        note = mark.label().to_owned();
+    }
+    let node = ctx.prefer_by_name_node(Node::Topic(TopicsBy::Id, topic.id()));
+    let row = ListRow::new(rank.status, [&**topic.name(), &note]);
+    row.with_node_details(node.clone()).with_target(Target::Node(node))
+}
+
 /// The topics in trouble, then the largest.
 fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listing> {
     let topics = ctx.state.image().topics();
-    let mut ranked: Vec<(Reverse<[usize; 3]>, &Topic)> = Vec::with_capacity(topics.len());
+    let mut ranked: Vec<(Reverse<TopicRank>, &Topic)> = Vec::with_capacity(topics.len());
     for topic in topics.iter() {
         progress.continue_unless_canceled()?;
-
-        let mut offline = 0;
-        let mut lagging = 0;
-        if !ctx.is_cluster_stopped() {
-            for partition in topic.partitions().iter() {
-                offline += usize::from(partition.is_offline());
-                lagging += usize::from(partition.is_under_replicated());
-            }
-        }
-        ranked.push((Reverse([offline, lagging, topic.partitions().len()]), topic));
+        ranked.push((Reverse(TopicRank::new(topic, ctx)), topic));
     }
     if ranked.len() > MAX_TOPICS {
         ranked.select_nth_unstable_by_key(MAX_TOPICS, |(rank, topic)| (*rank, topic.name()));
         ranked.truncate(MAX_TOPICS);
     }
     sort_by_key(&mut ranked, |(rank, topic)| (*rank, topic.name()));
-    let rows = ranked.into_iter().map(|(Reverse([offline, lagging, size]), topic)| {
-        let count = |n: usize| Thousands(n as u64);
-        let (status, note) = match (offline, lagging) {
-            (0, 0) => (Status::Plain, counted(count(size), "partition", "partitions")),
-            (0, _) => {
-                (Status::Warning, format!("{} of {} under-replicated", count(lagging), count(size)))
-            }
-            _ => (Status::Error, format!("{} of {} offline", count(offline), count(size))),
-        };
-        let node = ctx.prefer_by_name_node(Node::Topic(TopicsBy::Id, topic.id()));
-        let row = ListRow::new(status, [&**topic.name(), &note]);
-        row.with_node_details(node.clone()).with_target(Target::Node(node))
-    });
+
+    let mut rows = Vec::new();
+    for (name, mark) in missing::topics(ctx).take(MAX_TOPICS) {
+        rows.push(missing::row(mark, &[name, missing::STATE]));
+    }
+    for (Reverse(rank), topic) in ranked {
+        rows.push(topic_row(topic, rank, ctx));
+    }
+    rows.sort_by_key(|row| Reverse(row.grid_row.status));
+
     let partitions = counted(Thousands(topics.partition_count() as u64), "partition", "partitions");
     let summary = format!("{} with {partitions}", Thousands(topics.len() as u64));
-    Some(Listing::new(rows.collect(), "No topics.").with_summary(qualify_count(summary, ctx)))
+    Some(Listing::new(rows, "No topics.").with_summary(qualify_count(summary, ctx)))
 }
 
 /// A count from a state that lacks records is not that of the cluster.

@@ -7,6 +7,7 @@ use crate::base::text::counted;
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::diagnosis::list_affected_objects;
+use crate::tui::data::liveness::describe_staleness;
 use crate::tui::keymap::Command;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
@@ -25,14 +26,23 @@ fn load(ctx: &Context, shows_notes: bool) -> Listing {
     };
 
     let mut rows = Vec::new();
-    for problem in &diagnosis.problems {
+    // No diagnosis of the files can see that they have stopped changing.
+    if let Some((status, text)) = describe_staleness(ctx.silence, ctx) {
+        rows.push(ListRow::new(status, [text]));
+    }
+    let serious = rows.len() + diagnosis.problems.len() - diagnosis.count(Severity::Info);
+
+    for (index, problem) in diagnosis.problems.iter().enumerate() {
         if shows_notes || problem.severity > Severity::Info {
-            let row =
-                ListRow::new(problem.severity.into(), [&problem.message]).with_copy_items(vec![
-                    CopyItem::new("message", &problem.message),
-                    CopyItem::new("code", problem.code),
-                ]);
-            rows.push(row.with_details(problem.code, problem.details.clone(), None));
+            let items = vec![
+                CopyItem::new("message", &problem.message),
+                CopyItem::new("code", problem.code),
+            ];
+            let mut row = ListRow::new(problem.severity.into(), [&problem.message])
+                .with_copy_items(items)
+                .with_details(problem.code, problem.details.clone(), None);
+            row.problem_index = Some(index);
+            rows.push(row);
         }
     }
     let notes = diagnosis.count(Severity::Info);
@@ -40,7 +50,6 @@ fn load(ctx: &Context, shows_notes: bool) -> Listing {
         rows.push(ListRow::hint(&format!("▸ {}", counted(notes, "note", "notes"))));
     }
 
-    let serious = diagnosis.problems.len() - notes;
     Listing::new(rows, "No problems found.").with_summary(serious.to_string())
 }
 

@@ -30,6 +30,15 @@ impl Canvas<'_> {
         self.area.height.into()
     }
 
+    /// Turns what is green gray.
+    pub(crate) fn dim_good_states(&mut self) {
+        for position in self.area.positions() {
+            if let Some(cell) = self.buffer.cell_mut(position).filter(|it| it.fg == Color::Green) {
+                cell.set_style(theme::DIM);
+            }
+        }
+    }
+
     /// Highlights a line as selected. What is wrong in it keeps its color.
     pub(crate) fn highlight_line(&mut self, line: usize) {
         let style = theme::selection_style(self.focus);

@@ -7,7 +7,7 @@
 //! ```
 
 use crate::base::text::{display_width, truncate_end, truncate_middle};
-use crate::tui::theme::{self, Status};
+use crate::tui::theme::{self, PaneFocus, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use ratatui::style::Style;
@@ -326,7 +326,7 @@ impl Grid {
             if line >= canvas.height() {
                 break;
             }
-            let height = draw_row(row, &visible, line, canvas);
+            let height = draw_row(row, &visible, line, index == list.cursor(), canvas);
             if index == list.cursor() {
                 for selected in line..line + height {
                     canvas.highlight_line(selected);
@@ -340,7 +340,7 @@ impl Grid {
         let titles = self.columns.iter().enumerate();
         let cells = titles.map(|(index, column)| self.title_with_sort_arrow(index, column).into());
         let row = GridRow { style: theme::DIM, cells: cells.collect(), ..GridRow::default() };
-        draw_row(&row, visible, 0, canvas);
+        draw_row(&row, visible, 0, false, canvas);
 
         if self.scrolled_out_columns > 0 {
             canvas.line_writer(0).write(" ‹", theme::ACCENT);
@@ -405,8 +405,10 @@ fn draw_row(
     row: &GridRow,
     visible: &[VisibleColumn<'_>],
     line: usize,
+    has_cursor: bool,
     canvas: &mut Canvas<'_>,
 ) -> usize {
+    let is_highlighted = has_cursor && canvas.focus == PaneFocus::Focused;
     let mut writer = canvas.line_writer(line);
     writer.skip(1);
     writer.write(row.status.symbol(), row.status.symbol_style());
@@ -425,7 +427,7 @@ fn draw_row(
         let Some(cell) = row.cells.get(index) else { break };
         let mut style = row_style.patch(column.cell_style(cell, row.status)).patch(cell.style);
         // The name of what is broken is red too, so that the row is found at a glance.
-        if index == 0 && row.status == Status::Error {
+        if index == 0 && row.status == Status::Error && !is_highlighted {
             style = style.patch(theme::ERROR);
         }
         let parts = column.cell_lines(cell, width);

@@ -271,3 +271,22 @@ fn many_healthy_brokers_share_a_lane() {
     assert_eq!(lanes, ["Broker 17", "19 brokers"].repeat(2));
     assert_eq!(captures(r"<tr><td>([0-9]+)</td>", &page)[..2], ["17", "1"]);
 }
+
+#[test]
+fn time_zone_and_acls_are_given_once() {
+    let page = report(&[DEMO]);
+    assert_eq!(page.matches("UTC").count(), 1);
+    // One row for the permission. The ACL is older than the log, so no change lists it.
+    assert_eq!(section(&page, 5).matches("checkout-").count(), 1);
+}
+
+#[test]
+fn nodes_and_configs_are_marked_by_their_problems() {
+    let page = report(&[DEMO]);
+    let nodes = section(&page, 3);
+    assert_eq!(captures(r#"class="state error"[^>]*>([^<]*)"#, &nodes), ["down", "broker-down"]);
+    assert_eq!(captures("<mark>([^<]*)", &section(&page, 4)), ["2"]);
+
+    let no_leader = report(&[arg(&case("quorum/two-of-three-run-and-none-leads"))]);
+    assert!(nodes.contains("state good") && !no_leader.contains("state good"));
+}

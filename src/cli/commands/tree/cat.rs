@@ -13,7 +13,7 @@ use crate::plan::Premises;
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::formats::rows::RowFormat;
 use crate::render::subject::{
-    PageOptions, StopPredictions, Subject, TopicWarnings, build_history_index, subject_page,
+    PageOptions, ProblemMarks, StopPredictions, Subject, build_history_index, subject_page,
 };
 use crate::render::{describe_last_record, fields_page};
 use clap::{Args, ValueEnum};
@@ -129,7 +129,8 @@ fn show_text<'a>(
         lists_all_rows: args.verbose,
         has_date_heading: false,
         stop_predictions: None,
-        topic_warnings: None,
+        marks: None,
+        is_state_outdated: false,
     };
     let history = LazyCell::new(|| {
         build_history_index(derived.state(), derived.server_properties(), secrets, &())
@@ -137,7 +138,7 @@ fn show_text<'a>(
     let findings = LazyCell::new(|| {
         let assessment = assess_cluster(&args.entries.path, global).ok()?;
         let premises = Premises::new(&assessment, &global.server_properties);
-        Some((StopPredictions::new(premises), TopicWarnings::new(&assessment)))
+        Some((StopPredictions::new(premises), ProblemMarks::new(&assessment)))
     });
     let mut printer = TextPrinter {
         tree,
@@ -213,8 +214,8 @@ struct TextPrinter<'p, 'a> {
     options: PageOptions<'p>,
     /// It takes a replay, so it is built only when a page asks.
     history: &'p dyn Deref<Target = Option<HistoryIndex>>,
-    /// They take a diagnosis, so they are made only when the page of a broker or topic asks.
-    findings: &'p dyn Deref<Target = Option<(StopPredictions, TopicWarnings)>>,
+    /// They take a diagnosis, so they are made only when a page asks.
+    findings: &'p dyn Deref<Target = Option<(StopPredictions, ProblemMarks)>>,
     prints_complete_pages: bool,
     is_first: bool,
     has_printed_page: bool,
@@ -235,11 +236,11 @@ impl TextPrinter<'_, '_> {
             options.history = self.history.as_ref();
         }
         if self.prints_complete_pages
-            && matches!(subject, Subject::Broker(_) | Subject::Topic(_))
-            && let Some((stop_predictions, topic_warnings)) = self.findings.as_ref()
+            && let Some((stop_predictions, marks)) = self.findings.as_ref()
         {
             options.stop_predictions = Some(stop_predictions);
-            options.topic_warnings = Some(topic_warnings);
+            options.marks = Some(marks);
+            options.is_state_outdated = marks.is_state_outdated;
         }
         let Some(mut page) = subject_page(subject, self.derived, options) else {
             return Ok(false);

@@ -270,9 +270,10 @@ fn suggest(
     for found in &matches {
         results.push(Suggestion::from_match(found, &matches, ctx));
     }
-    for problem in ctx.diagnosis.iter().flat_map(|diagnosis| &diagnosis.problems) {
+    let problems = ctx.diagnosis.iter().flat_map(|diagnosis| &diagnosis.problems);
+    for (index, problem) in problems.enumerate() {
         if problem.code.starts_with(text) {
-            let target = Target::Problem(Some(problem.code));
+            let target = Target::Problem(index);
             results.push(Suggestion::new("problem", problem.code, &problem.message, target));
         }
     }

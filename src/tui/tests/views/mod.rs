@@ -1,6 +1,9 @@
 //! The other views (tables, the overview, search results), and the masking of secrets in them.
 
 mod configs;
+mod marks;
+mod records;
+mod tree;
 
 use super::{
     DEMO, DYNAMIC, breadcrumbs, click_on, keys, line_with, open_overview, open_tree, sample,
@@ -124,7 +127,7 @@ fn a_tab_shows_one_list_and_names_the_others() {
     let mut model = open_overview(DEMO, (200, 50));
     keys(&mut model, "4j");
     line_with(&model, &["Brokers: 2/3 · Controllers · Copies"]);
-    line_with(&model, &["╭ Broker 1"]);
+    line_with(&model, &["╭ Broker 3"]);
     assert!(!super::text(&model).contains("decommissioned"));
     keys(&mut model, "<Tab>");
     line_with(&model, &["Brokers · Controllers: 1/4 · Copies"]);

@@ -8,8 +8,10 @@
 //!  rack-1   1✗  4█  7▃ 10▃ 13▃
 //! ```
 
+use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, display_width, escape, join_and};
+use crate::image::BrokerState;
 use crate::model::{DerivedState, Kind};
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
@@ -17,7 +19,7 @@ use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, PaneFocus, Status};
 use crate::tui::views::overview::describe_broker_state;
-use crate::tui::views::{Response, Selection, Target, View, split_args};
+use crate::tui::views::{Response, Selection, Target, View, missing, split_args};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::Grid;
@@ -41,6 +43,8 @@ struct BrokerCell {
     rack: String,
     status: Status,
     state: String,
+    /// A warning about it. Unlike an error, it leaves the height of the cell visible.
+    warning: Option<&'static str>,
     leader_count: u64,
 }
 
@@ -67,14 +71,30 @@ impl Brokers {
         for broker in image.cluster().brokers().values() {
             let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
             let rack = rack.map(|rack| escape(&rack.to_str()).into_owned()).unwrap_or_default();
-            let (status, state) = describe_broker_state(broker, ctx);
+            let (mut status, mut state) = describe_broker_state(broker, ctx);
+            let mut warning = None;
+            if let Some(mark) = ctx.subject_mark(Subject::Broker(broker.id))
+                && status.with_mark(Some(mark)) > status
+            {
+                if mark.severity == Severity::Error {
+                    status = Status::Error;
+                    state = mark.label().to_owned();
+                } else {
+                    warning = Some(mark.label());
+                }
+            }
             let leader_count = derived.broker_load(broker.id).leader_count;
-            cells.push(BrokerCell { id: broker.id, rack, status, state, leader_count });
+            cells.push(BrokerCell { id: broker.id, rack, status, state, warning, leader_count });
         }
 
         let balance = LeaderBalance::new(derived);
         let mut outliers = state_outliers(&cells);
+        for (id, mark) in missing::nodes(ctx).into_iter().take(MAX_LISTED_BROKERS) {
+            let text = format!("unregistered: {}", mark.label());
+            outliers.push(Outliers { status: mark.severity.into(), ids: vec![id], text });
+        }
         outliers.extend(load_outliers(&cells, balance));
+        outliers.extend(warning_outliers(&cells));
 
         if cells.iter().map(|cell| &cell.rack).unique().count() > MAX_RACKS {
             for cell in &mut cells {
@@ -86,7 +106,7 @@ impl Brokers {
     }
 }
 
-/// The brokers that are down, and those that are starting or stopping.
+/// The brokers that are down, starting or stopping, or that an error is about.
 fn state_outliers(cells: &[BrokerCell]) -> Vec<Outliers> {
     let mut outliers = Vec::new();
     for status in [Status::Error, Status::Warning] {
@@ -94,8 +114,9 @@ fn state_outliers(cells: &[BrokerCell]) -> Vec<Outliers> {
         let ids: Vec<i32> = members.clone().map(|cell| cell.id).collect();
         let mut states: Vec<&str> = members.map(|cell| cell.state.as_str()).unique().collect();
         // Brokers rarely go down at the same time, and their pages say when each did.
-        if status == Status::Error && states.len() > 1 {
-            states = vec!["down"];
+        if states.iter().filter(|state| state.starts_with("down")).count() > 1 {
+            states.retain(|state| !state.starts_with("down"));
+            states.insert(0, "down");
         }
         let text = states.join(", ");
         if !ids.is_empty() {
@@ -103,6 +124,13 @@ fn state_outliers(cells: &[BrokerCell]) -> Vec<Outliers> {
         }
     }
     outliers
+}
+
+fn warning_outliers(cells: &[BrokerCell]) -> Option<Outliers> {
+    let warned = cells.iter().filter(|cell| cell.warning.is_some());
+    let ids: Vec<i32> = warned.map(|cell| cell.id).collect();
+    let text = cells.iter().filter_map(|cell| cell.warning).unique().join(", ");
+    (!ids.is_empty()).then_some(Outliers { status: Status::Warning, ids, text })
 }
 
 /// The brokers that lead too much, and those that lead too little, each with the extreme first.
@@ -235,6 +263,7 @@ impl BrokerGrid {
                 _ if selected == Some(column) => {
                     ("◆", theme::ACCENT.add_modifier(Modifier::REVERSED))
                 }
+                _ if cell.warning.is_some() => (bar, theme::WARNING),
                 Status::Good if balance.is_outlier(cell.leader_count) => (bar, theme::WARNING),
                 Status::Good => (bar, theme::GOOD),
                 Status::Inactive => ("·", theme::DIM),
@@ -254,14 +283,16 @@ impl View for BrokerGrid {
         "Brokers".to_owned()
     }
 
-    fn summary(&self, _: &Context) -> Option<String> {
+    fn summary(&self, ctx: &Context) -> Option<String> {
         if !self.is_loaded {
             return None;
         }
 
         let cells = &self.brokers.cells;
-        let up = cells.iter().filter(|cell| cell.status == Status::Good).count();
-        let mut text = format!("{up} of {} up", cells.len());
+        let brokers = ctx.state.image().cluster().brokers().values();
+        let up = brokers.filter(|broker| broker.state() == BrokerState::Active).count();
+        let seen = if ctx.is_state_outdated() { "last seen " } else { "" };
+        let mut text = format!("{up} of {} {seen}up", cells.len());
         if let Some(cell) = self.selected_cell() {
             text += &format!(" · {} leads {}", cell.id, Thousands(cell.leader_count));
         }

@@ -1,6 +1,7 @@
 //! Present and former controllers: their role, since when, and which upgrades their registration
 //! blocks.
 
+use super::{error_cell, error_column};
 use crate::base::text::Thousands;
 use crate::model::nodes::{ControllerLifecycle, ControllerState};
 use crate::render::subject::Subject;
@@ -14,16 +15,21 @@ use crate::tui::widgets::grid::Column;
 
 /// The brief list is for the overview, and has fewer columns.
 pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
+    ListView::open("Controllers", columns(is_overview_panel), &[], move |ctx, _, progress| {
+        load(is_overview_panel, ctx, progress)
+    })
+}
+
+fn columns(is_overview_panel: bool) -> Vec<Column> {
     let mut columns = vec![
         Column::name("id"),
         Column::whole("state").with_status_color(),
+        error_column(),
         Column::whole("since"),
     ];
     let more: &[&str] = if is_overview_panel { &[""] } else { &["release", "upgrades"] };
     columns.extend(more.iter().copied().map(Column::text));
-    ListView::open("Controllers", columns, &[], move |ctx, _, progress| {
-        load(is_overview_panel, ctx, progress)
-    })
+    columns
 }
 
 fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
@@ -31,44 +37,56 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
     if is_overview_panel && ctx.diagnosis.is_none() {
         return Some(Listing::new(Vec::new(), "reading …").with_summary(""));
     }
+
     let lifecycles = ControllerLifecycle::all(ctx.state.image(), ctx.kafka_node_history(progress)?);
-    let rows = lifecycles.iter().map(|lifecycle| {
-        let status = match lifecycle.state {
-            ControllerState::Leader => Status::Leader,
-            ControllerState::Voter | ControllerState::RoleUnknown => Status::Good,
-            ControllerState::NotAVoter => Status::Warning,
-            ControllerState::DecommissionedVoter => Status::Error,
-            ControllerState::Decommissioned => Status::Decommissioned,
-            ControllerState::Unregistered => Status::Inactive,
-        };
-        let today = ctx.time_with_obvious_date();
-        let since = match lifecycle.state_since {
-            // The panel has no room for the word "before".
-            Some(it)
-                if is_overview_panel && !it.is_exact && it.after.is_none() && it.time.0 >= 0 =>
-            {
-                format!("< {}", short_time(it.time, today))
-            }
-            Some(since) => short_event_time(since, today),
-            None => "-".to_owned(),
-        };
-        let mut cells = vec![lifecycle.id.to_string(), lifecycle.state.name().to_owned(), since];
-        if is_overview_panel {
-            cells.extend(describe_lag(lifecycle.id, ctx));
-        } else {
-            cells.extend([
-                lifecycle.describe_release().unwrap_or_else(|| "-".to_owned()),
-                lifecycle.describe_blocked_upgrades().unwrap_or_default(),
-            ]);
+    let mut rows = Vec::from_iter(lifecycles.iter().map(|it| row(it, is_overview_panel, ctx)));
+    rows.sort_by_key(|row| row.grid_row.status != Status::Error);
+
+    let mut listing =
+        Listing::new(rows, "These files name no controller.").with_command_line("list controllers");
+    if ctx.marks().is_some_and(|marks| marks.has_no_leader) {
+        listing = listing.with_summary("no leader");
+    }
+    Some(listing)
+}
+
+fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) -> ListRow {
+    let subject = Subject::Controller(lifecycle.id);
+    let mark = ctx.subject_mark(subject.clone());
+    let mut status = match lifecycle.state {
+        ControllerState::Leader => Status::Leader,
+        ControllerState::Voter | ControllerState::RoleUnknown => Status::Good,
+        ControllerState::NotAVoter => Status::Warning,
+        ControllerState::DecommissionedVoter => Status::Error,
+        ControllerState::Decommissioned => Status::Decommissioned,
+        ControllerState::Unregistered => Status::Inactive,
+    };
+    let mut state = lifecycle.state.name().to_owned();
+    if matches!(status, Status::Leader | Status::Good) && ctx.is_state_outdated() {
+        state = if status == Status::Leader { "last leader" } else { "last seen" }.to_owned();
+        status = Status::LastSeen;
+    }
+
+    let today = ctx.time_with_obvious_date();
+    let since = match lifecycle.state_since {
+        // The panel has no room for the word "before".
+        Some(it) if is_overview_panel && !it.is_exact && it.after.is_none() && it.time.0 >= 0 => {
+            format!("< {}", short_time(it.time, today))
         }
-        ListRow::new(status, cells)
-            .with_saved_time(2, lifecycle.state_since)
-            .with_page(Subject::Controller(lifecycle.id), ctx)
-    });
-    Some(
-        Listing::new(rows.collect(), "These files name no controller.")
-            .with_command_line("list controllers"),
-    )
+        Some(since) => short_event_time(since, today),
+        None => "-".to_owned(),
+    };
+
+    let mut cells = vec![lifecycle.id.to_string(), state, error_cell(status, mark), since];
+    if is_overview_panel {
+        cells.extend(describe_lag(lifecycle.id, ctx));
+    } else {
+        cells.push(lifecycle.describe_release().unwrap_or_else(|| "-".to_owned()));
+        cells.push(lifecycle.describe_blocked_upgrades().unwrap_or_default());
+    }
+    ListRow::new(status.with_mark(mark), cells)
+        .with_saved_time(3, lifecycle.state_since)
+        .with_page(subject, ctx)
 }
 
 /// How far a controller's copy is behind the newest, if both were found.

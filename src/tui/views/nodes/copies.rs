@@ -13,11 +13,7 @@ use crate::tui::widgets::grid::Column;
 
 pub(crate) fn open() -> Box<dyn View> {
     let mut columns = vec![Column::name("directory"), Column::id("node"), Column::id("offset")];
-    columns.extend([
-        Column::whole("lag").with_status_color(),
-        Column::bar(),
-        Column::whole("last record"),
-    ]);
+    columns.extend([Column::whole("lag"), Column::bar(), Column::whole("last record")]);
     ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| {
         Some(load(ctx).with_command_line("verify"))
     })
@@ -62,13 +58,16 @@ fn load(ctx: &Context) -> Listing {
                 (Status::Plain, format!("{count}, {}", HumanDuration(millis.max(0))))
             }
             Ok(_) if records < 0 => (Status::Warning, format!("{count} more, of an older epoch")),
+            Ok(_) if ctx.is_state_outdated() => (Status::Plain, "none".to_owned()),
             Ok(_) => (Status::Good, "none".to_owned()),
         };
         let end = copy.last_record.as_ref().ok();
         let (offset, time) = end
             .map(|(offset, time)| (offset.to_string(), HumanTime(*time).to_string()))
             .unwrap_or_default();
+        let mark = copy.node_id.and_then(|id| ctx.marks()?.of_node(id));
         let mut details = Page::default();
+        details.add_marks(mark.map_or(&[], std::slice::from_ref));
         let last_record = copy.last_record.clone().map_or_else(
             |reason| reason,
             |(_, time)| format!("{} (offset {offset})", HumanTime(time)),
@@ -87,8 +86,10 @@ fn load(ctx: &Context) -> Listing {
         );
         let node = copy.node_id.map_or("-".to_owned(), |id| id.to_string());
         let lag_bar = render_bar(records.max(0) as usize, max_lag, 8);
-        let row = ListRow::new(status, [&name, &node, &offset, &behind, &lag_bar, &time]);
-        row.with_cell_style(4, theme::WARNING)
+        let row =
+            ListRow::new(status.with_mark(mark), [&name, &node, &offset, &behind, &lag_bar, &time]);
+        row.with_cell_style(3, status.text_style())
+            .with_cell_style(4, theme::WARNING)
             .with_copy_items(vec![CopyItem::new("directory", copy.path.display())])
             .with_details(name, details, None)
             .with_target(Target::LogCopy(copy.path.clone()))

@@ -51,17 +51,23 @@ impl PageLoader {
                 return None;
             }
 
-            let mut diagnosis = None;
-            if is_final && matches!(subject, Subject::Broker(_) | Subject::Topic(_)) {
+            let mut diagnosis = ctx.diagnosis.clone();
+            if is_final && matches!(subject, Subject::Broker(_)) {
                 diagnosis = DiagnosisSummary::get_or_diagnose(ctx, progress);
             }
+            // Simulating a stop is slow, so it waits for the second step.
+            let stop_predictions = match &diagnosis {
+                Some(diagnosis) if is_final => Some(&diagnosis.stop_predictions),
+                _ => None,
+            };
             let options = PageOptions {
                 secrets: ctx.secrets,
                 history: if is_final { ctx.history_index(progress) } else { None },
                 lists_all_rows: false,
                 has_date_heading: ctx.time_with_obvious_date().is_some(),
-                stop_predictions: diagnosis.as_ref().map(|diagnosis| &diagnosis.stop_predictions),
-                topic_warnings: diagnosis.as_ref().map(|diagnosis| &diagnosis.topic_warnings),
+                stop_predictions,
+                marks: diagnosis.as_ref().map(|diagnosis| &diagnosis.marks),
+                is_state_outdated: ctx.is_state_outdated(),
             };
             subject_page(&subject, derived, options)
         })

@@ -9,6 +9,7 @@
 //! ```
 
 mod loader;
+pub(crate) mod missing;
 pub(crate) mod outage;
 
 pub(crate) use loader::PageLoader;

@@ -1,10 +1,11 @@
 //! The text and the color of a cell, and how badly off the object of a row is.
 
+use crate::base::problem::Severity;
 use crate::base::text::humanize_config_value;
 use crate::image::{BrokerState, Image, Partition};
 use crate::model::{Field, Id, Object, ObjectData, Value, ValueFormat, ValueWriter};
 use crate::query::table::Table;
-use crate::render::subject::LeaderBalance;
+use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
 use crate::tui::theme;
 use ratatui::style::Style;
@@ -21,7 +22,26 @@ pub(super) enum Health {
     Fine,
 }
 
-pub(super) fn health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
+/// An object that an error names is as badly off as one that is down.
+pub(super) fn health_with_problems<'a>(
+    object: &Object<'a>,
+    table: &Table<'a>,
+    ctx: &Context,
+) -> Health {
+    let subject = match object.data() {
+        ObjectData::Topic(topic) => Subject::Topic(topic.name().clone()),
+        ObjectData::Partition(Some(topic), it) => Subject::Partition(topic.name().clone(), it.id()),
+        ObjectData::Broker(broker) => Subject::Broker(broker.id),
+        _ => return Health::Fine,
+    };
+    match ctx.subject_mark(subject).map(|mark| mark.severity) {
+        Some(Severity::Error) => Health::Down,
+        Some(_) => health(object, table).min(Health::Degraded),
+        None => health(object, table),
+    }
+}
+
+fn health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
     let partitions: &[Partition] = match object.data() {
         ObjectData::Topic(topic) => topic.partitions(),
         ObjectData::Partition(_, partition) => std::slice::from_ref(partition),
@@ -71,6 +91,13 @@ pub(super) fn cell<'a>(
     let mut writer = ValueWriter::new(&mut text, ValueFormat::Cell, table.reveal_secrets);
     field.write(object, Some(table.derived()), &mut writer);
 
+    if let ObjectData::Broker(broker) = object.data()
+        && field.name == "state"
+        && broker.state() == BrokerState::Active
+        && ctx.is_state_outdated()
+    {
+        return Line::raw(format!("last seen {text}"));
+    }
     // The directory is the same for most files, and the name is what tells them apart.
     if field.name == "path"
         && let Some((_, name)) = text.rsplit_once('/')

@@ -60,6 +60,8 @@ pub(crate) struct TableView {
     last_unfiltered_count: usize,
     result: Option<QueryResult>,
     needs_query: bool,
+    /// Whether the rows were ordered without knowing their problems.
+    lacks_marks: bool,
     task: Option<Task<QueryResult>>,
     list: ListCursor,
     /// The row to stay at while a filter is typed, and until the last result is there.
@@ -109,6 +111,7 @@ impl TableView {
             last_unfiltered_count: 0,
             result: None,
             needs_query: true,
+            lacks_marks: false,
             task: None,
             list: ListCursor::with_header(1),
             pre_filter_row: None,
@@ -178,8 +181,9 @@ impl TableView {
                 let status = match &node {
                     Node::Object(Id::Broker(id)) => brokers
                         .get(id)
-                        .map_or(Status::Plain, |broker| describe_broker_state(broker, ctx).0),
-                    _ => ctx.annotation_status(&tree.annotation(&node)),
+                        .map_or(Status::Plain, |broker| describe_broker_state(broker, ctx).0)
+                        .with_mark(ctx.node_mark(&node)),
+                    _ => ctx.node_status(&node, &tree.annotation(&node)),
                 };
                 let style = if ctx.step_changes.contains(&node) {
                     theme::CHANGED_BY_STEP
@@ -310,7 +314,11 @@ impl View for TableView {
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         self.width = width;
+        if self.lacks_marks && ctx.marks().is_some_and(|it| it.subjects().next().is_some()) {
+            self.needs_query = true;
+        }
         if std::mem::take(&mut self.needs_query) {
+            self.lacks_marks = ctx.marks().is_none();
             self.start_query(ctx);
         }
         if let Some(result) = take_if_finished(&mut self.task) {

@@ -1,6 +1,6 @@
 //! Filters and sorts the rows of a table, and tracks the selection.
 
-use super::cells::{Health, health};
+use super::cells::{Health, health_with_problems};
 use super::{SavedSelection, TableView};
 use crate::image::Progress as _;
 use crate::model::{Field, Id, Kind};
@@ -124,7 +124,7 @@ impl TableView {
                 } else if matches!(kind, Kind::Topic | Kind::Partition | Kind::Broker) {
                     let is_filtered = matching_rows.is_some();
                     let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
-                    let ordered = worst_first(table, &rows, progress)?;
+                    let ordered = worst_first(table, &rows, ctx, progress)?;
 
                     // All rows in their natural order need no list.
                     let is_natural = !is_filtered && ordered == rows;
@@ -186,6 +186,7 @@ impl TableView {
 fn worst_first(
     table: &Table<'_>,
     rows: &[RowIndex],
+    ctx: &Context,
     progress: &TaskProgress,
 ) -> Option<Vec<RowIndex>> {
     const ROWS_PER_CHUNK: usize = 4096;
@@ -195,7 +196,8 @@ fn worst_first(
         let mut cursor = table.cursor();
         let mut healths = Vec::new();
         for row in chunk {
-            healths.push(cursor.seek(*row).map_or(Health::Fine, |object| health(object, table)));
+            let health = cursor.seek(*row).map(|object| health_with_problems(object, table, ctx));
+            healths.push(health.unwrap_or(Health::Fine));
         }
         progress.advance(chunk.len()).then_some(healths)
     });

@@ -108,6 +108,9 @@ impl View for TimelineStrip {
                     _ => None,
                 };
                 lanes::draw(log, TimeWindow::new(range, 0, 0, self.width), cursor, canvas);
+                if ctx.is_state_outdated() {
+                    canvas.dim_good_states();
+                }
             }
             None => Grid::draw_empty(empty_message(ctx), canvas),
         }

@@ -55,7 +55,7 @@ fn load(
             pending.extend(tree.children(&node).into_iter().rev().map(|child| child.node));
         }
         let note = tree.annotation(&node);
-        let row = ListRow::new(ctx.annotation_status(&note), [tree.path(&node), note.text])
+        let row = ListRow::new(ctx.node_status(&node, &note), [tree.path(&node), note.text])
             .with_cell_style(1, theme::DIM);
         rows.push(row.with_node_details(node.clone()).with_target(Target::NodeInTree(node)));
     }

@@ -105,10 +105,15 @@ impl TreeView {
             return;
         }
         let annotation = ctx.tree().annotation(&row.node);
-        let status = ctx.annotation_status(&annotation);
+        let status = ctx.node_status(&row.node, &annotation);
         writer.skip(2);
         if status != Status::Plain {
             writer.write(&format!("{} ", status.symbol()), status.symbol_style());
+        }
+        if annotation.status.is_none()
+            && let Some(mark) = ctx.node_mark(&row.node)
+        {
+            writer.write(&format!("{}  ", mark.label()), status.text_style());
         }
         // A config value can have megabytes.
         let text = truncate_end(&annotation.text, 1000);

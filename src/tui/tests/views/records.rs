@@ -1,10 +1,10 @@
 //! The log as a table, the bytes of a record, and the history of an object.
 
-use super::{
-    DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection, settings,
-};
 use crate::query::tree::Secrets;
 use crate::tui::app::{Action, Focus, LoadingState, Model};
+use crate::tui::tests::{
+    DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection, settings,
+};
 use ratatui::style::{Color, Modifier};
 
 /// Offset 233 is a NoOp record, as are 235 and most between 165 and 200.
@@ -58,7 +58,7 @@ fn the_condition_in_the_help_finds_records() {
     let mut model = open_tree(DYNAMIC, (200, 40));
     keys(&mut model, "8/leader = 3<Enter>");
     line_with(&model, &[" 34 ", "orders-0", "leader=3"]);
-    assert!(!super::text(&model).contains("leader=2"));
+    assert!(!crate::tui::tests::text(&model).contains("leader=2"));
 }
 
 /// The highlighted text of each screen row that has any.

@@ -1,7 +1,9 @@
 //! The tree and its detail pane: moving, opening, filtering, and keeping the selection.
 
-use super::{DECOMMISSIONED, DYNAMIC, breadcrumbs, focus, keys, open_tree, sample, selection};
 use crate::tui::app::{Action, Focus, Mode, Model};
+use crate::tui::tests::{
+    DECOMMISSIONED, DYNAMIC, breadcrumbs, focus, keys, open_tree, sample, selection,
+};
 
 /// Presses each key sequence in order and checks the selection after it.
 fn assert_selections(model: &mut Model, steps: &[(&str, (&str, usize, usize))]) {

@@ -1,0 +1,231 @@
+//! Which objects the problems of a diagnosis are about, for their rows and their pages.
+
+use super::Subject;
+use crate::base::problem::{self, Code, Severity, SubjectId};
+use crate::base::text::{join_and, to_sentence};
+use crate::diagnosis::Situation;
+use crate::plan::Assessment;
+use crate::predict::Loss;
+use crate::render::{Link, Page, Row, Tone};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// A page with more problems counts the rest, so that its subject's state stays in view.
+const MAX_MARKS_ON_PAGE: usize = 4;
+
+/// An error or a warning, as one of its subjects shows it.
+#[derive(Clone, Debug)]
+pub(crate) struct Mark {
+    pub(crate) severity: Severity,
+    /// None for a predicted loss, which several problems may cause together.
+    pub(crate) code: Option<Code>,
+    /// A raw sentence.
+    pub(crate) title: Arc<str>,
+    /// The index of its cause in the diagnosis.
+    pub(crate) cause_index: Option<usize>,
+}
+
+impl Mark {
+    /// A few words for a cell.
+    pub(crate) fn label(&self) -> &'static str {
+        self.code.map_or("could lose data", Code::as_str)
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum MarkedObject {
+    Subject(Subject),
+    /// A key, on whichever broker.
+    BrokerConfig(String),
+    TreePath(String),
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct ProblemMarks {
+    /// Each object's marks, the worst first.
+    marks: BTreeMap<MarkedObject, Vec<Mark>>,
+    /// Whether the quorum cannot elect a leader, or had none in the end.
+    pub(crate) has_no_leader: bool,
+    /// Whether nothing kept the state up to date in the end. It then only shows how nodes and
+    /// partitions were last seen.
+    pub(crate) is_state_outdated: bool,
+}
+
+impl ProblemMarks {
+    pub(crate) fn new(assessment: &Assessment) -> Self {
+        let has_no_leader = has_no_leader(assessment);
+        let is_state_outdated = has_no_leader || has_ended(assessment);
+        let mut marks = Self { has_no_leader, is_state_outdated, ..Self::default() };
+        marks.add_losses(&assessment.plan.loss);
+
+        for (index, cause) in assessment.diagnosis.causes.iter().enumerate() {
+            let title: Arc<str> = to_sentence(&cause.standalone_title(&assessment.cluster)).into();
+            for problem in cause.problems().filter(|it| it.severity > Severity::Info) {
+                let mark = Mark {
+                    severity: problem.severity,
+                    code: Some(problem.code),
+                    title: title.clone(),
+                    cause_index: Some(index),
+                };
+                for object in problem.subjects.listed.iter().flat_map(marked_objects) {
+                    marks.add(object, &mark);
+                }
+            }
+        }
+
+        // The lack of votes is the quorum's problem. A node's own says what is wrong with it.
+        for of_object in marks.marks.values_mut() {
+            of_object.sort_by_key(|it| (Reverse(it.severity), it.code == Some(Code::TooFewVoters)));
+        }
+        marks
+    }
+
+    fn add_losses(&mut self, loss: &Loss) {
+        let mut losses = BTreeMap::<&str, BTreeSet<&str>>::new();
+        for object in &loss.objects {
+            let config = object.strip_prefix("config:TOPIC:").and_then(|it| it.split_once('/'));
+            if let Some(topic) = object.strip_prefix("topic:").or(config.map(|(topic, _)| topic)) {
+                losses.entry(topic).or_default().insert("metadata");
+            }
+        }
+        for replica in &loss.replicas {
+            losses.entry(&replica.topic).or_default().insert("replicas");
+        }
+        for messages in &loss.messages {
+            if let Some((topic, _)) = messages.partition.rsplit_once('-') {
+                losses.entry(topic).or_default().insert("messages");
+            }
+        }
+
+        for (topic, kinds) in losses {
+            let kinds = join_and(kinds);
+            let title =
+                format!("This topic could lose {kinds}. Run an audit before you start any node.");
+            let mark = Mark {
+                severity: Severity::Error,
+                code: None,
+                title: title.into(),
+                cause_index: None,
+            };
+            self.add(MarkedObject::Subject(Subject::Topic(topic.into())), &mark);
+        }
+    }
+
+    /// An object has one mark for each cause: that of the worst problem which names it.
+    fn add(&mut self, object: MarkedObject, mark: &Mark) {
+        let marks = self.marks.entry(object).or_default();
+        match marks.last_mut().filter(|last| last.cause_index == mark.cause_index) {
+            Some(last) if last.severity < mark.severity => *last = mark.clone(),
+            Some(_) => {}
+            None => marks.push(mark.clone()),
+        }
+    }
+
+    fn all_of(&self, object: &MarkedObject) -> &[Mark] {
+        self.marks.get(object).map_or(&[], Vec::as_slice)
+    }
+
+    /// The marks of a subject, the worst first.
+    pub(crate) fn of_subject(&self, subject: Subject) -> &[Mark] {
+        self.all_of(&MarkedObject::Subject(subject))
+    }
+
+    /// The worst mark of a node, in either of its roles.
+    pub(crate) fn of_node(&self, id: i32) -> Option<&Mark> {
+        let roles = [Subject::Broker(id), Subject::Controller(id)];
+        let worst = roles.into_iter().filter_map(|role| self.of_subject(role).first());
+        worst.max_by_key(|mark| mark.severity)
+    }
+
+    pub(crate) fn of_broker_config(&self, key: &str) -> &[Mark] {
+        self.all_of(&MarkedObject::BrokerConfig(key.to_owned()))
+    }
+
+    pub(crate) fn of_tree_path(&self, path: String) -> &[Mark] {
+        self.all_of(&MarkedObject::TreePath(path))
+    }
+
+    /// The subjects that have a mark, whether or not the state has them.
+    pub(crate) fn subjects(&self) -> impl Iterator<Item = &Subject> {
+        self.marks.keys().filter_map(|object| match object {
+            MarkedObject::Subject(subject) => Some(subject),
+            _ => None,
+        })
+    }
+}
+
+impl Page {
+    /// A sentence for each problem, which leads to it.
+    pub(crate) fn add_marks(&mut self, marks: &[Mark]) {
+        for mark in marks.iter().take(MAX_MARKS_ON_PAGE) {
+            let symbol = if mark.severity == Severity::Error { "✗" } else { "!" };
+            let mut row = Row::prose("", format!("{symbol} {}", mark.title))
+                .with_tone(Tone::from_severity(mark.severity));
+            row.link = mark.cause_index.map(|index| Link::Problem(index).into());
+            self.linked_line(row);
+        }
+        if marks.len() > MAX_MARKS_ON_PAGE {
+            self.line(format!("  and {} more", marks.len() - MAX_MARKS_ON_PAGE), Tone::Dim);
+        }
+    }
+}
+
+/// A subject marks itself and what it belongs to: a replica marks its partition, topic and broker.
+fn marked_objects(subject: &problem::Subject) -> Vec<MarkedObject> {
+    let id = &subject.id;
+    let path = &subject.tree_path;
+    let mut subjects = Vec::new();
+
+    // A problem of one registration says nothing about the node's other role.
+    let is_broker = path.starts_with("/image/cluster/brokers/");
+    let is_controller = path.starts_with("/image/cluster/controllers/");
+    for node in id.nodes() {
+        if !is_controller {
+            subjects.push(Subject::Broker(node.0));
+        }
+        if !is_broker && matches!(id, SubjectId::Node(_) | SubjectId::File { .. }) {
+            subjects.push(Subject::Controller(node.0));
+        }
+    }
+
+    if let Some(topic) = id.topic() {
+        subjects.push(Subject::Topic(topic.into()));
+    }
+    if let Some((topic, number)) = id.partition() {
+        subjects.push(Subject::Partition(topic.into(), number));
+    }
+    if let SubjectId::Principal(name) = id {
+        subjects.push(Subject::User(name.as_str().into()));
+    }
+
+    let mut objects = Vec::from_iter(subjects.into_iter().map(MarkedObject::Subject));
+    if let (Some(key), None) = (id.config_key(), id.topic()) {
+        objects.push(MarkedObject::BrokerConfig(key.to_owned()));
+    }
+    if !path.is_empty() {
+        objects.push(MarkedObject::TreePath(path.clone()));
+    }
+    objects
+}
+
+fn has_no_leader(assessment: &Assessment) -> bool {
+    let diagnosis = &assessment.diagnosis;
+    let mut problems = diagnosis.causes.iter().flat_map(|cause| cause.problems());
+    match diagnosis.situation {
+        Situation::NoLeader { .. } => true,
+        Situation::Running { .. } if diagnosis.ends_without_leader => true,
+        _ => problems.any(|it| it.code == Code::TooFewVoters && it.severity == Severity::Error),
+    }
+}
+
+/// Whether the cluster was stopped, or the end of its log is lost.
+fn has_ended(assessment: &Assessment) -> bool {
+    match assessment.diagnosis.situation {
+        Situation::Stopped { controllers_until: None, .. } => {
+            !assessment.cluster.nodes.iter().any(|node| node.is_running())
+        }
+        Situation::LogMissing | Situation::LogTruncated { .. } => true,
+        _ => false,
+    }
+}
