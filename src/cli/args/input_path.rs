@@ -40,8 +40,8 @@ pub(crate) fn resolve(typed: &Path) -> PathBuf {
 
     // The log directory around a metadata directory is read too. The latter may be a link.
     if let Some((parent, name)) = path.parent().zip(path.file_name())
-        && is_metadata_dir(&path)
         && hides_kafka_dir(default_to_current_dir(parent))
+        && is_metadata_dir(&path)
     {
         return storage.canonical(default_to_current_dir(parent)).join(name);
     }
@@ -51,16 +51,16 @@ pub(crate) fn resolve(typed: &Path) -> PathBuf {
 /// Whether a path leads to a metadata directory or log directory under another name.
 fn hides_kafka_dir(path: &Path) -> bool {
     let storage = Storage::Disk;
-    let real = storage.canonical(path);
-    let is_kafka_dir = is_metadata_dir(&real) || is_log_dir(&real);
-    if !is_kafka_dir || real == path {
+    let is_dots =
+        matches!(path.components().next_back(), Some(Component::CurDir | Component::ParentDir));
+    if !is_dots && !storage.is_link(path) {
         return false;
     }
 
-    match path.components().next_back() {
-        Some(Component::CurDir | Component::ParentDir) => true,
-        _ => storage.is_link(path) && !is_part_of_installation(path, &real),
-    }
+    let real = storage.canonical(path);
+    real != path
+        && (is_log_dir(&real) || is_metadata_dir(&real))
+        && (is_dots || !is_part_of_installation(path, &real))
 }
 
 fn is_metadata_dir(dir: &Path) -> bool {
