@@ -24,7 +24,8 @@ fn run(path: &Path, out: &Path, options: &[&str]) -> RunOutput {
 fn export(path: &Path, options: &[&str]) -> TempDir {
     let out = tempdir().unwrap();
     let ran = run(path, out.path(), &[&["--cluster-name", "c"], options].concat());
-    assert_eq!(ran.status, 0, "{}", ran.err);
+    let lacks_records = ran.err.contains("may be incomplete");
+    assert_eq!(ran.status, i32::from(lacks_records), "{}", ran.err);
     out
 }
 

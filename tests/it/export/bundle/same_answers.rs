@@ -73,10 +73,11 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let inputs = sweep::one_in(12, all_cases().into_iter().chain(samples).chain(single_files));
     let compared = inputs.par_iter().filter(|path| {
         let temp = tempfile::tempdir().unwrap();
-        // The bundle of these has the log directory around them, which shows that it has no
-        // identity.
+        // The bundle of this metadata directory has the log directory around it, which shows that
+        // it has no identity.
         let log_dir = case("disks/nested-log-dirs/no-identity");
-        let expected = assess(if path.starts_with(&log_dir) { &log_dir } else { path });
+        let is_inside = path.starts_with(&log_dir) && path.is_dir();
+        let expected = assess(if is_inside { &log_dir } else { path });
         for reveal in [false, true].into_iter().filter(|_| !expected.is_empty()) {
             let found = assess(&pack(path, &temp.path().join("b.tar.gz"), reveal));
             assert_eq!(facts(&found), facts(&expected), "{path:?}, reveal: {reveal}");
