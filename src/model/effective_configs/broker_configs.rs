@@ -226,9 +226,6 @@ impl<'a> BrokerConfigs<'a> {
 
     /// A setting's value as it is compared and shown.
     pub(crate) fn display_value(&self, setting: &Setting) -> ConfigValue {
-        if setting.is_withheld() {
-            return ConfigValue::Secret;
-        }
         let Some(value) = &setting.value else { return ConfigValue::Null };
         let is_revealed = self.reveals_secrets && !secrets::is_masked_value(value);
         if self.should_redact(setting) && !is_revealed {

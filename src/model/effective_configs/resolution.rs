@@ -69,8 +69,8 @@ impl Setting {
         Self::new(ConfigSource::BrokerStatic, key, value.map(Cow::into_owned), record)
     }
 
-    /// Whether it is a reported password, which is null whether it is set or not.
-    pub(crate) fn is_withheld(&self) -> bool {
+    /// Whether it is a reported password, which is null whether it is set or not, and so says nothing.
+    fn is_withheld(&self) -> bool {
         self.source == ConfigSource::BrokerStatic
             && self.value.is_none()
             && configs::definition(ConfigResourceType::BROKER, &self.key)
@@ -217,13 +217,13 @@ pub(super) fn static_setting(
     reported: Option<Setting>,
     file: Option<&ServerProperties>,
 ) -> Option<Setting> {
-    if reported.as_ref().is_some_and(|setting| !setting.is_withheld()) {
-        return reported;
+    if let Some(setting) = reported
+        && !setting.is_withheld()
+    {
+        return Some(setting);
     }
-    match file.and_then(|file| file.get(key)) {
-        Some(value) => Some(Setting::new(ConfigSource::File, key, Some(value.to_owned()), None)),
-        None => reported,
-    }
+    let value = file?.get(key)?;
+    Some(Setting::new(ConfigSource::File, key, Some(value.to_owned()), None))
 }
 
 /// The broker configs that give a topic config its default, highest precedence first.

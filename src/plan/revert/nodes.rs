@@ -194,6 +194,10 @@ impl RevertPlanner<'_> {
     }
 
     pub(super) fn restore_static_config(&mut self, difference: &Difference, id: i32, key: &str) {
+        // Only the reporting has changed, so there is nothing to restore.
+        if matches!(difference.action, Action::Reported | Action::Unreported) {
+            return;
+        }
         let Some(field) = difference.field("value") else { return };
         let message = match &field.before {
             None => format!("broker {id} did not report it"),

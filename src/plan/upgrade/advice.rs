@@ -18,7 +18,7 @@ use crate::predict::upgrade::{
     BlockingNode, ClusterFeatures, FeatureChange, FeatureVerdict, MinIsrRewrite, Refusal, Request,
     Retirement, RetirementKind, RetirementOutcome, UpgradeType, VoterSource, format_nodes,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Actions that are the same for several nodes, in the order in which they are advised.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -272,26 +272,45 @@ impl Adviser<'_> {
         Some(self.fix_with_command(action, AdminCommand::AlterConfigs(change)))
     }
 
+    /// The voters that are marked as decommissioned, if the request raises a level. Their
+    /// registrations no longer say whether they can read it.
+    pub(super) fn unchecked_voters(&self) -> Vec<BlockingNode> {
+        let cluster = self.cluster;
+        let mut voters = Vec::new();
+        if self.request.changes.iter().all(|it| it.level <= cluster.level(&it.feature)) {
+            return voters;
+        }
+        for &id in cluster.live_voters.iter().flatten() {
+            if cluster.controllers.get(&id).is_some_and(|voter| voter.decommissioned) {
+                voters.push(BlockingNode::Controller(id));
+            }
+        }
+        voters
+    }
+
     /// The steps that delete the registrations of retired controllers, if the request makes that
-    /// possible. Otherwise they would block the next upgrade again.
-    pub(super) fn cleanup_steps(&self, remedy: &Remedy) -> Vec<Fix> {
+    /// possible. Otherwise they could block the next upgrade again.
+    pub(super) fn cleanup_steps(&self, actions: &[RemedyAction]) -> Vec<Fix> {
         let allows_it = self.request.changes.iter().any(|change| {
             change.feature == METADATA_VERSION && change.level >= CONTROLLER_UNREGISTRATION
         });
+        let was_allowed = self.cluster.level(METADATA_VERSION) >= CONTROLLER_UNREGISTRATION;
         let voters = self.cluster.all_voters();
-        if !allows_it || voters.is_empty() {
+        if !allows_it || was_allowed || voters.is_empty() {
             return Vec::new();
         }
 
-        let mut retired = Vec::new();
-        for action in &remedy.actions {
+        let marked = self.cluster.controllers.values().filter(|it| it.decommissioned);
+        let mut ids: BTreeSet<i32> = marked.map(|it| it.id).collect();
+        for action in actions {
             if let RemedyAction::Decommission { id }
             | RemedyAction::RunRelease { node: BlockingNode::Controller(id), .. } = action
-                && !voters.contains(id)
             {
-                retired.push(BlockingNode::Controller(*id));
+                ids.insert(*id);
             }
         }
+        let retired = ids.difference(&voters).map(|id| BlockingNode::Controller(*id));
+        let retired: Vec<_> = retired.collect();
         self.removal_fixes(NodeTask::UnregisterController, &retired)
     }
 
@@ -334,7 +353,7 @@ impl Adviser<'_> {
             && self.cluster.metadata_version >= Some(CONTROLLER_REGISTRATION)
         {
             let mut advice =
-                "upgrade metadata.version first. To check that, pass 4.4-IV2 as the target"
+                "upgrade to 4.4 first. To check that, pass the target 4.4 without --unregister"
                     .to_owned();
             if self.cluster.controllers.get(&id).is_some_and(|it| !it.decommissioned) {
                 advice += &format!(
@@ -347,9 +366,9 @@ impl Adviser<'_> {
             return steps;
         }
         if self.cluster.all_voters().into_iter().eq([id]) {
-            steps.push(Fix::new(
-                "it is the only voter: add another controller to the quorum, and remove this one",
-            ));
+            steps.push(Fix::new(format!(
+                "add another controller to the quorum, because {id} is the only voter. Then remove {id}"
+            )));
         } else {
             let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
             steps.extend(voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {

@@ -13,11 +13,12 @@ mod tests;
 pub(crate) use remedy::RemedyAction;
 pub(crate) use step::UpgradeStep;
 
-use crate::base::problem::{Command, Fix, When};
+use crate::base::problem::{Code, Command, Fix, When};
 use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rules::voters::unregistered_voter;
 use crate::image::State;
 use crate::kafka::features::KRAFT_VERSION;
+use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::nodes::admin_endpoints;
@@ -25,7 +26,7 @@ use crate::predict::upgrade::{
     Aftermath, Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FeatureChange,
     FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note, Request,
     Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates, find_blockers,
-    find_downgrade_losses,
+    find_downgrade_losses, format_nodes,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
@@ -89,6 +90,12 @@ pub(crate) struct VariantVerdict {
     pub commands: Vec<Command>,
 }
 
+impl VariantVerdict {
+    fn remedy_actions(&self) -> &[RemedyAction] {
+        self.remedy.as_ref().map_or(&[], |remedy| &remedy.actions)
+    }
+}
+
 impl Preflight {
     /// Whether the operator can go ahead.
     pub(crate) fn can_proceed(&self) -> bool {
@@ -142,10 +149,52 @@ impl Preflight {
         for command in &first.commands {
             steps.push(Fix::new("update the features").command(command.clone()).into());
         }
-        if let Some(remedy) = &first.remedy {
-            steps.extend(adviser.cleanup_steps(remedy).into_iter().map(UpgradeStep::from));
-        }
+        let cleanup = adviser.cleanup_steps(first.remedy_actions());
+        steps.extend(cleanup.into_iter().map(UpgradeStep::from));
         steps
+    }
+
+    /// Adds the harm that no rule would find afterwards, with the steps that prevent it.
+    fn add_hazards(&mut self, adviser: &Adviser<'_>) {
+        for voter in adviser.unchecked_voters() {
+            let name = format_nodes([voter]);
+            self.breaks.push(format!(
+                "{name} is decommissioned but still a voter, so Kafka could finalize a level that \
+                 it cannot read"
+            ));
+            let restart =
+                format!("restart {name} on the new release, so that Kafka checks it again");
+            self.steps.push(Fix::new(restart).into());
+        }
+
+        if let Some(rewrite) = &self.afterwards.min_isr
+            && let Some(fix) = adviser.keep_min_isr(rewrite)
+        {
+            self.breaks.push(describe_replaced_min_isr(rewrite));
+            self.steps.push(fix.into());
+        }
+    }
+
+    /// Adds what to know before following the steps. `prepared` is the cluster once the retired
+    /// controllers have left the quorum.
+    fn add_notes_on_steps(&mut self, state: &State, prepared: &ClusterFeatures) {
+        let remaining = prepared.all_voters().len();
+        if remaining < self.cluster.all_voters().len() && remaining < 3 {
+            let message = "fewer than three voters would remain, so the quorum could not survive \
+                           a failure: add a replacement first";
+            self.notes.push(Note { name: "few-voters", message: message.to_owned() });
+        }
+
+        let mut actions = self.variant_verdicts.iter().flat_map(VariantVerdict::remedy_actions);
+        if actions.any(|action| matches!(action, RemedyAction::RunRelease { .. }))
+            && state.defects().stored().iter().any(|defect| defect.code == Code::DraftVersion)
+        {
+            let message = format!(
+                "the log has draft records that no release up to {NEWEST_RELEASE} can read, so the \
+                 nodes must stay on a build that has the draft"
+            );
+            self.notes.push(Note { name: "draft-records", message });
+        }
     }
 
     /// Adds what breaks although Kafka accepts the request, with the steps that prevent it.
@@ -228,12 +277,8 @@ pub(crate) fn preflight(
         preflight.accepted = Some(true);
     }
 
-    if let Some(rewrite) = &preflight.afterwards.min_isr
-        && let Some(fix) = adviser.keep_min_isr(rewrite)
-    {
-        preflight.breaks.push(describe_replaced_min_isr(rewrite));
-        preflight.steps.push(fix.into());
-    }
+    preflight.add_hazards(&adviser);
+    preflight.add_notes_on_steps(state, &prepared);
     if preflight.retirements.iter().all(Retirement::is_accepted) {
         preflight.add_side_effects(state, overrides);
     }
@@ -284,7 +329,7 @@ fn predict_aftermath(
     if verdict.commands.is_empty() {
         return Aftermath::default();
     }
-    let actions = verdict.remedy.as_ref().map_or(&[][..], |remedy| &remedy.actions);
+    let actions = verdict.remedy_actions();
     let (cluster, changes) = simulate_actions(actions, adviser.cluster, &adviser.request.changes);
     Aftermath::new(adviser.image, &cluster, &changes, files)
 }

@@ -80,7 +80,7 @@ impl Retirement {
                 let level = MetadataVersionText(level);
                 format!("that needs metadata.version {needed}, and the cluster is at {level}")
             }
-            Outcome::NotRegistered => "it is not registered".to_owned(),
+            Outcome::NotRegistered => "no controller is registered with that ID".to_owned(),
             Outcome::ActiveController => "it is the active controller".to_owned(),
             Outcome::StaticVoter => "it is in controller.quorum.voters".to_owned(),
             Outcome::Unknown => "it is a voter".to_owned(),
@@ -92,7 +92,7 @@ impl Retirement {
                     .to_owned()
             }
             Outcome::Decommissions => {
-                "a RegisterControllerRecord would mark it as decommissioned".to_owned()
+                format!("a RegisterControllerRecord would mark controller {id} as decommissioned")
             }
             Outcome::Unregisters => {
                 "an UnregisterControllerRecord would delete its registration".to_owned()

@@ -30,7 +30,8 @@ impl Note {
             "records-missing"
                 | "finalized-out-of-range"
                 | "controllers-not-checked"
-                | "decommissioned-voter"
+                | "few-voters"
+                | "draft-records"
                 | "tool-refuses"
                 | "refused-topic-config"
                 | "level-open"
@@ -72,7 +73,6 @@ pub(crate) fn collect_notes(
         );
         add("controllers-not-checked", message);
     }
-    let is_live = |id: &i32| cluster.live_voters.as_ref().is_some_and(|ids| ids.contains(id));
     for controller in cluster.controllers.values() {
         let id = controller.id;
         if controller.has_unbounded_ranges() && !controller.decommissioned {
@@ -81,13 +81,6 @@ pub(crate) fn collect_notes(
                  nothing, whatever it runs"
             );
             add("open-ranges", message);
-        }
-        if controller.decommissioned && is_live(&id) {
-            let message = format!(
-                "controller {id} is decommissioned but still a voter, so patched Kafka may \
-                 accept a level that it cannot read"
-            );
-            add("decommissioned-voter", message);
         }
         if controller.decommissioned && controller.supported_ranges.is_empty() {
             let message = format!(

@@ -5,7 +5,7 @@ use crate::base::text::{
     Thousands, ZonedRfc3339, capitalize, join_and, join_with_noun, to_sentence,
 };
 use crate::kafka::features::KRAFT_VERSION;
-use crate::kafka::levels::METADATA_VERSION;
+use crate::kafka::levels::{METADATA_VERSION, latest_production_level};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::nodes::EventTime;
 use crate::plan::upgrade::{Preflight, RemedyAction, UpgradeStep, VariantVerdict};
@@ -396,16 +396,22 @@ impl PreflightPageBuilder<'_> {
     fn aftermath_rows(&self) -> Vec<Row> {
         let afterwards = &self.preflight.afterwards;
         let mut rows = Vec::new();
+        let mut irreversible = Vec::new();
         if let Some(floor) = afterwards.downgrade_floor {
-            let floor = metadata_version_name(floor);
-            rows.push(Row::note(&format!("Afterwards, you cannot downgrade below {floor}")));
+            irreversible
+                .push(format!("you cannot downgrade below {}", metadata_version_name(floor)));
         }
         if afterwards.makes_quorum_dynamic {
-            rows.push(Row::note(
-                "The quorum becomes dynamic for good. Afterwards, replace controller.quorum.voters \
-                 with controller.quorum.bootstrap.servers, one node at a time",
-            ));
+            irreversible.push(
+                "the quorum is dynamic for good. Then replace controller.quorum.voters with \
+                 controller.quorum.bootstrap.servers, one node at a time"
+                    .to_owned(),
+            );
         }
+        if !irreversible.is_empty() {
+            rows.push(Row::note(&format!("Afterwards, {}", irreversible.join(", and "))));
+        }
+
         // Where a value is replaced, a warning has said so.
         if let Some(rewrite) = &afterwards.min_isr
             && rewrite.replaced_values().next().is_none()
@@ -458,22 +464,23 @@ impl PreflightPageBuilder<'_> {
                 && cluster.static_voters.source == VoterSource::Unknown;
             !retirement.is_refused() && (is_checked || retirement.is_voter.is_none())
         };
+        let mut unchecked = Vec::new();
         if (lacks_voters && cluster.checks_controller_ranges())
             || retirements.iter().any(may_be_listed)
         {
-            rows.push(Row::prose(
-                "help:",
-                "To check controller.quorum.voters, pass --server-properties FILE.",
-            ));
+            unchecked.push("controller.quorum.voters".to_owned());
         }
         if !configs.unchecked_brokers.is_empty() && !self.main_verdict.commands.is_empty() {
-            let brokers =
-                format_nodes(configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id)));
-            let message = format!(
-                "To check the static configs of {brokers}, pass --server-properties FILE for each."
-            );
-            rows.push(Row::prose("help:", message));
+            let brokers = configs.unchecked_brokers.iter().map(|id| BlockingNode::Broker(*id));
+            unchecked.push(format!("the static configs of {}", format_nodes(brokers)));
         }
+        if !unchecked.is_empty() {
+            let unchecked = join_and(unchecked);
+            let help =
+                format!("To check {unchecked}, pass --server-properties FILE for each node.");
+            rows.push(Row::prose("help:", help));
+        }
+
         let important = notes.iter().filter(|note| note.is_important());
         rows.extend(important.map(|note| Row::note(&note.message).with_tone(Tone::Warning)));
         rows
@@ -652,7 +659,15 @@ fn describe_block_reason(group: &[&Blocker]) -> String {
         Some((min, max)) => format!("{feature} {min}-{max}"),
         None => format!("no {feature}"),
     };
-    let software = release.map_or(levels.clone(), |release| format!("Kafka {release} ({levels})"));
+    let software = match (release, range) {
+        (Some(release), Some((_, max)))
+            if feature == METADATA_VERSION && Some(*max) < latest_production_level(*release) =>
+        {
+            format!("a development build of Kafka {release} ({levels})")
+        }
+        (Some(release), _) => format!("Kafka {release} ({levels})"),
+        (None, _) => levels,
+    };
     let is = by_number("is", "are");
     match cause {
         BlockerCause::Software => format!("runs {software}"),

@@ -239,7 +239,11 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let show = |value: &ConfigValue| format_setting_value(key, &Value::Text(value.to_string()));
         let kind = if matches!(id, Id::Config(..)) { "dynamic" } else { "static" };
-        let since = self.since(self.last_change(id.clone()));
+        // A value from a file has no date, and no place in the tree.
+        let is_in_log =
+            source != Some(ConfigSource::File) && self.derived.object(id.clone()).is_some();
+        let since =
+            if is_in_log { self.since(self.last_change(id.clone())) } else { String::new() };
         let mut text = format!("{}{since} ({kind})", show(&group.value));
         let brokers = join_with_noun("broker", &others.brokers);
         text += &format!("; {} on {brokers}", show(&others.value));
@@ -255,8 +259,6 @@ impl<'a> PageBuilder<'_, 'a> {
         };
         let row = row.with_value(RowValue::config(key, value));
 
-        // A value from a file has no place in the tree.
-        let is_in_log = self.derived.object(id.clone()).is_some();
         Some(if is_in_log { self.link_to_object(row, id) } else { row })
     }
 

@@ -170,3 +170,12 @@ fn key_that_is_reported_in_only_one_state_has_not_changed() {
     let actions: BTreeSet<_> = configs.map(|it| it["action"].as_str().unwrap()).collect();
     assert_eq!(actions, ["reported"].into());
 }
+
+#[test]
+fn passwords_that_are_withheld_do_not_differ_from_a_file() {
+    let file = format!("--server-properties={}", properties(3).display());
+    let list = run_json(&["list", arg(&sample("mid-roll")), "config-differences", &file]);
+
+    let keys: Vec<_> = items(&list["rows"]).iter().map(|row| &row["name"]).collect();
+    assert_eq!(keys, ["num.io.threads"]);
+}

@@ -70,7 +70,7 @@ fn stock_and_patched_match_sample_readme() {
         ("option-g", true, true),
         ("option-a-and-g", true, true),
         ("bare-mark", false, true),
-        // Its kept range ends at 25. The decommissioned live voter is only a note.
+        // Its kept range ends at 25.
         ("marked-live-voter", false, true),
     ] {
         let answer = answer(&marked.join(sample), &["metadata.version=26"]);
@@ -84,7 +84,6 @@ fn stock_and_patched_match_sample_readme() {
         let expected: &[&str] = match sample {
             "option-g" => &["open-ranges"],
             "bare-mark" => &["decommissioned-without-levels"],
-            "marked-live-voter" => &["decommissioned-voter"],
             _ => &[],
         };
         assert_eq!(notes, expected, "{sample}");

@@ -281,6 +281,8 @@ fn settings_match_kafka() {
                 let name = format!("Optional[{}]", text(row, "levelName"));
                 vec![("/features/metadataVersion".to_owned(), name)]
             }
+            // Kafka's tree has only the features that are enabled.
+            _ if level == "0" => Vec::new(),
             name => vec![(format!("/features/finalized_{name}"), level)],
         }
     });
