@@ -3,9 +3,10 @@
 use super::commands::shell::tokens::expects_value;
 use super::exit_status::Failure;
 use crate::base::text::{distance_if_similar, shell_quote};
+use crate::log::has_kafka_name;
 use crate::source::Storage;
+use clap::Command;
 use clap::error::{ContextKind, ErrorKind};
-use clap::{ArgAction, Command};
 use std::path::Path;
 
 /// The error for a bare word that names neither a command nor a file. Anything else is a path.
@@ -93,6 +94,14 @@ fn hint_with_path_check(
         }
         return None;
     }
+    let takes_several = program
+        .find_subcommand(first)?
+        .get_positionals()
+        .any(|arg| ["paths", "more"].contains(&arg.get_id().as_str()));
+    let is_log_file = |arg: &String| has_kafka_name(Path::new(arg));
+    if !takes_several && second.is_some_and(is_log_file) && third.is_some_and(is_log_file) {
+        return Some(format!("{first} takes one PATH: pass the directory of these files"));
+    }
     if first == "apply" || first == "list" {
         return None;
     }
@@ -104,10 +113,6 @@ fn hint_with_path_check(
         let arg = shell_quote(arg);
         return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
     }
-    let takes_several = matches!(
-        program.find_subcommand(first)?.get_positionals().next()?.get_action(),
-        ArgAction::Append
-    );
     (!takes_several).then(|| format!("{first} takes one PATH; `verify` takes several"))
 }
 

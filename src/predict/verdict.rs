@@ -100,6 +100,8 @@ pub enum Unknown {
     EmptyVolume,
     /// A broker crashed, and the segments that it would check on startup were not read.
     UncheckedData,
+    /// Segments or snapshots were given without their directory, and no node starts on those.
+    SingleFiles,
 }
 
 /// What the simulation of a start showed.
@@ -165,6 +167,7 @@ impl Unknown {
             Self::Contradiction => ("contradiction", "the nodes have different histories"),
             Self::MissingLogEnd => ("missing-end", "even the best log may have lost its end"),
             Self::EmptyVolume => ("empty-volume", "an empty volume shows nothing of its cluster"),
+            Self::SingleFiles => ("single-files", "you passed files without their directory"),
             Self::UncheckedData => {
                 ("unchecked-data", "the segments that a broker checks after a crash were not read")
             }
@@ -240,6 +243,9 @@ fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
     }
 
     let best = &edited.nodes[original.best_node_index];
+    if best.metadata_dir().is_none() && best.has_records() && !best.log.is_recovery_plan() {
+        return Some(Unknown::SingleFiles);
+    }
     if best.defects().counts().any(|(code, ..)| code == Code::MissingLogEnd) {
         return Some(Unknown::MissingLogEnd);
     }

@@ -1,7 +1,9 @@
 //! PATH as people type it. Readers go by the name of a Kafka directory and by what lies beside it,
 //! which `.`, `..` and a link do not show.
 
-use crate::log::{METADATA_DIR, MetaProperties, ServerProperties, contains_metadata, file_name};
+use crate::log::{
+    METADATA_DIR, MetaProperties, ServerProperties, contains_metadata, file_name, has_kafka_name,
+};
 use crate::source::{Storage, default_to_current_dir};
 use clap::Command;
 use clap::builder::{PathBufValueParser, TypedValueParser as _, ValueParser};
@@ -24,10 +26,17 @@ pub(crate) fn with_resolved_paths(command: Command) -> Command {
     command.mut_subcommands(with_resolved_paths)
 }
 
-/// The same directory, spelled so that it and its log directory have their real names. Files, and
-/// directories that are not Kafka's, stay as they were typed.
+/// The same place, spelled so that Kafka's files and directories have their real names. Any other
+/// path stays as it was typed.
 pub(crate) fn resolve(typed: &Path) -> PathBuf {
     let storage = Storage::Disk;
+    if storage.is_link(typed) && storage.is_file(typed) && !has_kafka_name(typed) {
+        // Only its real name says where a snapshot ends.
+        let real = storage.canonical(typed);
+        if has_kafka_name(&real) {
+            return real;
+        }
+    }
     if !storage.is_dir(typed) {
         return typed.to_owned();
     }

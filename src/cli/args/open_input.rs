@@ -9,6 +9,7 @@ use crate::evidence::series::Catalog;
 use crate::evidence::{Cluster, Evidence, ForkKind, Manifest, Node, open_unless_damaged_bundle};
 use crate::history::Gap;
 use crate::image::State;
+use crate::log::writer::segment_name;
 use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
 use crate::model::Kind;
 use std::path::{Path, PathBuf};
@@ -36,7 +37,20 @@ impl GlobalArgs {
     pub(crate) fn read_unchecked_state(&self, path: &Path) -> Result<State> {
         let state = State::read(self.open_log(path)?);
         self.warnings.warn_if_incomplete(&state);
+        self.note_later_segment(state.image().log());
         Ok(state)
+    }
+
+    /// A segment by itself gives the state at its end, which may be long ago.
+    fn note_later_segment(&self, log: &Log) {
+        let Some((last, end)) = log.segments().last().zip(log.segments_end()) else { return };
+        let next = last.path.with_file_name(segment_name(end));
+        if log.dir().is_none() && *next != *last.path && log.storage().is_file(&next) {
+            self.queue_note(format!(
+                "the log continues after offset {}; for the latest state, pass the directory",
+                end.plus(-1)
+            ));
+        }
     }
 
     /// Opens a log.

@@ -1,6 +1,7 @@
 //! Segments that were named one by one, as a shell does for `DIR/*.log`. Those of one directory
 //! are one log.
 
+use crate::log::discovery::file_type::may_be_log_file;
 use crate::log::discovery::listing::DirListing;
 use crate::log::discovery::search::SINGLE_FILES_SUFFIX;
 use crate::log::file::{FileKind, file_name, parse_log_file_offset};
@@ -17,6 +18,8 @@ pub struct FileGroups {
     listing_by_first_segment: HashMap<PathBuf, Arc<DirListing>>,
     /// The other paths of all groups, as they were given.
     other_members: HashSet<PathBuf>,
+    /// For each path of a directory whose files were all given, as by `DIR/*`: that directory.
+    whole_dir_by_member: HashMap<PathBuf, PathBuf>,
 }
 
 impl FileGroups {
@@ -30,8 +33,13 @@ impl FileGroups {
         }
 
         let mut groups = Self::default();
-        for paths in paths_by_dir.values().filter(|paths| paths.len() > 1) {
-            groups.add(paths);
+        for (dir, paths) in &paths_by_dir {
+            if is_whole_dir(dir, paths) {
+                let members = paths.iter().map(|path| (path.to_path_buf(), dir.clone()));
+                groups.whole_dir_by_member.extend(members);
+            } else if paths.len() > 1 {
+                groups.add(paths);
+            }
         }
         groups
     }
@@ -65,11 +73,17 @@ impl FileGroups {
         self.listing_by_first_segment.insert(first.to_owned(), Arc::new(listing));
     }
 
-    /// One path for each input: without the files that are read with another, and without second
-    /// names for the same place.
+    /// The same files in as few paths as possible, for a command that the user can paste.
+    pub(crate) fn without_repeats(&self, paths: &[PathBuf]) -> Vec<PathBuf> {
+        let paths = paths.iter().map(|path| self.whole_dir_by_member.get(path).unwrap_or(path));
+        paths.unique_by(|path| Storage::Disk.canonical(path)).cloned().collect()
+    }
+
+    /// One path for each input: also without the files that are read with another.
     pub(crate) fn distinct_inputs(&self, paths: &[PathBuf]) -> Vec<PathBuf> {
-        let own = paths.iter().filter(|path| !self.other_members.contains(*path));
-        own.unique_by(|path| Storage::Disk.canonical(path)).cloned().collect()
+        let mut own = paths.to_vec();
+        own.retain(|path| !self.other_members.contains(path));
+        self.without_repeats(&own)
     }
 
     /// The files that `path` stands for, if it is the first segment of a group. A bundle keeps a
@@ -83,8 +97,20 @@ impl FileGroups {
         }
 
         let siblings = storage.list(path.parent()?).ok()?;
-        Self::find(siblings.iter().map(PathBuf::as_path)).listing_by_first_segment.remove(path)
+        let log_files = siblings.iter().map(PathBuf::as_path).filter(|path| may_be_log_file(path));
+        Self::find(log_files).listing_by_first_segment.remove(path)
     }
+}
+
+/// Whether `paths` are all of Kafka's files in a metadata directory.
+fn is_whole_dir(dir: &Path, paths: &[&Path]) -> bool {
+    let names: HashSet<_> = paths.iter().map(|path| file_name(path)).collect();
+    if !names.contains("quorum-state") || !paths.iter().any(|path| is_segment(path)) {
+        return false;
+    }
+
+    let Ok(all) = Storage::Disk.list(dir) else { return false };
+    all.iter().all(|path| !has_kafka_name(path) || names.contains(&file_name(path)))
 }
 
 /// Whether a file was packed into a bundle without the rest of its directory.

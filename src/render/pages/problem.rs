@@ -248,7 +248,12 @@ fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> 
             rows.push(Row::new(label, format!("{what} ({place})")));
         }
     }
-    rows.extend(problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("Loss", text)));
+    // Records that were not given are not lost.
+    if problem.code != Code::PartialLog {
+        rows.extend(
+            problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("Loss", text)),
+        );
+    }
     rows.extend(salvageable_batch_rows(problem, MAX_OBJECTS_OR_BATCHES));
 
     rows.extend(problem.notes.iter().map(note_row));

@@ -144,7 +144,12 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut rows = Vec::new();
         for &(id, state) in replicas.iter().take(self.row_limit()) {
             let is_registered = self.image().cluster().brokers().contains_key(&id);
-            let mut parts = vec![if is_registered { state.label() } else { "not registered" }];
+            let mut parts = vec![state.label()];
+            if !is_registered && self.image().is_incomplete() {
+                parts.push("registration unknown");
+            } else if !is_registered {
+                parts = vec!["not registered"];
+            }
             if state == ReplicaState::BrokerDown && in_sync.contains(id) {
                 parts.push("still in the ISR");
             }
@@ -165,7 +170,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let (min_isr, _) = self.derived.min_isr().for_partition(topic, partition);
         if partition.is_offline() {
             Health::Offline
-        } else if !self.derived.is_broker_unfenced(partition.leader().0) {
+        } else if self.is_known_to_be_down(partition.leader().0) {
             Health::LeaderDown
         } else if partition.isr_count() < usize::try_from(min_isr).unwrap_or(0) {
             Health::UnderMinIsr
@@ -173,6 +178,14 @@ impl<'a> PageBuilder<'_, 'a> {
             Health::UnderReplicated
         } else {
             Health::InSync
+        }
+    }
+
+    /// A broker without a registration is gone, unless that record may be lost.
+    fn is_known_to_be_down(&self, broker: i32) -> bool {
+        match self.image().cluster().brokers().get(&broker) {
+            Some(_) => !self.derived.is_broker_unfenced(broker),
+            None => !self.image().is_incomplete(),
         }
     }
 
@@ -184,7 +197,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut states = Vec::new();
         for id in view.replicas.iter() {
-            let state = if !self.derived.is_broker_unfenced(id) {
+            let state = if self.is_known_to_be_down(id) {
                 ReplicaState::BrokerDown
             } else if id == partition.leader().0 {
                 ReplicaState::Leader

@@ -89,7 +89,11 @@ impl<'a> PageBuilder<'_, 'a> {
 
         for key in MAIN_CONFIGS {
             if rows.iter().all(|row| row.label != key) {
-                rows.push(self.inherited_config_row(key, &brokers));
+                let mut row = self.inherited_config_row(key, &brokers);
+                if self.image().is_incomplete() {
+                    row.text += ", unless an unread record sets it";
+                }
+                rows.push(row);
             }
         }
         rows

@@ -223,9 +223,9 @@ fn assess_paths_once(
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
     let mut clusters: Vec<Assessment> =
         clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
+    let paths = global.file_groups.without_repeats(paths);
     let mut args: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
     args.sort();
-    args.dedup();
     let args: Vec<&str> = ["recover"].into_iter().chain(args.iter().map(AsRef::as_ref)).collect();
     for assessment in &mut clusters {
         assessment.set_recover_command(&global.suggested_command(&args));

@@ -9,6 +9,7 @@ use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
 use crate::render::{self, Page, Row, Tone, partition_filter_for};
+use crate::source::default_to_current_dir;
 use std::path::Path;
 
 /// How many causes are shown without `-v`.
@@ -58,8 +59,8 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
 
 /// A command about the same paths, ready to paste.
 fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArgs) -> String {
-    let mut paths: Vec<_> =
-        report.request.check_args.paths.iter().map(|path| path.to_string_lossy()).collect();
+    let paths = global.file_groups.without_repeats(&report.request.check_args.paths);
+    let mut paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
     global.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
@@ -335,8 +336,13 @@ fn list_partitions_command(
         _ if has(ConsequenceKind::UnderReplicated) => "underReplicated",
         _ => return None,
     };
+    let log = &assessment.cluster.best_node().log;
     let path = match report.request.check_args.paths.as_slice() {
         [path] if report.clusters.len() == 1 => path.to_string_lossy(),
+        // `list` takes one path, and the first of several files has only a part of the state.
+        _ if log.dir().is_none() && log.files().len() > 1 => {
+            default_to_current_dir(log.path().parent()?).to_string_lossy()
+        }
         _ => assessment.cluster.best_node().path().to_string_lossy(),
     };
     let mut arguments = vec!["list", &path, "partitions", "--where", test];

@@ -54,7 +54,7 @@ kraftlens help exit-status    0 success, 1 found something, 2 failed to run
 ";
 
 const EXIT_STATUS_HELP: &str = "\
-The exit status means the same for every command:
+The exit statuses are:
 
   0  success
   1  found something: a difference, a refusal, a problem that --fail-on counts,
@@ -70,7 +70,10 @@ a segment without the files before it. --include-damaged accepts such an answer
 and exits with 0. A half-written batch at the end of the log is not damage.
 
 A question whose answer may be in those records gives 2: diff, whatif, preflight
-and access --operation. --strict gives 2 if any data is damaged or unknown.
+and access --operation. records, growth, bundle and report exit with 0 even if
+the files are damaged. For audit and verify, files that you did not pass are not
+checked, and do not change the status. --strict gives 2 if any data is damaged
+or unknown.
 
 Results go to standard output, errors and notes to standard error. -q prints no
 results. A closed pipe (| head) does not change the status of a check. It gives

@@ -38,8 +38,8 @@ pub enum Property {
     /// It relies on the releases, fields and configs of Apache Kafka. Its advice could harm a
     /// cluster of another distribution.
     ApacheKafkaOnly,
-    /// It relies on the absence of a registration, topic, voter or feature, which a damaged log may
-    /// only hide.
+    /// It relies on the absence of a registration, topic, voter, feature or dynamic config, which
+    /// a damaged log may only hide.
     ReliesOnAbsence,
     /// It says nothing about a node whose static configs are unknown.
     NeedsStaticConfigs,

@@ -23,6 +23,7 @@ pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Ch
         "Correct server.properties before the next restart, or set a cluster-wide default with \
          kafka-configs.sh.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
+    properties: [ReliesOnAbsence],
 });
 
 /// For each release, its brokers grouped by value, the largest group first.

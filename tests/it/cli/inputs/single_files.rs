@@ -2,6 +2,7 @@
 
 use crate::cli::{arg, codes, command, items, kraftlens, only_cluster, run_json};
 use crate::support::{case, copy_dir, samples};
+use itertools::Itertools as _;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -292,4 +293,44 @@ fn snapshots_of_one_directory_stay_separate() {
     let past = [with_paths("info", &paths), vec!["--at", "482184"]].concat();
     assert_eq!(only_cluster(&past)["nodes"][0]["offset"], 482_184);
     assert_eq!(kraftlens(with_paths("records", &paths)).status, 2);
+}
+
+#[test]
+fn files_by_themselves_are_never_safe_to_start() {
+    let temp = single_files();
+    let damaged = vec![temp.path().join("damaged.checkpoint")];
+    for paths in [damaged, segments(&samples().join(BROKEN_DIR))] {
+        let cluster = only_cluster(&with_paths("audit", &paths));
+        assert_eq!(cluster["plan"]["safety"], "unknown", "{paths:?}");
+    }
+}
+
+#[test]
+fn all_files_of_a_directory_are_that_directory() {
+    let dir = samples().join("demo/controller-3001/__cluster_metadata-0");
+    let each = kraftlens(with_paths("audit", &crate::support::walk(&dir)));
+    let whole = kraftlens(["audit", arg(&dir)]);
+    assert_eq!((each.status, each.err), (whole.status, whole.err));
+
+    // Only the suggested commands name a path.
+    let lines = |text: &str| text.lines().filter(|line| !line.contains("kraftlens")).join("\n");
+    assert_eq!(lines(&each.out), lines(&whole.out));
+}
+
+#[test]
+fn lost_dynamic_config_is_no_drift() {
+    // Broker 2 has another static min.insync.replicas, which an earlier record overrides.
+    let cluster = only_cluster(&["audit", arg(&samples().join(DEMO_SEGMENT))]);
+    assert!(codes(&cluster).contains(&"broker-down"));
+    assert!(!codes(&cluster).contains(&"static-config-drift"));
+}
+
+#[test]
+fn link_to_a_snapshot_keeps_its_offset() {
+    let dir = samples().join("demo/controller-3001/__cluster_metadata-0");
+    let temp = tempfile::tempdir().unwrap();
+    let link = temp.path().join("latest.checkpoint");
+    std::os::unix::fs::symlink(dir.join("00000000000000484119-0000000007.checkpoint"), &link)
+        .unwrap();
+    assert_eq!(only_cluster(&["info", arg(&link)])["nodes"][0]["offset"], 484_118);
 }
