@@ -106,7 +106,9 @@ impl DerivedState<'_> {
     /// Like [`Self::ids`], with the features that a node supports but that are not enabled.
     pub(crate) fn table_ids(&self, kind: Kind) -> Vec<Id> {
         let mut ids = self.ids(kind);
-        if kind != Kind::Feature {
+
+        // The record that enables a feature may be among those that are lost.
+        if kind != Kind::Feature || self.state().image().is_incomplete() {
             return ids;
         }
 

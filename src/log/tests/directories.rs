@@ -72,7 +72,7 @@ fn log_starting_above_zero_needs_covering_snapshot() {
     assert_eq!(unknown.lost.unwrap().record_count, Some(10));
     let file = alone.path().join(segment_name(Offset(10)));
     let one = only_defect(&Log::open(&file, &LogOptions::default()).unwrap());
-    assert_eq!((one.code, one.severity), (Code::PartialLog, Severity::Warning));
+    assert_eq!((one.code, one.severity), (Code::PartialLog, Severity::Info));
     let between = alone.snapshot(4, 1, snapshot(1).finish());
     let gap = only_defect(&between.open());
     assert_eq!(gap.code, Code::NoBaseSnapshot);
