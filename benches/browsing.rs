@@ -1,5 +1,6 @@
 //! Measures the browser's key latency on the busy cluster and on 2,000,000 partitions, or on the
-//! path given as an argument. With `--pages` it stops after the pages of the busy cluster.
+//! path given as an argument. With `--pages` it stops after the pages of the busy cluster, and
+//! with `--steps` it only checks the steps in time there.
 //!
 //! Goals: the first screen within twice the time of reading, a frame within 16 ms of every key, a
 //! filter within 100 ms. On the busy cluster, a page is complete within 50 ms of a key once the
@@ -211,6 +212,9 @@ fn main() {
     let busy = tempfile::tempdir().unwrap();
     let metadata = busy.path().join("__cluster_metadata-0");
     large::busy::write(&metadata);
+    if std::env::args().any(|argument| argument == "--steps") {
+        return check_scrubbing(&mut HeadlessApp::open(&metadata).unwrap());
+    }
     check_scrubbing(&mut open_and_measure_pages(&metadata));
     if std::env::args().any(|argument| argument == "--pages") {
         return;

@@ -159,21 +159,6 @@ impl ConfigCell<'_> {
     }
 }
 
-/// What the signs in these rows mean.
-pub(crate) fn legend<'r>(
-    rows: impl Iterator<Item = &'r ConfigRow<'r>> + Clone,
-) -> Vec<&'static str> {
-    let mut cells = rows.flat_map(|row| &row.cells);
-    let mut parts = Vec::new();
-    if cells.clone().any(|cell| cell.is_dynamic) {
-        parts.push("d dynamic");
-    }
-    if cells.any(ConfigCell::is_unknown) {
-        parts.push("? static value unknown");
-    }
-    parts
-}
-
 fn is_comparable(value: &ConfigValue) -> bool {
     !matches!(value, ConfigValue::Unknown | ConfigValue::Secret)
 }

@@ -3,7 +3,7 @@
 use super::markup::{MAX_ROWS, severity_class, table, text_to_html, truncation_note};
 use crate::base::problem::Severity;
 use crate::model::DerivedState;
-use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges, legend};
+use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
 use crate::render::subject::ProblemMarks;
 use maud::{Markup, html};
 
@@ -37,11 +37,9 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
             @if has_remarks { td.intro { (row.remark()) } }
         } }
     });
-    let signs = legend(notable.iter().copied());
     html! {
         p.intro {
             "Effective values. Nodes that agree share a column, and odd values are highlighted."
-            @if !signs.is_empty() { " (" (signs.join("; ")) ")" }
         }
         (table(&head, rows))
         (truncation_note(notable.len(), "kraftlens list PATH config-differences"))
@@ -49,9 +47,13 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
 }
 
 fn cell_to_html(cell: &ConfigCell<'_>) -> Markup {
+    if cell.is_unknown() {
+        return html! { span.intro { "unknown" } };
+    }
+
     let value = text_to_html(&cell.text());
     html! {
         @if cell.is_odd { mark { (value) } } @else { (value) }
-        @if cell.is_dynamic { " " span.intro { "d" } }
+        @if cell.is_dynamic { " " span.intro { "(dynamic)" } }
     }
 }

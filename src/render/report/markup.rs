@@ -247,6 +247,7 @@ fn value_cell(column: &str, value: &Value) -> Markup {
             "before " (HumanTime(*time))
         },
         _ if value.is_empty() => td { "–" },
+        Value::Text(text) if column == "rack" => td.rack { (name_to_html(text)) },
         Value::Text(text) if is_name_column(column) => td { (name_to_html(text)) },
         _ => td { (value.format(ValueFormat::Inline)) },
     } }

@@ -19,7 +19,7 @@ use crate::model::effective_configs::{
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
-use crate::render::config_grid::{self, ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
+use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
 use crate::render::time_axis::{format_since, short_event_time, short_time};
 use crate::render::{self, Page, RowValue, Tone};
 use crate::tui::data::context::Context;
@@ -69,10 +69,24 @@ fn grid_listing(
     }
 
     let empty = "No broker reported its static configs. Pass their files with --server-properties.";
-    let mut legend = vec!["by broker ID"];
-    legend.extend(config_grid::legend(rows.iter().copied()));
-    let legend = if rows.is_empty() { String::new() } else { legend.join(" · ") };
+    let legend = legend(&rows);
     Some(Listing { columns: Some(columns), legend, ..Listing::new(list_rows, empty) })
+}
+
+/// What the headings and the signs in these rows mean.
+fn legend(rows: &[&ConfigRow<'_>]) -> String {
+    let mut cells = rows.iter().flat_map(|row| &row.cells);
+    let mut parts = Vec::new();
+    if !rows.is_empty() {
+        parts.push("columns are broker IDs");
+    }
+    if cells.clone().any(|cell| cell.is_dynamic) {
+        parts.push("d dynamic");
+    }
+    if cells.any(ConfigCell::is_unknown) {
+        parts.push("? static value unknown");
+    }
+    parts.join(" · ")
 }
 
 fn key_row(row: &ConfigRow<'_>, layer_renderer: &ConfigLayerRenderer<'_>) -> ListRow {

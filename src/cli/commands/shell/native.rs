@@ -108,9 +108,12 @@ impl<'a> NativeShell<'a> {
                         message.replace(&format!("{outside} {path}{end}"), &format!("{name}{end}"));
                 }
             }
-            message = message.replace(&format!("{outside} --help"), &format!("{name} --help"));
+            for end in [" --help", "`"] {
+                message = message.replace(&format!("{outside}{end}"), &format!("{name}{end}"));
+            }
         }
-        message
+        // This one takes no PATH.
+        message.replace("`kraftlens explain ", "`explain ")
     }
 
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {

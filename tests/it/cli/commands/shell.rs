@@ -423,8 +423,8 @@ fn pipe_gets_one_error_with_a_command_that_prints_the_same() {
 
 #[test]
 fn errors_at_the_prompt_name_its_own_commands() {
-    let (_, err) = type_lines(&[], "ls -l\ncat zzzzzz\nlist nothing\n");
-    assert_eq!(err.matches("error:").count(), 3, "{err}");
+    let (_, err) = type_lines(&[], "ls -l\ncat zzzzzz\nlist nothing\nexplain zz\n");
+    assert_eq!(err.matches("error:").count(), 4, "{err}");
     assert!(!err.contains("kraftlens") && !err.contains("-- -l"), "{err}");
     assert!(err.contains("`ls --help`") && err.contains("`ls /`"), "{err}");
 }
