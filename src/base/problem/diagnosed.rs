@@ -2,6 +2,7 @@
 
 use super::{Code, Defect, Fix, Severity, StartupEffect, Subject, SubjectId, Subjects};
 use crate::base::error::Location;
+use crate::base::ids::NodeId;
 use std::borrow::{Borrow, BorrowMut};
 use std::ops::{Deref, DerefMut};
 
@@ -12,6 +13,8 @@ pub struct Problem {
     pub defect: Defect,
     /// What it is about. A diagnosis gives every problem at least one.
     pub subjects: Subjects,
+    /// The nodes at fault, if its subjects are other objects, such as their partitions.
+    pub(crate) faulty_nodes: Vec<NodeId>,
     /// The effects on partitions.
     pub consequences: Vec<Consequence>,
     /// Further facts.
@@ -59,6 +62,7 @@ impl Problem {
             notes: Vec::new(),
             fixes: Vec::new(),
             cause_code: None,
+            faulty_nodes: Vec::new(),
         }
     }
 

@@ -255,9 +255,12 @@ impl ClusterReport<'_> {
             }
             (self.verdict(report, &caveats))
             (markup::rows_to_html(&cluster_summary_rows(self.assessment)))
+            @if marks.is_state_outdated {
+                p.intro.last-seen { "The states of the nodes are as they were last seen." }
+            }
             @for ((nodes, _), timeline) in self.histories_by_lineage.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline {
-                    figure { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) }
+                    figure.no-leader[marks.has_no_leader] { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) }
                 }
             }
             nav {

@@ -3,7 +3,8 @@
 use super::Subject;
 use crate::base::problem::{self, Code, Severity, SubjectId};
 use crate::base::text::{join_and, to_sentence};
-use crate::diagnosis::Situation;
+use crate::diagnosis::{Cause, Situation};
+use crate::evidence::Cluster;
 use crate::plan::Assessment;
 use crate::predict::Loss;
 use crate::render::{Link, Page, Row, Tone};
@@ -60,18 +61,7 @@ impl ProblemMarks {
         marks.add_losses(&assessment.plan.loss);
 
         for (index, cause) in assessment.diagnosis.causes.iter().enumerate() {
-            let title: Arc<str> = to_sentence(&cause.standalone_title(&assessment.cluster)).into();
-            for problem in cause.problems().filter(|it| it.severity > Severity::Info) {
-                let mark = Mark {
-                    severity: problem.severity,
-                    code: Some(problem.code),
-                    title: title.clone(),
-                    cause_index: Some(index),
-                };
-                for object in problem.subjects.listed.iter().flat_map(marked_objects) {
-                    marks.add(object, &mark);
-                }
-            }
+            marks.add_cause(index, cause, &assessment.cluster);
         }
 
         // The lack of votes is the quorum's problem. A node's own says what is wrong with it.
@@ -79,6 +69,31 @@ impl ProblemMarks {
             of_object.sort_by_key(|it| (Reverse(it.severity), it.code == Some(Code::TooFewVoters)));
         }
         marks
+    }
+
+    fn add_cause(&mut self, index: usize, cause: &Cause, cluster: &Cluster) {
+        let title: Arc<str> = to_sentence(&cause.standalone_title(cluster)).into();
+        for problem in cause.problems().filter(|it| it.severity > Severity::Info) {
+            let mark = Mark {
+                severity: problem.severity,
+                code: Some(problem.code),
+                title: title.clone(),
+                cause_index: Some(index),
+            };
+            for object in problem.subjects.listed.iter().flat_map(marked_objects) {
+                self.add(object, &mark);
+            }
+
+            // The node on which it was found need not be its subject: it may have another's disk.
+            let mut nodes = problem.faulty_nodes.clone();
+            if std::ptr::eq(problem, &cause.problem) {
+                nodes.extend(cause.nodes.iter().filter_map(|node| cluster.nodes[*node].id()));
+            }
+            for node in nodes {
+                self.add(MarkedObject::Subject(Subject::Broker(node.0)), &mark);
+                self.add(MarkedObject::Subject(Subject::Controller(node.0)), &mark);
+            }
+        }
     }
 
     fn add_losses(&mut self, loss: &Loss) {
@@ -219,10 +234,10 @@ fn has_no_leader(assessment: &Assessment) -> bool {
     }
 }
 
-/// Whether the cluster was stopped, or the end of its log is lost.
+/// Whether the cluster was stopped and has not come back, or the end of its log is lost.
 fn has_ended(assessment: &Assessment) -> bool {
     match assessment.diagnosis.situation {
-        Situation::Stopped { controllers_until: None, .. } => {
+        Situation::Stopped { controllers_until: None, .. } | Situation::Starting { .. } => {
             !assessment.cluster.nodes.iter().any(|node| node.is_running())
         }
         Situation::LogMissing | Situation::LogTruncated { .. } => true,

@@ -71,6 +71,10 @@ impl Browser {
             let is_at_rest = self.time_travel.travel_percent().is_none();
             if self.ctx.log_position.is_end && is_at_rest && self.time_travel.following.is_none() {
                 self.follow();
+                // The new records have just arrived, however old their timestamps are.
+                if let Some(following) = &mut self.time_travel.following {
+                    following.read_time = Some(now);
+                }
             }
         }
     }

@@ -10,19 +10,19 @@ use itertools::Itertools as _;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CopyItem {
-    pub(crate) label: &'static str,
+    pub(crate) label: String,
     /// Safe for a terminal.
     pub(crate) text: String,
 }
 
 impl CopyItem {
     /// Escapes control characters. Backslashes stay single, or a pasted pattern would differ.
-    pub(crate) fn new(label: &'static str, text: impl ToString) -> Self {
-        Self { label, text: text.to_string().split('\\').map(escape).join("\\") }
+    pub(crate) fn new(label: &str, text: impl ToString) -> Self {
+        Self { label: label.to_owned(), text: text.to_string().split('\\').map(escape).join("\\") }
     }
 
     /// None for the placeholder of a secret, which must not end up in a command.
-    pub(crate) fn unless_masked(label: &'static str, text: &str) -> Option<Self> {
+    pub(crate) fn unless_masked(label: &str, text: &str) -> Option<Self> {
         (!text.contains(REDACTED)).then(|| Self::new(label, text))
     }
 }
@@ -78,7 +78,7 @@ fn object_items(object: &Object<'_>, ctx: &Context) -> Vec<CopyItem> {
         }
         Some(value.as_text().map_or_else(|| value.to_line(), str::to_owned))
     };
-    let fields = |labels_and_names: &[(&'static str, &str)]| {
+    let fields = |labels_and_names: &[(&str, &str)]| {
         let present = labels_and_names.iter();
         present.filter_map(|(label, name)| CopyItem::unless_masked(label, &field(name)?)).collect()
     };

@@ -6,6 +6,7 @@ use crate::tui::data::context::Context;
 use crate::tui::data::liveness::{Liveness, describe_staleness};
 use crate::tui::theme::{self, Status};
 use crate::tui::views::ScreenId;
+use itertools::Itertools as _;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
@@ -73,6 +74,12 @@ impl Banner {
         let mut copies = ctx.input.copies_if_several.iter();
         if let Some(error) = copies.find_map(|copy| copy.last_record.as_ref().err()) {
             self.add(Status::Error, &format!("Not read: {error}"), theme::ERROR);
+        }
+
+        let ids = ctx.input.copies_if_several.iter().filter_map(|copy| copy.cluster_id.as_ref());
+        if ids.unique().count() > 1 && diagnosis.status != Status::Error {
+            let text = "These paths have more than one cluster ID. Press C to open the next copy.";
+            self.add(Status::Warning, text, theme::WARNING);
         }
 
         // Advice for an earlier moment must not be followed today.

@@ -77,7 +77,11 @@ fn status_badges(browser: &Browser, liveness: Option<Liveness>) -> Vec<(String, 
         parts.push(("■ shut down".to_owned(), theme::TITLE));
     } else if parts.is_empty() && matches!(liveness, None | Some(Liveness::Live | Liveness::Paused))
     {
-        parts.push(("● no problems found".to_owned(), theme::GOOD));
+        // The verdict may still have a reservation, such as a log without any record.
+        let is_good = browser.ctx.diagnosis.as_ref().is_some_and(|it| it.status == Status::Good);
+        if is_good {
+            parts.push(("● no problems found".to_owned(), theme::GOOD));
+        }
     }
     let progress = browser.history_load_percent().filter(|percent| *percent > 0);
     parts.splice(..0, progress.map(|percent| (format!("events {percent}%"), theme::DIM)));

@@ -50,7 +50,9 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
         if let Some(leader) = log_position.leader {
             writer.write(&format!(" · led by {leader}"), theme::TEXT);
         }
-        writer.write(if log_position.is_end { " · the end" } else { "" }, theme::TEXT);
+        if log_position.is_end {
+            writer.write(" · end", theme::TEXT);
+        }
         if let Some(mark) = mark {
             writer.write(&format!(" · mark at {mark}"), theme::ACCENT);
         }

@@ -205,11 +205,13 @@ fn copy_of_a_node_is_not_followed() {
 fn log_that_grows_without_a_lock_is_followed() {
     let mut node = Node::open(false);
     node.wait_seconds(60);
-    node.idle_for_seconds(2);
+    // As on a follower that is catching up.
+    node.skew_ms = -50_000;
+    node.idle_for_seconds(1);
     line_with(&node.model, &["● live"]);
 
     node.wait_seconds(10);
-    line_with(&node.model, &["! no record for 11s"]);
+    line_with(&node.model, &["! no record for 10s"]);
     assert!(!node.heading_has(Color::Green), "{}", text(&node.model));
 }
 

@@ -97,18 +97,27 @@ fn key_row(row: &ConfigRow<'_>, layer_renderer: &ConfigLayerRenderer<'_>) -> Lis
     list_row.grid_row.cells.extend(row.cells.iter().map(value_cell));
     list_row.grid_row.cells.push(Span::styled(row.remark(), theme::DIM).into());
 
-    // The key comes first, since a row has several values.
-    let mut items = vec![CopyItem::new("name", key)];
-    for group in row.comparison.effective_groups.iter().take(MAX_COPIED_VALUES) {
-        items.extend(config_items(
-            key,
-            layer_renderer.plain_value(group.brokers[0], key).as_deref(),
-        ));
-    }
+    let items = copy_items(row.comparison, layer_renderer);
     let mut details = Page::default();
     details.add_marks(marks);
     details.append(layer_renderer.comparison_page(row.comparison));
     list_row.with_copy_items(items).with_details(key, details, None)
+}
+
+/// The key, and each value with the first broker that has it.
+fn copy_items(key: &KeyComparison, layer_renderer: &ConfigLayerRenderer<'_>) -> Vec<CopyItem> {
+    let mut items = vec![CopyItem::new("name", &key.key)];
+    for group in key.effective_groups.iter().take(MAX_COPIED_VALUES) {
+        let broker = group.brokers[0];
+        let value = layer_renderer.plain_value(broker, &key.key);
+        for mut item in config_items(&key.key, value.as_deref()) {
+            if key.effective_groups.len() > 1 {
+                item.label += &format!(" on broker {broker}");
+            }
+            items.push(item);
+        }
+    }
+    items
 }
 
 fn value_cell(cell: &ConfigCell<'_>) -> Line<'static> {
@@ -259,7 +268,11 @@ impl<'w> ConfigLayerRenderer<'w> {
                 .describe_origin(broker, setting)
                 .map(|origin| format!(", {origin}"))
                 .unwrap_or_default();
-            let row = render::Row::new(label, self.display_value(setting) + &origin)
+            let mut text = self.display_value(setting) + &origin;
+            if setting.is_ignored_by_brokers() {
+                text += "; the broker ignores it";
+            }
+            let row = render::Row::new(label, text)
                 .with_value(RowValue::config(key, self.unmasked_value(setting)))
                 .with_tone(link.is_effective.then_some(Tone::Heading));
             render::Row {

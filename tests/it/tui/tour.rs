@@ -167,7 +167,7 @@ fn moments_can_be_marked_and_compared() {
     // Commands use the same offset.
     session.press(":list voters<Enter>").wait_for("Voters: 1/2");
     session.press("$").wait_for(&format!("list {SAMPLE} voters --at 186"));
-    session.press(":end<Enter>").wait_for("the end");
+    session.press(":end<Enter>").wait_for("· end");
     session.quit();
 }
 

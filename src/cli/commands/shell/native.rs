@@ -258,6 +258,16 @@ impl Interpreter for NativeShell<'_> {
         history: &[String],
         console: &mut Console<'_>,
     ) -> LineResult {
+        // Text that is pasted arrives as one line.
+        if line.contains('\n') {
+            for part in line.lines() {
+                let status = self.run_line(part, history, console)?;
+                if status != LineStatus::Done {
+                    return Ok(status);
+                }
+            }
+            return Ok(LineStatus::Done);
+        }
         if let Some((command, rest)) = tokens::split_at_pipe(line) {
             return print_failure(Err(self.pipe_error(command, rest)), console);
         }

@@ -1,6 +1,7 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
 use super::{Check, PartitionImpact, Rule, config_change_fixes};
+use crate::base::ids::NodeId;
 use crate::base::problem::{
     Consequence, ConsequenceKind, Fix, FixAction, Note, Problem, Severity, Subject, SubjectId,
     Subjects,
@@ -61,6 +62,7 @@ pub struct Violations<'a> {
     summary_template: SummaryTemplate,
     kafka_behavior: Option<&'static str>,
     first_ids: Vec<Id>,
+    faulty_nodes: Vec<NodeId>,
     /// Whether `summary_if_one` makes the description of the only object redundant.
     is_summary_full: bool,
 }
@@ -91,6 +93,7 @@ impl<'a> Violations<'a> {
             summary_template: rule.summary,
             kafka_behavior: None,
             first_ids: Vec::new(),
+            faulty_nodes: Vec::new(),
             is_summary_full: false,
         }
     }
@@ -284,6 +287,11 @@ impl<'a> Violations<'a> {
         self.severity = severity;
     }
 
+    /// Names the nodes at fault, if the objects are not these nodes themselves.
+    pub(crate) fn set_faulty_nodes(&mut self, ids: &[i32]) {
+        self.faulty_nodes = ids.iter().copied().map(NodeId).collect();
+    }
+
     /// Adds a fact about all the objects together.
     pub(crate) fn add_note(&mut self, text: impl Into<String>) {
         self.notes.push(Note::Remark(text.into()));
@@ -406,6 +414,7 @@ impl<'a> Violations<'a> {
             consequences: self.consequences,
             fixes: self.fixes,
             notes: self.notes,
+            faulty_nodes: self.faulty_nodes,
             ..problem
         })
     }

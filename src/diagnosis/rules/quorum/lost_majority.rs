@@ -46,6 +46,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ));
         let detail = format!("no active controller in epoch {}", file.leader_epoch);
         violations.add(Id::SideFile(SideFile::QuorumState), last, detail);
+        violations.set_faulty_nodes(&down);
         let start = format!("start {nodes}. No repair is needed");
         violations.add_fix(Fix::start(down.iter().map(|id| NodeId(*id)), start));
     }

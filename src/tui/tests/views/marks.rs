@@ -29,7 +29,14 @@ fn named_by_errors(model: &Model) -> (BTreeSet<String>, BTreeSet<String>) {
     let errors = problems.filter(|problem| problem.severity == Severity::Error);
     let subjects = Vec::from_iter(errors.flat_map(|problem| problem.subjects.ids()));
 
-    let nodes = subjects.iter().copied().flat_map(SubjectId::nodes).map(ToString::to_string);
+    let mut nodes = Vec::from_iter(subjects.iter().copied().flat_map(SubjectId::nodes).copied());
+    for cause in &assessment.diagnosis.causes {
+        if cause.problem.severity == Severity::Error {
+            nodes.extend(cause.nodes.iter().filter_map(|it| assessment.cluster.nodes[*it].id()));
+            nodes.extend(&cause.problem.faulty_nodes);
+        }
+    }
+    let nodes = nodes.iter().map(ToString::to_string);
     let topics = subjects.iter().filter_map(|id| id.topic()).map(str::to_owned);
     (nodes.collect(), topics.collect())
 }
@@ -118,5 +125,18 @@ fn nothing_is_green_while_the_quorum_has_no_leader() {
         let mut cells = terminal.backend().buffer().content().iter();
         let green = cells.find(|cell| hue(cell) == Color::Green && !is_past(cell));
         assert_eq!(green, None, "{}", text(&model));
+    }
+}
+
+/// The subjects of these errors are another broker's registration, and a file.
+#[test]
+fn node_at_fault_is_marked_although_it_is_no_subject() {
+    for (case, faulty, sound) in [
+        ("disks/in-the-wrong-machines", "21", "4"),
+        ("quorum/combined-nodes-scaled-to-one/scaled-down", "1", "0"),
+    ] {
+        let model = open_overview(&format!("tests/cases/{case}"), (120, 40));
+        let rows = red_rows(&model);
+        assert!(rows.contains(faulty) && !rows.contains(sound), "{}", text(&model));
     }
 }

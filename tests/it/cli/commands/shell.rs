@@ -396,6 +396,17 @@ fn prompt_shows_the_time_unless_that_is_the_end() {
     assert_eq!(prompt.status(), 0);
 }
 
+#[test]
+fn pasted_lines_run_one_by_one() {
+    let state = tempfile::tempdir().unwrap();
+    let mut prompt = Terminal::open(state.path(), &[]);
+    prompt.wait_for_suffix(">>");
+    prompt.type_in("\x1b[200~cd image\ncd topics\n\x1b[201~\r");
+    prompt.wait_for_suffix("\n/image/topics >>");
+    prompt.type_in("\x04");
+    assert_eq!(prompt.status(), 0);
+}
+
 /// Types lines at the prompt of the demo. Returns the output and the errors.
 fn type_lines(options: &[&str], lines: &str) -> (String, String) {
     let mut command = kraftlens();
