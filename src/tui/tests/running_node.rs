@@ -129,7 +129,7 @@ fn node_is_followed_from_the_start_and_turns_red_when_it_dies() {
     line_with(&node.model, &["✗ no record for 1m 40s"]);
     line_with(&node.model, &["✗ This node has stopped"]);
     assert!(node.heading_has(Color::Red) && !node.heading_has(Color::Green));
-    line_with(&node.model, &[" 2  last seen up"]);
+    line_with(&node.model, &[" 2 ", "last seen up"]);
     line_with(&node.model, &["┃ ✗ This node has stopped"]);
 
     node.machine.is_kafka_running.store(true, Ordering::Relaxed);

@@ -28,7 +28,7 @@ fn why_a_partition_is_offline_and_since_when() {
 #[test]
 fn which_controllers_were_decommissioned_or_removed() {
     line_with(&demo_after_keys(""), &["! 3000", "decommissioned"]);
-    let model = demo_after_keys("44Gd");
+    let model = demo_after_keys("44GdG");
     line_with(&model, &["! 3000", "10:52:40"]);
     line_with(&model, &["10:40:15"]);
     let mut model = open_overview(super::DYNAMIC, (80, 24));
