@@ -18,6 +18,9 @@ use std::collections::BTreeMap;
 /// The outcome has all of them.
 const MAX_LISTED_PARTITIONS: usize = 100;
 
+const HANGING_TRANSACTIONS: &str = "Without their state, open transactions could hang and block \
+    read_committed consumers. After the startup, check with `kafka-transactions.sh find-hanging`.";
+
 pub(super) fn describe_incomplete_replicas(cluster: &Cluster, outcome: &Outcome) -> Vec<Cause> {
     let mut groups: BTreeMap<(ReplicaFault, Harm), Vec<Entry<'_>>> = BTreeMap::new();
     for (partition, replica) in outcome.incomplete_replicas() {
@@ -130,6 +133,10 @@ impl Group<'_> {
             .kafka_behavior(behavior);
         problem.fixes = self.fixes();
         problem.notes.extend(self.describe_last_copies());
+        let mut topics = self.entries.iter().map(|entry| &entry.partition.topic);
+        if self.harm != Harm::None && topics.any(|topic| topic == "__transaction_state") {
+            problem.notes.push(Note::Remark(HANGING_TRANSACTIONS.to_owned()));
+        }
         let listed = self.entries.iter().take(MAX_LISTED_PARTITIONS);
         problem.subjects = Subjects {
             count: self.entries.len() as u64,
@@ -290,11 +297,6 @@ impl Group<'_> {
         if !backups.is_empty() {
             sentences.push(format!("The newer messages are in {}", join_and(&backups)));
         }
-        if self.entries.iter().any(|entry| entry.partition.topic == "__transaction_state") {
-            let text = "Transactions could hang and block read_committed consumers, so check with \
-                        `kafka-transactions.sh find-hanging` after the startup";
-            sentences.push(text.to_owned());
-        }
 
         // This loss has no count, and may well be the largest.
         if endangered > 0
@@ -396,6 +398,13 @@ impl Group<'_> {
 
     /// What only a person can do. The plan has the repairs that these files allow.
     fn fixes(&self) -> Vec<Fix> {
+        if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
+            return vec![Fix::new(
+                "with the broker stopped, replace these partition directories with those of the \
+                 newer copy, as the Kafka user. Then run `kraftlens audit` again without that copy",
+            )];
+        }
+
         let fix = match self.harm {
             Harm::None => {
                 Fix::new("find out how the files were lost. Kafka will recover on its own")

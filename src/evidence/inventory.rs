@@ -70,7 +70,15 @@ pub struct BrokerInventory<'a> {
     /// all partitions.
     pub(super) disks_behind_replicas: OnceLock<Vec<Arc<Path>>>,
     /// The log directories of its other copies, such as backups. Kafka would not open them.
-    pub(super) backup_disks: Vec<&'a LogDir>,
+    pub(super) backups: Vec<Backup<'a>>,
+}
+
+/// A log directory of another copy of a broker.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Backup<'a> {
+    pub disk: &'a LogDir,
+    /// False for a bundle, which only shows how far each log went.
+    pub has_messages: bool,
 }
 
 impl<'a> Inventory<'a> {
@@ -108,7 +116,12 @@ impl<'a> Inventory<'a> {
             if let Some(broker) = node.id().and_then(|id| self.brokers.get_mut(&id.0))
                 && broker.run_state != RunState::Running
             {
-                broker.backup_disks.extend(&node.log_dirs);
+                // A bundle that has both copies was made where both have their segments.
+                let is_beside = node.bundled_at == broker.node.bundled_at;
+                for disk in &node.log_dirs {
+                    let has_messages = is_beside || !disk.has_only_summaries;
+                    broker.backups.push(Backup { disk, has_messages });
+                }
             }
         }
     }
@@ -196,7 +209,7 @@ impl<'a> BrokerInventory<'a> {
             had_time_to_lead: OnceLock::new(),
             omits_empty_epochs: OnceLock::new(),
             disks_behind_replicas: OnceLock::new(),
-            backup_disks: Vec::new(),
+            backups: Vec::new(),
         }
     }
 

@@ -120,8 +120,10 @@ impl OutputFile {
 
         // The lock comes first, so that a signal cannot miss the new file.
         let mut files = partial_files();
-        let file = fs::openat(&dir, &partial_name, flags, mode)
-            .map_err(|error| write_error(error.kind(), parent_dir(path)))?;
+        let file = fs::openat(&dir, &partial_name, flags, mode).map_err(|error| match error {
+            Errno::MFILE | Errno::NFILE => write_error(error, parent_dir(path)),
+            _ => write_error(error.kind(), parent_dir(path)),
+        })?;
         files.insert(partial_name.clone(), Arc::clone(&dir));
 
         Ok(Self {
@@ -204,6 +206,7 @@ fn parent_dir(path: &Path) -> &Path {
 fn open_dir(path: &Path) -> Result<OwnedFd> {
     fs::open(path, DIR_FLAGS, Mode::empty()).map_err(|error| match error {
         Errno::NOENT => write_error(io::Error::new(error.kind(), "no such directory"), path),
+        Errno::MFILE | Errno::NFILE => write_error(error, path),
         _ => write_error(error.kind(), path),
     })
 }

@@ -38,7 +38,7 @@ pub(super) fn simulate_replica_repair(cluster: &Cluster, outcome: &Outcome) -> O
 }
 
 /// The edits that put newer backups in the place of log directories. `None` if there is no such
-/// backup, or if a start could still lose messages that a disk has.
+/// backup, or if that alone would not make those brokers complete.
 pub(super) fn simulate_restore(cluster: &Cluster, outcome: &Outcome) -> Option<Simulation> {
     let mut backups = BTreeSet::new();
     for (_, replica) in outcome.incomplete_replicas() {
@@ -53,15 +53,19 @@ pub(super) fn simulate_restore(cluster: &Cluster, outcome: &Outcome) -> Option<S
     }
 
     let mut simulation = Simulation::new(cluster);
-    for (node, path) in backups {
+    for &(node, path) in &backups {
         let backup = cluster.log_dirs().find(|disk| *disk.path == **path)?;
         let mut disks = simulation.node(node).log_dirs.iter();
         let disk = disks.find(|disk| can_replace(backup, disk))?;
         simulation = simulation.with_restored_log_dir(node, backup, &disk.path)?;
     }
 
+    // What a backup lacks may be on the very disk that it replaces.
     let after = predict::outcome(&simulation.cluster(), &Scenario::default());
-    if after.endangers_messages() { None } else { Some(simulation) }
+    let still_lacks = after.incomplete_replicas().any(|(_, replica)| {
+        !replica.is_harmless() && backups.iter().any(|(node, _)| *node == replica.node)
+    });
+    if still_lacks || after.endangers_messages() { None } else { Some(simulation) }
 }
 
 /// Whether a backup is one of this very disk, and has all of its messages.
@@ -70,7 +74,12 @@ fn can_replace(backup: &LogDir, disk: &LogDir) -> bool {
         Some(id) => disk.directory_id() == Some(id),
         None => backup.path.file_name() == disk.path.file_name(),
     };
-    if !is_same_disk || backup.has_only_summaries || backup.path.starts_with(&disk.path) {
+    if !is_same_disk || backup.path.starts_with(&disk.path) {
+        return false;
+    }
+
+    // Nothing is known about a link, or about a directory that cannot be read.
+    if backup.partitions.iter().any(|dir| dir.loaded_summary().is_none()) {
         return false;
     }
 

@@ -2,9 +2,11 @@
 //! deletes the very messages that somebody restored it for.
 
 use crate::base::ids::Timestamp;
-use crate::evidence::{Cluster, Node};
+use crate::evidence::Cluster;
+use crate::evidence::log_dirs::PartitionDir;
 use crate::image::Image;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// When retention would have deleted all messages of a topic.
@@ -29,48 +31,75 @@ pub fn first_topic_to_expire(cluster: &Cluster, image: &Image) -> Option<TopicEx
         return None;
     }
 
-    // A topic is empty once the last of its replicas is. `None` stands for never.
-    let mut by_topic: BTreeMap<&str, Option<TopicExpiry>> = BTreeMap::new();
+    // A topic is empty once the last of its partitions is.
+    let partitions = find_partitions(cluster, image);
+    let by_topic = partitions.iter().chunk_by(|((topic, _), _)| *topic);
+    let mut expiries = Vec::new();
+    for (topic, group) in &by_topic {
+        let all: Option<Vec<_>> = group.map(|(_, partition)| partition.expiry(topic)).collect();
+        expiries.extend(all.into_iter().flatten().max_by_key(|expiry| expiry.time));
+    }
+    expiries.into_iter().min_by_key(|expiry| expiry.time)
+}
+
+/// What the replicas of a partition with messages show.
+#[derive(Default)]
+struct PartitionAge {
+    /// The timestamp of its newest message, in milliseconds since 1970.
+    newest: i64,
+    /// Any of its brokers may lead, and the followers delete what the leader has deleted.
+    shortest: Option<Retention>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Retention {
+    millis: i64,
+    is_assumed: bool,
+}
+
+impl PartitionAge {
+    fn expiry(&self, topic: &str) -> Option<TopicExpiry> {
+        let Retention { millis, is_assumed } = self.shortest?;
+        let time = Timestamp(self.newest.saturating_add(millis));
+        Some(TopicExpiry { topic: topic.to_owned(), time, retention_ms: millis, is_assumed })
+    }
+}
+
+/// By topic and number.
+fn find_partitions<'a>(
+    cluster: &'a Cluster,
+    image: &Image,
+) -> BTreeMap<(&'a str, i32), PartitionAge> {
+    let mut partitions = BTreeMap::<_, PartitionAge>::new();
     for index in cluster.one_copy_per_node() {
         let node = &cluster.nodes[index];
         let configs = EffectiveConfigs::new(image, node.config.as_ref());
         let broker = node.id().map_or(-1, |id| id.0);
+        let is_default_assumed = configs.is_inherited_setting_assumed(broker, "retention.ms");
 
-        for (topic, newest) in newest_timestamps(node, image) {
-            let expiry =
-                time_retention(&configs, broker, topic).map(|(millis, source)| TopicExpiry {
-                    topic: topic.to_owned(),
-                    time: Timestamp(newest.saturating_add(millis)),
-                    retention_ms: millis,
-                    is_assumed: source != ConfigSource::Topic
-                        && configs.is_inherited_setting_assumed(broker, "retention.ms"),
-                });
-            let latest = by_topic.entry(topic).or_insert_with(|| expiry.clone());
-            if latest
-                .as_ref()
-                .is_some_and(|known| expiry.as_ref().is_none_or(|it| it.time > known.time))
-            {
-                *latest = expiry;
-            }
+        let mut by_topic = BTreeMap::new();
+        for (_, dir) in node.partition_dirs() {
+            let Some(time) = newest_timestamp(dir, image) else { continue };
+            let retention = *by_topic.entry(dir.topic()).or_insert_with(|| {
+                let (millis, source) = time_retention(&configs, broker, dir.topic())?;
+                let is_assumed = is_default_assumed && source != ConfigSource::Topic;
+                Some(Retention { millis, is_assumed })
+            });
+
+            let partition = partitions.entry((dir.topic(), dir.partition)).or_default();
+            partition.newest = partition.newest.max(time);
+            partition.shortest = [partition.shortest, retention].into_iter().flatten().min();
         }
     }
-    by_topic.into_values().flatten().min_by_key(|expiry| expiry.time)
+    partitions
 }
 
-/// The timestamp of the newest message of each topic on a node, in milliseconds since 1970.
-fn newest_timestamps<'a>(node: &'a Node, image: &Image) -> BTreeMap<&'a str, i64> {
-    let mut newest = BTreeMap::new();
-    for (_, dir) in node.partition_dirs() {
-        let is_in_use = dir.suffix.is_none()
-            && dir.valid_topic_id().is_some_and(|id| image.topics().by_id(id).is_some());
-        if is_in_use
-            && let Some(time @ 0..) = dir.loaded_summary().and_then(|log| log.max_timestamp)
-        {
-            let known = newest.entry(dir.topic()).or_insert(time);
-            *known = time.max(*known);
-        }
+/// `None` unless the directory is in use, and has messages with a timestamp.
+fn newest_timestamp(dir: &PartitionDir, image: &Image) -> Option<i64> {
+    if dir.suffix.is_some() || image.topics().by_id(dir.valid_topic_id()?).is_none() {
+        return None;
     }
-    newest
+    dir.loaded_summary()?.max_timestamp.filter(|time| *time >= 0)
 }
 
 /// The effective `retention.ms` of a topic on a broker, and where it is set. `None` if its segments

@@ -3,7 +3,7 @@
 use super::{PartitionKey, Replica};
 use crate::base::ids::Offset;
 use crate::evidence::disk_age::disks_behind_replicas;
-use crate::evidence::inventory::Inventory;
+use crate::evidence::inventory::{Backup, Inventory};
 use crate::evidence::log_dirs::LogDir;
 use itertools::Itertools as _;
 
@@ -35,7 +35,7 @@ pub(super) fn add_newer_backups<'a>(
     for replica in replicas.iter_mut().filter(|replica| !replica.is_unknown()) {
         let Some(broker) = inventory.brokers.get(&replica.broker) else { continue };
         let mut known_end = replica.copy.as_ref().map_or(Offset(0), |copy| copy.end);
-        for &disk in &broker.backup_disks {
+        for &Backup { disk, has_messages } in &broker.backups {
             let Some(dir) = disk.find_replica(key.topic, key.topic_id, key.partition) else {
                 continue;
             };
@@ -52,13 +52,13 @@ pub(super) fn add_newer_backups<'a>(
             if committed_end > known_end {
                 known_end = committed_end;
                 replica.high_watermark = replica.high_watermark.max(Some(committed_end));
-                replica.newer_backup = Some(disk);
+                replica.newer_backup = has_messages.then_some(disk);
             }
         }
 
         // Otherwise its own files explain why it is shorter.
-        if replica.newer_backup.is_some()
-            && let Some(copy) = &mut replica.copy
+        if let Some(copy) = &mut replica.copy
+            && known_end > copy.end
             && !copy.has_damaged_end()
         {
             copy.is_outdated = true;

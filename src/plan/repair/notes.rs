@@ -181,7 +181,7 @@ note_codes! {
         "These voters keep their old addresses."
         "No server.properties shows where they listen now.";
     Changed SplitBrainMessages
-        "The messages that these brokers wrote during the split brain are set aside."
+        "After the split brain, the plan sets aside conflicting messages on these brokers."
         "Where both sides wrote to a partition, the log with the highest leader epoch and offset \
          is kept. --source chooses only the metadata.";
     Changed DeletedTopic

@@ -221,6 +221,29 @@ fn newer_backup_is_restored_or_named() {
 }
 
 #[test]
+fn backup_that_lacks_a_replica_does_not_replace_its_disk() {
+    let drill = saved("solo/killed");
+    copy_dir(&drill.path("broker-4"), &drill.path("backup/broker-4"));
+    replace_nodes(&drill, &saved("solo/earlier"), &["broker-4"]);
+    drill.remove("backup/broker-4/data/solo-0");
+
+    let answer = assess_path(drill.root());
+    assert!(edits(&answer).is_empty() && starts(&answer).is_empty(), "{}", describe(&answer));
+}
+
+#[test]
+fn bundle_proves_a_loss_but_has_no_messages() {
+    let drill = saved("solo/killed");
+    let bundles = drill.bundles();
+    replace_nodes(&drill, &saved("solo/earlier"), &["broker-4"]);
+
+    let backups = collect(&[bundles.path().join("broker-4.tar.gz")], &[], &LogOptions::default());
+    let recovery = recover(&drill.evidence(), &backups, &none()).unwrap();
+    assert_eq!(subjects(&recovery, NoteCode::ShortLog), ["partition:solo-0"]);
+    assert_eq!(subjects(&recovery, NoteCode::OnlyInBackup), [""; 0]);
+}
+
+#[test]
 fn older_backup_beside_a_current_disk_changes_nothing() {
     let drill = saved("solo/killed");
     copy_dir(saved("solo/earlier").root(), &drill.path("backup"));
@@ -306,6 +329,12 @@ fn retention_goes_on_while_kafka_is_stopped() {
     let verify = kraftlens(["verify", arg(drill.root())]);
     assert_eq!(verify.status, 0);
     assert_eq!(verify.out.lines().filter(|line| line.starts_with("  Retention")).count(), 1);
+
+    // One broker's default is enough. It has no replica of solo.
+    drill.edit("broker-5/server.properties", |text| text + "log.retention.ms=1000\n");
+    let answer = assess_path(drill.root());
+    let expiry = first_topic_to_expire(&answer.cluster, answer.diagnosis.audited_state.image());
+    assert!(expiry.is_some_and(|it| it.retention_ms == 1000 && it.topic != "solo"));
 }
 
 #[test]

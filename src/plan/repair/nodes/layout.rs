@@ -98,7 +98,7 @@ impl<'a> NodeDisks<'a> {
         if log_count > 1 || !disks.iter().filter_map(|disk| disk.dir.directory_id()).all_unique() {
             let message =
                 format!("{} cannot all be current log directories of node {id}", self.paths());
-            let hint = "pass each node once, and older copies with --backup";
+            let hint = "pass each node once, and its other copies with --backup";
             return Err(Reason::Inconsistent.refuse(message, hint));
         }
         Ok(())
