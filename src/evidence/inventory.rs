@@ -9,7 +9,7 @@ use super::{Cluster, Node, NodeIndex, RunState};
 use crate::base::ids::Uuid;
 use crate::image::{BrokerList, Image};
 use serde::Serialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
@@ -53,7 +53,7 @@ pub struct BrokerInventory<'a> {
     pub node: &'a Node,
     /// Whether it runs, or how it ended.
     pub run_state: RunState,
-    /// The directories that it registered. There are none before 3.7-IV2 (KIP-858).
+    /// The directories that it registered, or else those of its replicas. There are none before 3.7-IV2 (KIP-858).
     pub disks: Vec<(Uuid, Presence)>,
     /// Its log directories that are from before its last run, as after a restore from a backup.
     pub outdated_disks: Vec<&'a LogDir>,
@@ -192,7 +192,11 @@ impl<'a> Inventory<'a> {
 impl<'a> BrokerInventory<'a> {
     fn new(id: i32, index: NodeIndex, node: &'a Node, image: &Image) -> Self {
         let run_state = node.run_state();
-        let registered = registered_dirs(image, id);
+        let registered = if image.cluster().brokers().contains_key(&id) {
+            registered_dirs(image, id)
+        } else {
+            assigned_dirs(image, id)
+        };
         let disks = registered.iter().map(|&dir| (dir, disk_presence(node, dir, &registered)));
 
         let is_original =
@@ -289,6 +293,23 @@ impl<'a> BrokerInventory<'a> {
         }
         self.disks.iter().all(|(_, presence)| *presence != Presence::NotGiven)
     }
+}
+
+/// The directories that the replicas of a broker are assigned to. They outlast its registration.
+fn assigned_dirs(image: &Image, broker: i32) -> Vec<Uuid> {
+    let mut dirs = BTreeSet::new();
+    for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
+        if !image.records().is_broker_in_list(partition, BrokerList::Replicas, broker) {
+            continue;
+        }
+        let view = image.partition_view(partition);
+        for (id, dir) in view.replicas.iter().zip(view.directories.iter()) {
+            if id == broker && !dir.is_reserved() {
+                dirs.insert(dir);
+            }
+        }
+    }
+    dirs.into_iter().collect()
 }
 
 /// What the files of a node show of one of the directories that it `registered`.

@@ -265,9 +265,13 @@ fn unregistered_broker_would_register_again() {
     };
     assert!(!erases_messages());
 
-    for dir in subdirs(&drill.path("broker-4/data")) {
-        fs::remove_dir_all(dir).unwrap();
-    }
+    // Its metadata is on another disk, which stays.
+    let identity = fs::read_to_string(drill.path("broker-4/data/meta.properties")).unwrap();
+    let (before, old_id) = identity.split_once("directory.id=").unwrap();
+    drill.remove("broker-4/data");
+    fs::create_dir(drill.path("broker-4/data")).unwrap();
+    let identity = format!("{before}directory.id=AAAAbmV3LWRpc2stbmV3LQ{}", &old_id[22..]);
+    fs::write(drill.path("broker-4/data/meta.properties"), identity).unwrap();
     assert!(erases_messages());
 }
 
