@@ -12,7 +12,7 @@ from everyday.moments import administered_objects
 
 
 def subjects(problem):
-    return {it["object"] for it in (problem.get("evidence") or {}).get("objects", [])}
+    return {it["object"] for it in problem.get("subjects", {}).get("objects", [])}
 
 
 def fixes(audit):
