@@ -158,7 +158,7 @@ impl Diagnosis {
                 Some("These files do not show the state before the shutdown.".to_owned())
             }
             None => Some(format!(
-                "{} waiting for a broker.",
+                "{} offline, waiting for a broker.",
                 counted(
                     Thousands(self.offline_partition_count()),
                     "partition was",

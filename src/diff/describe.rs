@@ -227,6 +227,12 @@ impl Describer<'_> {
         if difference.field("leader").is_some() {
             let [old, new] = difference.old_and_new_numbers("leader");
             let message = match (old, new) {
+                // A reassignment moved it, whatever became of its broker afterwards.
+                (Some(old), Some(new))
+                    if removed_and_added(difference, "replicas").0.contains(&old) =>
+                {
+                    format!("leader {old} -> {new}")
+                }
                 (Some(old), Some(new)) => {
                     format!("leader {old} -> {new}{}", self.leader_loss_cause(old))
                 }

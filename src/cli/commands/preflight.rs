@@ -160,6 +160,12 @@ pub(crate) fn run(
         active_controller_release: args.release,
         static_voters,
         is_past_state: global.at.is_some(),
+        joining_controllers: checked
+            .assessment
+            .diagnosis
+            .operations
+            .joining_controllers()
+            .collect(),
     };
     let mut preflight = preflight(state, &request, &overrides, variants, files);
     preflight.keeps_nodes_running &= premises.unsafe_because.is_none();

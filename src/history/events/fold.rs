@@ -68,9 +68,12 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     apply_folds(events, restarts)
 }
 
+/// The brokers of a rolling restart, and the ascending indexes of its events.
+type RestartGroup = (HashSet<i32>, Vec<usize>);
+
 /// A rolling restart ends with a long pause, or when a broker has its second turn.
 fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
-    let mut rolling_restarts: Vec<(HashSet<i32>, Vec<usize>)> = Vec::new();
+    let mut rolling_restarts: Vec<RestartGroup> = Vec::new();
     let mut latest: Option<&ClusterEvent> = None;
     for (index, event) in events.iter().enumerate() {
         let is_within =
@@ -83,8 +86,12 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 brokers.insert(*broker);
                 members.push(index);
             }
-            (Kind::Restart { broker }, _) => {
-                rolling_restarts.push((HashSet::from([*broker]), vec![index]))
+            (Kind::Restart { broker }, previous) => {
+                let mut next = (HashSet::from([*broker]), vec![index]);
+                if let Some(previous) = previous {
+                    move_unfinished_restarts(&events, event, previous, &mut next);
+                }
+                rolling_restarts.push(next);
             }
             (Kind::OtherPartitionChanges, Some((_, members)))
                 if is_rebalance && is_within(MAX_LEADER_REBALANCE_DELAY_MS) =>
@@ -106,6 +113,25 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         events,
         rolling_restarts.into_iter().map(|(_, members)| (Kind::RollingRestart, members)),
     )
+}
+
+/// Restarts that are still going on when a broker has its second turn belong with that one, as when
+/// a single restart is followed by that of the whole cluster.
+fn move_unfinished_restarts(
+    events: &[ClusterEvent],
+    first: &ClusterEvent,
+    (from_brokers, from_members): &mut RestartGroup,
+    (to_brokers, to_members): &mut RestartGroup,
+) {
+    while let Some(&last) = from_members.last()
+        && let Kind::Restart { broker } = events[last].kind
+        && events[last].end > first.start
+    {
+        from_members.pop();
+        from_brokers.remove(&broker);
+        to_members.insert(0, last);
+        to_brokers.insert(broker);
+    }
 }
 
 /// The node that an event is about. A combined node has one id for both of its roles.

@@ -140,6 +140,10 @@ impl ServerProperties {
         Some(dirs)
     }
 
+    pub(crate) fn is_broker_with_several_log_dirs(&self) -> bool {
+        self.is_broker() && self.log_dirs().is_some_and(|dirs| dirs.len() > 1)
+    }
+
     /// `metadata.log.dir` if it is set, then the other `log.dirs`.
     pub(crate) fn metadata_and_log_dirs(&self) -> Vec<&Path> {
         let mut dirs: Vec<_> = self.log_dirs().into_iter().flatten().map(Path::new).collect();

@@ -12,6 +12,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{Scope, exact_definition as defined};
 use crate::kafka::secrets::is_masked_value;
 use crate::model::Value;
+use crate::model::nodes::ConfigRoute;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -48,6 +49,22 @@ impl RevertPlanner<'_> {
                 "Kafka's tools do not support this resource type",
             );
         };
+        // The script connects to brokers, and takes care of eligible leader replicas itself.
+        let change = ConfigChange { entity: target.clone(), ..ConfigChange::default() };
+        match ConfigRoute::find(&change, self.after) {
+            ConfigRoute::Controllers => {
+                let reason = "the node is not up as a broker, so this needs --bootstrap-controller";
+                return self.add_note(Configs, difference, reason);
+            }
+            ConfigRoute::NeedsRunningBroker(_) | ConfigRoute::NeedsRegistration(_) => {
+                return self.add_note(
+                    Configs,
+                    difference,
+                    "Kafka accepts this only while that broker is running",
+                );
+            }
+            ConfigRoute::Brokers | ConfigRoute::InvalidNodeId | ConfigRoute::NeedsElrDisabled => {}
+        }
         // Kafka: ConfigCommand.validatePropsKey, and commas separate the keys to delete.
         let plain = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'$' | b'.' | b'_' | b'-');
         if key.is_empty() || !key.bytes().all(plain) {

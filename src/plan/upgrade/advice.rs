@@ -141,7 +141,6 @@ impl Adviser<'_> {
             tasks.entry(task).or_default().push(cluster.resolve_active_controller(node))
         };
         let mut needed_release = None;
-        let voters = cluster.all_voters();
         for action in &remedy.actions {
             match action {
                 RemedyAction::RunRelease { node, release } => {
@@ -151,9 +150,7 @@ impl Adviser<'_> {
                         BlockingNode::Controller(_) if cluster.registered_node(*node).is_none() => {
                             add(NodeTask::StartToRegister, *node)
                         }
-                        BlockingNode::Controller(id)
-                            if !voters.is_empty() && !voters.contains(&id) =>
-                        {
+                        BlockingNode::Controller(id) if cluster.is_former_voter(id) => {
                             add(NodeTask::RegisterAgain, *node);
                         }
                         _ => add(NodeTask::Upgrade, *node),

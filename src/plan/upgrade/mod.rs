@@ -26,7 +26,7 @@ use crate::predict::upgrade::{
     Aftermath, Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FeatureChange,
     FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note, Request,
     Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates, find_blockers,
-    find_downgrade_losses, format_nodes,
+    find_downgrade_losses, format_nodes, note_on_log_dirs,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
@@ -265,6 +265,8 @@ pub(crate) fn preflight(
         variant_verdicts,
         steps,
     };
+
+    preflight.notes.extend(note_on_log_dirs(&preflight.cluster, files));
 
     let is_refused = preflight.retirements.iter().any(Retirement::is_refused)
         || preflight.variant_verdicts.first().is_some_and(|verdict| !verdict.accepted)

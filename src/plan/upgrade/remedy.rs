@@ -257,8 +257,7 @@ fn find_node_actions(
     let run = |node| supporting_release.map(|release| RemedyAction::RunRelease { node, release });
     let removable = cluster.metadata_version >= Some(levels::CONTROLLER_UNREGISTRATION);
 
-    // If the files do not name the voters, any controller may be one.
-    let is_retired = |id| !cluster.all_voters().is_empty() && !cluster.is_voter(id);
+    let is_retired = |id| cluster.is_former_voter(id);
     let down = cluster.down_brokers();
     let nodes = blocked.into_iter().map(|node| match node {
         BlockingNode::Broker(id) if down.contains(&id) => {

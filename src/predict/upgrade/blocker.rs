@@ -67,7 +67,6 @@ pub(crate) fn find_blockers(
     variant: KafkaVariant,
     verdicts: &[FeatureVerdict],
 ) -> Vec<Blocker> {
-    let voters = cluster.all_voters();
     let down = cluster.down_brokers();
     let mut seen = BTreeSet::new();
     let mut blockers = Vec::new();
@@ -115,7 +114,7 @@ pub(crate) fn find_blockers(
             (BlockingNode::Controller(_), Some(controller)) if controller.decommissioned => {
                 Some(NodeStatus::Decommissioned)
             }
-            (BlockingNode::Controller(id), _) if !voters.is_empty() && !voters.contains(&id) => {
+            (BlockingNode::Controller(id), _) if cluster.is_former_voter(id) => {
                 Some(NodeStatus::NotAVoter)
             }
             _ => None,

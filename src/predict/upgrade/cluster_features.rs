@@ -27,6 +27,8 @@ pub struct ClusterOverrides {
     pub static_voters: Option<(Vec<i32>, VoterSource)>,
     /// Whether an earlier state was requested, to which the files next to the log do not apply.
     pub is_past_state: bool,
+    /// The controllers that are not voters yet, according to an audit.
+    pub joining_controllers: Vec<i32>,
 }
 
 /// The quorum leader, which decides on feature updates.
@@ -144,6 +146,9 @@ pub struct ClusterFeatures {
     pub static_voters: StaticVoters,
     /// The ids of the voters in the log; `None` in a static quorum.
     pub live_voters: Option<Vec<i32>>,
+    /// The controllers that are not voters yet.
+    #[serde(skip)]
+    pub joining_controllers: Vec<i32>,
     /// Whether a migration from ZooKeeper has begun and is not finished, or has left a broker
     /// behind.
     #[serde(rename = "migrates")]
@@ -201,6 +206,7 @@ impl ClusterFeatures {
             controllers,
             static_voters: find_static_voters(image, kraft_version, overrides),
             live_voters: quorum.voters().map(|set| set.voters.iter().map(|v| v.id.0).collect()),
+            joining_controllers: overrides.joining_controllers.clone(),
             has_unfinished_migration: is_migrating || !zk_brokers.is_empty(),
             zk_brokers_after_migration: if is_migrating { Vec::new() } else { zk_brokers },
         }
@@ -295,6 +301,14 @@ impl ClusterFeatures {
     /// Whether a node is a live or static voter.
     pub(crate) fn is_voter(&self, id: i32) -> bool {
         self.all_voters().contains(&id)
+    }
+
+    /// Whether a controller has left the quorum. If the files do not name the voters, any controller
+    /// may be one.
+    pub(crate) fn is_former_voter(&self, id: i32) -> bool {
+        !self.all_voters().is_empty()
+            && !self.is_voter(id)
+            && !self.joining_controllers.contains(&id)
     }
 }
 

@@ -9,6 +9,7 @@ use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::features;
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
+use crate::log::ServerProperties;
 use serde::Serialize;
 
 /// Something to know about a request. `audit` reports what is wrong with the registrations
@@ -35,8 +36,24 @@ impl Note {
                 | "tool-refuses"
                 | "refused-topic-config"
                 | "level-open"
+                | "several-log-dirs"
         )
     }
+}
+
+/// Warns of brokers with more log directories than the present metadata.version supports.
+pub(crate) fn note_on_log_dirs(
+    cluster: &ClusterFeatures,
+    files: &[ServerProperties],
+) -> Option<Note> {
+    cluster.metadata_version.filter(|level| *level < levels::DIRECTORY_ASSIGNMENT)?;
+    let id = files.iter().find(|file| file.is_broker_with_several_log_dirs())?.node_id()?;
+    let message = format!(
+        "broker {id} has several log directories, which needs metadata.version 3.7-IV2, so raise \
+         it to 3.7 before you move beyond Kafka 3.7; until then, later releases log an error at \
+         every start"
+    );
+    Some(Note { name: "several-log-dirs", message })
 }
 
 /// The first metadata.version of Kafka 4: 4.0-IV0.

@@ -44,6 +44,7 @@ pub(crate) fn cluster(level: i16) -> ClusterFeatures {
             source: RangeSource::Given,
         },
         static_voters: StaticVoters { ids: Vec::new(), source: VoterSource::Unknown },
+        joining_controllers: Vec::new(),
         live_voters: Some(vec![1, 2, 3]),
         has_unfinished_migration: false,
         zk_brokers_after_migration: Vec::new(),

@@ -33,6 +33,8 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) next_step: String,
     /// The most urgent first, including those that need no action.
     pub(crate) problems: Vec<ProblemSummary>,
+    /// A line for each operation in progress.
+    pub(crate) operations: Vec<String>,
     /// Whether the cluster was shut down, so that offline partitions are expected.
     pub(crate) is_cluster_stopped: bool,
     /// Whether Kafka is running on the copy that is shown.
@@ -72,6 +74,7 @@ impl DiagnosisSummary {
             None => verdict(&assessment, ctx),
         };
         let premises = Premises::new(&assessment, &ctx.input.server_properties);
+        let operations = assessment.diagnosis.operations_in_progress();
         let causes = assessment.diagnosis.causes.iter().enumerate();
         Some(Self {
             is_node_running: is_node_running(&assessment, ctx),
@@ -82,6 +85,7 @@ impl DiagnosisSummary {
                 .next_step()
                 .unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
+            operations: operations.iter().map(|operation| operation.describe()).collect(),
             is_cluster_stopped,
             stop_predictions: StopPredictions::new(premises),
             marks: ProblemMarks::new(&assessment),

@@ -45,6 +45,9 @@ fn load(ctx: &Context, shows_notes: bool) -> Listing {
             rows.push(row);
         }
     }
+    for operation in &diagnosis.operations {
+        rows.push(ListRow::new(Status::Plain, [&format!("In progress: {operation}")]));
+    }
     let notes = diagnosis.count(Severity::Info);
     if !shows_notes && notes > 0 {
         rows.push(ListRow::hint(&format!("▸ {}", counted(notes, "note", "notes"))));

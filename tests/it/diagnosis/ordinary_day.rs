@@ -72,13 +72,45 @@ fn real_operations_are_listed_and_raise_no_alarm() {
         ("seed-8/33-remove-controller-removed", json!([["controller-leaving", [1], false]])),
         ("seed-8/39-remove-broker-5-is-down", json!([["broker-leaving", [5], false]])),
         (
-            "seed-9/18-replace-disk-8-starts",
+            "seed-9/18-replace-disk-8-starts/node-2",
             json!([["broker-starting", [8], false], ["refill", [8], false]]),
         ),
     ] {
         let cluster = Unpacked::new("moments.tar.zst", moment).audit("");
         assert_eq!(Value::from(operations(&cluster)), expected, "{moment}");
         assert_eq!(codes(&cluster), [""; 0], "{moment}");
+    }
+}
+
+#[test]
+fn a_new_disk_raises_no_alarm_before_its_broker_has_registered_again() {
+    let files = Unpacked::new("moments.tar.zst", "seed-8/30-replace-disk-done/node-2");
+    // Offsets 972-978 assign the replicas to the new directory, and 999 is the registration.
+    let cluster = only_cluster(&["audit", "-v", &files.path(""), "--at", "990"]);
+    assert_eq!(codes(&cluster), [""; 0]);
+    assert!(operations(&cluster).contains(&json!(["refill", [5], false])), "{cluster}");
+    assert!(fixes(problem(&cluster, "broker-down")).iter().all(|fix| !fix.starts_with("start")));
+}
+
+#[test]
+fn a_restart_of_all_brokers_is_not_joined_to_the_restart_before_it() {
+    let files = Unpacked::new("moments.tar.zst", "seed-8/32-full-restart-done/node-2");
+    let history = run_json(&["history", &files.path(""), "--from", "940"]);
+    let events = items(&history["events"]).iter();
+    let rolling: Vec<_> = events.filter(|it| it["event"] == "rolling-restart").collect();
+    assert_eq!(rolling.len(), 1, "{history}");
+    assert_eq!(rolling[0]["downAtOnce"], json!([4, 5, 6, 8]));
+}
+
+#[test]
+fn preflight_says_to_raise_the_level_for_several_log_directories_first() {
+    let files = Unpacked::case("two-disks");
+    for (name, expected) in [("level-3.6", true), ("level-3.7", false)] {
+        let answer = run_json(&["preflight", &files.path(name), "3.9"]);
+        assert_eq!(
+            items(&answer["notes"]).iter().any(|it| it["name"] == "several-log-dirs"),
+            expected
+        );
     }
 }
 
@@ -153,6 +185,14 @@ fn controllers_that_only_observe_are_added_and_not_retired() {
     assert!(command.ends_with(" add-controller"), "{command}");
 
     assert_eq!(files.audit("added")["problems"], json!([]));
+
+    // The leader's log alone shows that they never were voters.
+    assert_eq!(codes(&files.audit("observers/node-1")), ["joining-controller"]);
+    let preflight = kraftlens(["preflight", &files.path("observers"), "4.2"]).out;
+    assert!(
+        !preflight.contains("kafka-cluster.sh") && !preflight.contains("kafka-storage.sh"),
+        "{preflight}"
+    );
 }
 
 #[test]
@@ -278,7 +318,7 @@ fn a_real_rolling_restart_has_no_brokers_down_at_once() {
     let files = Unpacked::new("moments.tar.zst", "seed-8/11-rolling-restart-done/node-2");
     let history = run_json(&["history", &files.path("")]);
     let rolling = items(&history["events"]).iter().find(|it| it["event"] == "rolling-restart");
-    assert_eq!(rolling.unwrap().get("downAtOnce"), None);
+    assert_eq!(rolling.unwrap()["downAtOnce"], json!([]));
 }
 
 #[test]

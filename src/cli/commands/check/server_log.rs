@@ -229,9 +229,12 @@ fn add_unexplained_failure(
     page.add_possible_causes(message, answers);
 
     let mut nodes = clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
+    // More files do not help with a cause for which there is no check.
+    let mut checks = message.causes.iter().zip(answers).filter(|(cause, _)| cause.code.is_some());
+    let lacks_files = checks.any(|(_, answer)| *answer == CauseAnswer::NotChecked);
     let next = match failure.logged_by {
         _ if message.codes().next().is_none() => return,
-        _ if !answers.contains(&CauseAnswer::NotChecked) => {
+        _ if !lacks_files => {
             "Check that these are the files that the node had at the time of the error. A start \
              script or a container can override server.properties."
                 .to_owned()

@@ -84,13 +84,10 @@ pub(crate) struct EventRow<'a> {
     /// Had a replica moved to another log directory.
     directory_moves: u64,
     /// The first 100 partitions that any of these counts is about, or that were reassigned.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     partition_names: Vec<String>,
     /// The first 100 partitions that `unclean` counts.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     unclean_partitions: Vec<String>,
     /// Of a rolling restart: the most brokers that were down at the same time, if several were.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     down_at_once: Vec<i32>,
     /// The old value of a config, quota or feature, if it existed.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,6 +1,6 @@
 //! Controllers that are joining, leaving, or stopped for a restart.
 
-use super::Operation;
+use super::{MAX_LEAVE_MS, Operation};
 use crate::base::ids::Timestamp;
 use crate::diagnosis::rules::framework::*;
 use crate::image::Controller;
@@ -41,14 +41,14 @@ fn find_join_or_leave(context: &Context<'_>, controller: &Controller) -> Option<
     let kind = OperationKind::ControllerJoining { id, has_caught_up };
     let joining = Operation::new(kind, controller.registration, context)?;
 
-    // Controllers send no heartbeats. Without its files, only a fresh registration shows that one
-    // is alive. Nobody adds a controller on an older release than the voters have.
+    // Controllers send no heartbeats. Without its files, only a recent registration suggests that
+    // one is alive. Nobody adds a controller on an older release than the voters have.
     let voters = context.image().quorum().voter_ids();
     let releases = voters.iter().map(|voter| context.node(voter.0).release);
     let oldest = releases.filter(|release| release.max_level > 0).min();
     let is_fresh = presence.is_none()
         && joining.start.is_exact
-        && !joining.is_stuck()
+        && joining.elapsed_ms < MAX_LEAVE_MS
         && Some(context.node(id).release) >= oldest;
     (is_alive || is_fresh).then_some(joining)
 }

@@ -221,19 +221,22 @@ impl Operations {
         self.of_broker(id).is_some_and(|it| it.kind == OperationKind::BrokerLeaving(id))
     }
 
-    pub(crate) fn is_joining(&self, controller: i32) -> bool {
-        let mut kinds = self.others.iter().map(|it| &it.kind);
-        kinds.any(
-            |kind| matches!(kind, OperationKind::ControllerJoining { id, .. } if *id == controller),
-        )
+    pub(crate) fn joining_controllers(&self) -> impl Iterator<Item = i32> {
+        let joining = self
+            .others
+            .iter()
+            .filter(|it| matches!(it.kind, OperationKind::ControllerJoining { .. }));
+        joining.filter_map(Operation::node)
     }
 
-    /// Whether a broker is refilling a new log directory, and has not taken too long.
-    pub(crate) fn is_refilling(&self, id: i32) -> bool {
-        self.others.iter().any(|it| {
-            matches!(it.kind, OperationKind::Refill { broker, .. } if broker == id)
-                && !it.is_stuck()
-        })
+    pub(crate) fn is_joining(&self, controller: i32) -> bool {
+        self.joining_controllers().any(|id| id == controller)
+    }
+
+    /// The refill of a broker's new log directory, if it has not taken too long.
+    pub(crate) fn refill(&self, id: i32) -> Option<&Operation> {
+        let mut all = self.others.iter().filter(|it| !it.is_stuck());
+        all.find(|it| matches!(it.kind, OperationKind::Refill { broker, .. } if broker == id))
     }
 }
 

@@ -1,8 +1,10 @@
 //! Replicas that are being copied: to another broker, or to a new disk of the same one.
 
 use super::{EarlierRegistrations, Operation, Operations};
+use crate::base::ids::Timestamp;
 use crate::diagnosis::rules::framework::*;
 use crate::history::Reassignment;
+use crate::kafka::timing::MAX_RESTART_MS;
 
 /// Reassignments that are reported together.
 #[derive(Default)]
@@ -66,42 +68,72 @@ impl Operations {
     }
 }
 
-/// The brokers that registered with a new log directory in place of an old one, and have replicas
-/// that have been out of the ISR ever since.
+/// The brokers that started with a new log directory in place of an old one, and have replicas that
+/// have been out of the ISR ever since.
 pub(super) fn find_refills(
     context: &Context<'_>,
     earlier: &EarlierRegistrations,
 ) -> Vec<Operation> {
     let image = context.image();
-    let mut waiting = BTreeMap::new();
+    let mut starts = find_unregistered_directories(context);
     for broker in context.registered_brokers() {
         if has_replaced_directory(context, broker, earlier) {
-            waiting.insert(broker.id, 0);
+            starts.entry(broker.id).or_insert(broker.registration);
         }
     }
-    if waiting.is_empty() {
+    if starts.is_empty() {
         return Vec::new();
     }
 
-    let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
-    for partition in partitions.filter(|it| it.is_under_replicated() && !it.is_offline()) {
+    let mut counts: BTreeMap<i32, u64> = BTreeMap::new();
+    for partition in lagging_partitions(context) {
         let view = image.partition_view(partition);
         let in_sync = ReplicaSet::new(view.isr);
         for id in view.replicas.iter().filter(|id| !in_sync.contains(*id)) {
-            if let Some(count) = waiting.get_mut(&id)
-                && predates_registration(context, partition, id)
-            {
-                *count += 1;
+            let start = starts.get(&id).and_then(|record| context.log().origin(*record));
+            if start.is_some_and(|start| has_kept_isr_since(context, partition, start.time)) {
+                *counts.entry(id).or_default() += 1;
             }
         }
     }
 
-    waiting.retain(|_, count| *count > 0);
     let to_operation = |(broker, partition_count)| {
-        let kind = OperationKind::Refill { broker, partition_count };
-        Operation::new(kind, context.broker_registration(broker)?, context)
+        Operation::new(OperationKind::Refill { broker, partition_count }, starts[&broker], context)
     };
-    waiting.into_iter().filter_map(to_operation).collect()
+    counts.into_iter().filter_map(to_operation).collect()
+}
+
+fn lagging_partitions<'a>(context: &Context<'a>) -> impl Iterator<Item = &'a Partition> + use<'a> {
+    let partitions = context.image().topics().iter().flat_map(|topic| topic.partitions());
+    partitions.filter(|it| it.is_under_replicated() && !it.is_offline())
+}
+
+/// The brokers that are down, and have just placed a replica in a directory that they have not
+/// registered yet, each with that record.
+// Kafka: a starting broker can report its directories while the controller still refuses its
+// registration, because its old session has not expired.
+fn find_unregistered_directories(context: &Context<'_>) -> BTreeMap<i32, RecordRef> {
+    let mut found = BTreeMap::new();
+    let down = context.registered_brokers().filter(|broker| broker.fenced);
+    let Some(first_fencing) = down.map(|broker| broker.last_record).min() else { return found };
+
+    let image = context.image();
+    for partition in lagging_partitions(context) {
+        let record = partition.directories_record();
+        if record <= first_fencing || record == partition.replicas_record() {
+            continue;
+        }
+        for (id, status) in context.brokers.dir_statuses(&image.partition_view(partition)) {
+            let broker = image.cluster().brokers().get(&id);
+            if status == DirectoryStatus::Removed
+                && broker.is_some_and(|broker| broker.fenced && broker.last_record < record)
+                && context.cluster_uptime_ms_since(record) < MAX_RESTART_MS
+            {
+                found.entry(id).or_insert(record);
+            }
+        }
+    }
+    found
 }
 
 impl Operations {
@@ -112,17 +144,14 @@ impl Operations {
         partition: &Partition,
         broker: i32,
     ) -> bool {
-        self.is_refilling(broker)
-            && !partition.is_offline()
-            && predates_registration(context, partition, broker)
+        let Some(refill) = self.refill(broker) else { return false };
+        !partition.is_offline() && has_kept_isr_since(context, partition, refill.start.time)
     }
 }
 
-/// Whether the ISR has not changed since the broker registered. Otherwise the replica may have
-/// caught up and fallen behind again.
-fn predates_registration(context: &Context<'_>, partition: &Partition, broker: i32) -> bool {
-    let time = |record| Some(context.log().origin(record)?.time);
-    time(partition.isr_record()) <= context.broker_registration(broker).and_then(time)
+/// After a later change to the ISR, the replica may have caught up and fallen behind again.
+fn has_kept_isr_since(context: &Context<'_>, partition: &Partition, time: Timestamp) -> bool {
+    context.log().origin(partition.isr_record()).is_some_and(|origin| origin.time <= time)
 }
 
 fn has_replaced_directory(

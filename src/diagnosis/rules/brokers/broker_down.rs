@@ -9,7 +9,7 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
     summary: SummaryTemplate::WithNames("broker", "{is|are} down"),
     meaning:
         "The controllers have fenced the broker, because it stopped, cannot reach them, or is \
-         still starting. A restart is only a note, unless it takes too long. A \
+         still starting. A \
          partition goes offline if all of its in-sync replicas are on brokers that are down. The \
          others become under-replicated, and reject writes with acks=all once the ISR is smaller \
          than min.insync.replicas.",
@@ -32,7 +32,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if is_stale_broker(context, broker, &placement) || operations.is_leaving(broker.id) {
             continue;
         }
-        is_expected &= operations.is_coming_back(broker.id);
+        is_expected &=
+            operations.is_coming_back(broker.id) || is_awaiting_registration(context, broker.id);
         down.push((broker, placement, Downtime::new(context, broker)));
     }
     if down.is_empty() {
@@ -99,7 +100,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 is_shutdown_an_outage(context, broker) || is_lasting_outage(context, partition)
             })
         });
-        let is_outage = is_outage || will_stay_offline(context);
+        let is_outage = is_outage || will_stay_offline(context) || is_offline_right_now(context);
         violations.set_severity(if is_outage { Severity::Error } else { Severity::Info });
     } else if all.offline > 0 || all.under_min_isr > 0 {
         violations.set_severity(Severity::Error);
@@ -109,6 +110,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     add_fixes(context, &ids, offline, violations);
     add_stalled_reassignments(context, violations);
+}
+
+/// Whether a broker has begun to start on a new disk, although it has not registered again yet.
+fn is_awaiting_registration(context: &Context<'_>, id: i32) -> bool {
+    let operations = &context.operations;
+    operations.refill(id).is_some()
+        && operations.broker_in_phase(id, BrokerPhase::Starting).is_none()
+}
+
+/// Whether partitions are offline in a cluster that was seen to run, and whose other brokers serve
+/// clients. Only a copy may have been taken during a restart that is long over.
+fn is_offline_right_now(context: &Context<'_>) -> bool {
+    let mut presences = context.node_presence.iter().flat_map(|all| all.values());
+    context.down_broker_impact.offline > 0
+        && presences.any(|presence| matches!(presence, Presence::Running { .. }))
+        && context.registered_brokers().any(|broker| broker.state() == BrokerState::Active)
 }
 
 /// Whether a partition has been offline for a while, during all of which another broker served
@@ -156,7 +173,7 @@ impl Downtime {
             Self::Down { since } => format!("has been {down} {since}"),
             Self::Starting { since } => format!("has been starting {since}"),
             Self::Restarting { down_since } => {
-                format!("has been {down} {down_since}, and is starting again")
+                format!("has been {down} {down_since} and is starting again")
             }
             Self::NeverUnfenced { registered_at } => {
                 format!("registered {registered_at}, but has not finished starting")
@@ -200,7 +217,9 @@ fn add_fixes(
     let mut converted = Vec::new();
     let mut stopped = Vec::new();
     for &id in ids {
-        if context.operations.broker_in_phase(id, BrokerPhase::Starting).is_some() {
+        if context.operations.broker_in_phase(id, BrokerPhase::Starting).is_some()
+            || is_awaiting_registration(context, id)
+        {
             starting.push(id);
         } else if context.is_only_controller_now(id) {
             converted.push(id);
@@ -264,8 +283,9 @@ fn add_fixes(
 }
 
 fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
-    let (on_time, stuck): (Vec<i32>, Vec<i32>) =
-        ids.iter().partition(|id| context.operations.is_starting(**id));
+    let (on_time, stuck): (Vec<i32>, Vec<i32>) = ids.iter().partition(|id| {
+        context.operations.is_starting(**id) || is_awaiting_registration(context, **id)
+    });
     if !on_time.is_empty() {
         violations.add_fix(format!(
             "wait for {} to finish starting",

@@ -37,6 +37,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 (Id::Controller(node.id), controllers.get(&node.id).map(|c| c.registration))
             }
         };
+        // It has been unregistered since.
+        if record.is_none() {
+            continue;
+        }
         if violations.add_lazy(|| (id.clone(), record, describe(node, &flapping))) {
             node_ids.push(node.id);
         }

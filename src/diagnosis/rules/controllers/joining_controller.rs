@@ -39,12 +39,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     let voters = context.image().quorum().voter_ids();
-    if is_stuck {
+    // Without its files, a controller may since have been stopped for good.
+    let are_alive = ids.iter().all(|id| context.presence(*id).is_some_and(Presence::is_alive));
+    if is_stuck && (are_alive || voters.len() < 3) {
         violations.set_severity(Severity::Warning);
-        let (is, not_voter) =
-            if ids.len() == 1 { ("is", "is not a voter") } else { ("are", "are not voters") };
+        let has = if ids.len() == 1 { "has" } else { "have" };
         violations.set_summary(format!(
-            "{} {is} running, but {not_voter}",
+            "{} {has} not been added to the voters",
             join_with_noun("controller", &ids)
         ));
     }
@@ -66,5 +67,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ),
     };
     let add = Fix::new(action).command(context.admin_command(AdminCommand::AddController));
-    violations.add_fix(if have_caught_up { add } else { add.when("once it has caught up") });
+    violations.add_fix(if have_caught_up {
+        add
+    } else {
+        add.when("once it is running and has caught up")
+    });
 }

@@ -42,7 +42,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         // Once it is up, the broker reports where it has created the replica.
         brokers.all(|id| {
             context.operations.awaits_refill(context, partition.state, id)
-                && (context.operations.is_starting(id)
+                && (context.brokers.is_down(id)
                     || context.was_just_unfenced_after(id, partition.topic.record()))
         })
     };

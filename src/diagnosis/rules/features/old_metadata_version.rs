@@ -50,7 +50,7 @@ fn check_log_dirs(
 ) {
     let mut ids = Vec::new();
     for (id, file) in context.configs_by_node() {
-        if file.is_broker() && file.log_dirs().is_some_and(|dirs| dirs.len() > 1) {
+        if file.is_broker_with_several_log_dirs() {
             ids.push(id);
         }
     }

@@ -170,7 +170,8 @@ pub(crate) fn explain_by_refill(
 ) -> bool {
     let Check::Partitions { is_violated, .. } = violations.rule.check else { return false };
     let brokers = context.registered_brokers().map(|broker| broker.id);
-    let refilling: Vec<i32> = brokers.filter(|id| context.operations.is_refilling(*id)).collect();
+    let refilling: Vec<i32> =
+        brokers.filter(|id| context.operations.refill(*id).is_some()).collect();
     if refilling.is_empty() || violations.first_ids().is_empty() {
         return false;
     }

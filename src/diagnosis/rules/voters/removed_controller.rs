@@ -42,21 +42,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations
         .set_full_summary_if_one(format!("controller {node} was removed from the voters {time}"));
     violations.add(Id::Voter(node.0), *record, format!("removed {time}"));
-    if is_dynamic && matches!(context.presence(node.0), Some(Presence::Running { .. })) {
-        violations.add_fix(format!("shut down node {node}, which is only an observer now"));
-        let add = Fix::new("run this command on it")
+    let (reason, rejoin) = if is_dynamic {
+        let add = Fix::start([node], "make sure that it is running, then run this command on it")
             .command(context.admin_command(AdminCommand::AddController));
-        return violations.add_fix_when("if you want it to be a voter again", add);
-    }
-    let (if_started, rejoin) = if is_dynamic {
-        let add = Fix::start([node], "start it, then run this command on it")
-            .command(context.admin_command(AdminCommand::AddController));
-        ("If started, it would only be an observer, and would re-register", add)
+        ("It can only be an observer, and re-registers whenever it starts", add)
     } else {
         let edit =
             Fix::new("stop all controllers, and give every node the same controller.quorum.voters");
-        ("If started with its old controller.quorum.voters, it would request votes", edit)
+        ("With its old controller.quorum.voters, it would keep requesting votes", edit)
     };
-    violations.add_fix(format!("keep node {node} shut down. {if_started}"));
+    violations
+        .add_fix(format!("keep node {node} shut down, or stop it if it is running. {reason}"));
     violations.add_fix_when("if you want it to be a voter again", rejoin);
 }

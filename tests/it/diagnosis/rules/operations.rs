@@ -3,7 +3,9 @@
 use super::{audit_records, fixes, problem};
 use crate::support::builder::*;
 use itertools::Itertools as _;
+use kraftlens::internal::base::ids::NodeId;
 use kraftlens::internal::base::problem::Severity::{self, Error, Info, Warning};
+use kraftlens::internal::diagnosis::rule_runner::operations::Presence;
 use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions};
 use kraftlens::internal::log::ServerProperties;
 use kraftlens::internal::record::{RecordBuilder, record};
@@ -97,6 +99,49 @@ fn only_an_empty_broker_is_leaving() {
         };
         assert_eq!(severity(&audit, "stale-broker"), expected.then_some(Info));
         assert_eq!(severity(&audit, "broker-down").is_none(), expected);
+    }
+}
+
+/// Audits the base cluster and more records, with what one node's files show about its process.
+fn audit_with_presence(more: &[RecordBuilder], node: i32, presence: Presence) -> Audit {
+    let records: Vec<_> = (0..).zip(cluster().into_iter().chain(more.iter().cloned())).collect();
+    let node_presence = [(NodeId(node), presence)].into();
+    audit_records(&records, &AuditOptions { node_presence, ..AuditOptions::default() })
+}
+
+#[test]
+fn stopped_voter_is_a_note_for_five_minutes() {
+    for (presence, expected) in [
+        (Presence::Stopped { lag_ms: 299_000 }, Some(Info)),
+        (Presence::Stopped { lag_ms: 300_000 }, Some(Warning)),
+        (Presence::Absent, None),
+    ] {
+        let audit = audit_with_presence(&[], 3000, presence);
+        assert_eq!(severity(&audit, "stopped-voter"), expected, "{presence:?}");
+    }
+}
+
+#[test]
+fn fenced_broker_whose_process_runs_is_not_started() {
+    for (presence, is_started) in
+        [(Presence::Running { has_caught_up: true }, false), (Presence::Absent, true)]
+    {
+        let audit = audit_with_presence(&[super::brokers::fence(3)], 3, presence);
+        let advice = fixes(problem(&audit, "broker-down"));
+        assert_eq!(advice.contains("start broker 3"), is_started, "{advice}");
+    }
+}
+
+#[test]
+fn offline_partition_is_an_error_at_once_if_the_cluster_is_seen_to_run() {
+    let stop = super::brokers::fence(3).set("InControlledShutdown", 1i8);
+    let offline = partition(U, 0, &[3]).set("Leader", -1);
+    let records = [topic("u", U), offline, stop];
+    for (presence, expected) in
+        [(Presence::Running { has_caught_up: true }, Error), (Presence::Following, Info)]
+    {
+        let audit = audit_with_presence(&records, 1, presence);
+        assert_eq!(severity(&audit, "broker-down"), Some(expected), "{presence:?}");
     }
 }
 
