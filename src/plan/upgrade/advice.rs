@@ -306,7 +306,10 @@ impl Adviser<'_> {
                 ids.insert(*id);
             }
         }
-        let retired = ids.difference(&voters).map(|id| BlockingNode::Controller(*id));
+        let retired = ids
+            .difference(&voters)
+            .filter(|id| self.cluster.is_former_voter(**id))
+            .map(|id| BlockingNode::Controller(*id));
         let retired: Vec<_> = retired.collect();
         self.removal_fixes(NodeTask::UnregisterController, &retired)
     }
