@@ -270,6 +270,10 @@ pub mod unstable {
             Command, Consequence, ConsequenceKind, Fix, FixAction, Note, Problem, Subject,
             SubjectId, Subjects, Timing, When,
         };
+        /// The facts behind the problems of the quorum, the log directories and the replicas.
+        pub mod findings {
+            pub use crate::diagnosis::findings::*;
+        }
         pub use crate::diagnosis::rule_runner::{Audit, AuditOptions, Baseline};
         pub use crate::diagnosis::{
             Cause, DiagnoseOptions, Diagnosis, Disproof, Disproved, MaxAge, Scope, Situation,

@@ -181,11 +181,7 @@ pub(crate) struct Impact {
 
 impl Impact {
     pub(super) fn new(worst: &Cause, cluster: &Cluster, outcome: &Outcome) -> Self {
-        // With these, the files do not show what is on the disks.
-        let problem = &worst.problem;
-        let is_inconclusive =
-            matches!(problem.code, Code::BadArchive | Code::NoSegments | Code::PartlyAppliedPlan);
-        if worst.scope == Scope::State || problem.severity < Severity::Error || is_inconclusive {
+        if !worst.is_error_on_disk() || worst.may_explain_anything() {
             return Self::default();
         }
 
@@ -199,7 +195,7 @@ impl Impact {
         let has_two_counts = main.is_some() && further.is_some() && strayed > 0;
         if has_two_counts
             && truncated > strayed
-            && worst.lost_messages.is_none()
+            && worst.lost_messages().is_none()
             && outcome.quorum.has_majority != Some(false)
         {
             let messages = counted(Thousands(truncated), "message", "messages");
@@ -306,14 +302,14 @@ fn describe_further_messages(cause: &Cause, loss: &Loss) -> Option<String> {
     let total = count_truncated_messages(loss);
     // Copying a running broker may explain all of it.
     let is_certain = loss.messages.iter().any(|loss| loss.is_certain);
-    if !is_certain || total <= cause.lost_messages.unwrap_or(0) {
+    if !is_certain || total <= cause.lost_messages().unwrap_or(0) {
         return None;
     }
 
     let worst = loss.messages.iter().min_by_key(|loss| Reverse(count_messages(loss)))?;
     let offsets = worst.gone.union(&worst.at_risk).describe();
     let messages = counted(Thousands(total), "message", "messages");
-    let cost = match cause.lost_messages {
+    let cost = match cause.lost_messages() {
         Some(_) => format!("could lose up to {messages} in total"),
         None => format!("could also lose up to {messages}"),
     };

@@ -3,18 +3,17 @@
 //! `info`, `audit`, `verify` and the browser all call [`diagnose`] and only filter its result, so
 //! they cannot contradict each other.
 
-mod all_disks;
 mod backup;
 mod causes;
 mod consequences;
 mod cross_node;
 pub mod explain;
+pub mod findings;
 mod headline;
 #[cfg(test)]
 mod json_schema;
 mod node_files;
 mod not_checked;
-mod replicas;
 pub mod rule_runner;
 pub(crate) mod rules;
 mod situation;
@@ -27,7 +26,7 @@ pub use node_files::liveness::MaxAge;
 pub(crate) use node_files::liveness::describe_running_nodes;
 pub use situation::Situation;
 
-use crate::base::problem::{Code, Problems, Severity};
+use crate::base::problem::{BoundedProblemList, Code, Problems, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snapshots_size};
 use crate::evidence::{Cluster, Node, NodeIndex};
@@ -38,11 +37,14 @@ pub(crate) use causes::start_verdict::needs_absent_votes;
 use causes::{cause, disproved, severity_ranking, start_verdict, subjects};
 pub(crate) use consequences::{describe_consequence, describe_consequences, describe_objects};
 pub(crate) use cross_node::config_files;
-use cross_node::too_new_records::TooNewRecord;
 use cross_node::{rule_causes, start_checks};
+use findings::{
+    ClusterFacts, CopiedWhileRunning, Finding, IncompleteReplicas, InterruptedApply, NoSegments,
+    NotPermitted, OldLastRecord, StrayedTopics, TooNewRecord, UnsafeStart,
+};
 pub(crate) use headline::{Impact, count_strayed_messages};
 use itertools::Itertools as _;
-use node_files::{denied, liveness, metadata_files};
+use node_files::{liveness, metadata_files};
 pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions};
@@ -136,25 +138,22 @@ pub fn diagnose(
     let outcome = Outcome::new(&election, &scenario);
 
     // What is wrong with the cluster, and with each node.
-    let mut of_cluster = node_files::check_interrupted_applies(cluster);
-    of_cluster.extend(cross_node::check_quorum(&election));
-    of_cluster.extend(all_disks::check_disks(cluster, &outcome));
-    of_cluster.extend(replicas::describe_incomplete_replicas(cluster, &outcome));
+    let mut of_cluster = check_cluster(&election, &outcome);
     let mut of_nodes =
         check_nodes(&election, &outcome, &audit, replayed.as_ref(), too_new.as_ref(), options);
     let situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
-    of_nodes.extend(too_new.map(|record| record.to_cause(cluster).with_subjects(cluster)));
+    of_nodes.extend(to_causes(too_new, cluster));
     of_nodes.extend(of_rules);
-    of_cluster.extend(denied::check_denied_paths(cluster, &of_nodes));
+    of_cluster.extend(to_causes(NotPermitted::find(cluster, &of_nodes), cluster));
 
     // Which problem follows from which, and which comes first. Nothing in the files explains a
     // silent node, and it explains nothing in them.
     let mut causes = causes::group(cluster, of_cluster, of_nodes);
     let verdict = start_verdict::judge(&election, scenario, &outcome, &causes);
     start_verdict::grade_lost_directories(&mut causes, &verdict, &outcome);
-    let mut others = Vec::from_iter(start_verdict::check_unsafe_start(cluster, &verdict, &causes));
-    others.extend(liveness::check_liveness(cluster, options.max_age));
-    causes.extend(others.into_iter().map(|cause| cause.with_subjects(cluster)));
+    causes.extend(to_causes(UnsafeStart::find(cluster, &verdict, &causes), cluster));
+    causes.extend(to_causes(CopiedWhileRunning::find(cluster), cluster));
+    causes.extend(to_causes(OldLastRecord::find(cluster, options.max_age), cluster));
     severity_ranking::sort_by_harm(&mut causes, &outcome);
 
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
@@ -180,6 +179,26 @@ pub fn diagnose(
         diagnosis.disproved = disproved::find_disproved(cluster, &diagnosis, options, progress)?;
     }
     Some(diagnosis)
+}
+
+fn to_causes(
+    findings: impl IntoIterator<Item = impl Into<Finding>>,
+    cluster: &Cluster,
+) -> Vec<Cause> {
+    findings.into_iter().map(|finding| Cause::from_finding(finding, cluster)).collect()
+}
+
+/// The problems that only all nodes together show.
+fn check_cluster(election: &QuorumElection<'_>, outcome: &Outcome) -> Vec<Cause> {
+    let cluster = election.cluster;
+    let facts = ClusterFacts { cluster, voters: &election.voters, election, outcome };
+
+    let mut causes = to_causes(InterruptedApply::find(cluster), cluster);
+    causes.extend(to_causes(findings::check_quorum(&facts), cluster));
+    causes.extend(to_causes(NoSegments::find(&facts), cluster));
+    causes.extend(to_causes(StrayedTopics::find(cluster), cluster));
+    causes.extend(cause::group_by_fault(IncompleteReplicas::find(&facts), cluster));
+    causes
 }
 
 /// The problems of each node's own files. `replayed` is the longest replay of the best node's log.
@@ -248,25 +267,18 @@ fn node_causes(
     election: &QuorumElection<'_>,
     node: NodeIndex,
     file_problems: &Problems,
-    dir_problems: &Problems,
+    dir_problems: &BoundedProblemList<Cause>,
 ) -> Vec<Cause> {
-    let in_files = metadata_files::apply_startup_effects(file_problems, election, node);
-    let in_dirs =
-        sorted_by_key(dir_problems.stored().to_vec(), |problem| Reverse(problem.severity))
-            .into_iter();
-    let file_causes = in_files.into_iter().map(|p| Cause::new(p, Scope::Files, [node]));
-    let mut causes = cause::group_by_cause(
-        file_causes
-            .chain(in_dirs.map(|p| Cause::new(p, Scope::Node, [node])))
-            .map(|cause| cause.with_subjects(election.cluster)),
-    );
-    for problems in [file_problems, dir_problems] {
-        for (code, severity, _) in problems.counts() {
-            if let Some(cause) =
-                causes.iter_mut().find(|cause| cause.problems().any(|problem| problem.code == code))
-            {
-                cause.omitted_count += problems.unstored_count((code, severity));
-            }
+    let mut all = Vec::new();
+    for problem in metadata_files::apply_startup_effects(file_problems, election, node) {
+        all.push(Cause::new(problem, Scope::Files, [node]).with_subjects(election.cluster));
+    }
+    all.extend(sorted_by_key(dir_problems.stored().to_vec(), |it| Reverse(it.problem.severity)));
+
+    let mut causes = cause::group_by_cause(all);
+    for (code, count) in file_problems.unstored_counts().chain(dir_problems.unstored_counts()) {
+        if let Some(cause) = causes.iter_mut().find(|it| it.problems().any(|it| it.code == code)) {
+            cause.omitted_count += count;
         }
     }
     causes
@@ -306,7 +318,10 @@ impl Diagnosis {
     /// Whether the files have errors, and copying running nodes one by one would explain them all.
     pub(crate) fn may_be_due_to_copying(&self) -> bool {
         let errors = self.causes.iter().filter(|cause| cause.is_error_on_disk());
-        errors.map(|cause| cause.may_be_due_to_copying).all_equal_value() == Ok(true)
+        errors
+            .map(|cause| cause.finding().is_some_and(Finding::may_be_due_to_copying))
+            .all_equal_value()
+            == Ok(true)
     }
 
     /// The number of partitions without a leader, not counting those of a shutdown.

@@ -240,7 +240,7 @@ fn restrict_fixes(plan: &mut Plan, diagnosis: &Diagnosis, whatif: &WhatIf<'_>) {
 
         // A replica can only be repaired while its broker is down.
         let cause = diagnosis.causes.get(*cause_index);
-        if cause.is_none_or(|cause| cause.lost_messages.is_none()) {
+        if cause.is_none_or(|cause| cause.lost_messages().is_none()) {
             continue;
         }
         let running = nodes.iter().copied().filter(|&node| cluster.nodes[node].is_running());

@@ -25,7 +25,7 @@ pub struct DataAhead {
 }
 
 /// A number that a partition has, and that the controller has not given out.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnknownNumber {
     /// A leader epoch.
     LeaderEpoch {

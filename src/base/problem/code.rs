@@ -243,12 +243,8 @@ codes! {
     UnexpectedDirectory = "unexpected-directory", Error;
     /// Several directories of one partition.
     DuplicateDirectory = "duplicate-directory", Error;
-    /// The directory of a partition of a topic that was deleted and created again.
-    RecreatedTopic = "recreated-topic", Warning;
-    /// The directory of a partition that the metadata does not have.
+    /// The directory of a partition that the metadata does not have, or not on this broker.
     OrphanDirectory = "orphan-directory", Warning;
-    /// The directory of a partition that has its replicas on other brokers.
-    NotAReplica = "not-a-replica", Warning;
     /// The directory of a partition without its topic ID.
     NoTopicId = "no-topic-id", Warning;
     /// The directory of a partition with the name of one topic and the ID of another.

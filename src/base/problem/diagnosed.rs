@@ -4,6 +4,7 @@ use super::{Code, Defect, Fix, Severity, StartupEffect, Subject, SubjectId, Subj
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use std::borrow::{Borrow, BorrowMut};
+use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
 
 /// A [`Defect`], whose fields it dereferences to, with its effects and fixes.
@@ -84,6 +85,20 @@ impl Problem {
             subject = subject.named(file.to_string_lossy());
         }
         self.about(subject)
+    }
+
+    /// Adds topics as subjects, and lists the first 100.
+    pub(crate) fn about_topics(mut self, names: &BTreeSet<String>) -> Self {
+        let topics = names.iter().take(100).map(|name| SubjectId::Topic(name.clone()));
+        self.subjects.listed.extend(topics.map(Subject::new));
+        self.subjects.count += names.len() as u64;
+        self
+    }
+
+    /// Adds a remark, in complete sentences.
+    pub(crate) fn note(mut self, text: impl Into<String>) -> Self {
+        self.notes.push(Note::Remark(text.into()));
+        self
     }
 
     /// Whether it stands for the same fault in each of its subjects, which have places of their

@@ -12,7 +12,7 @@ pub(crate) struct CodeHelp {
     pub multi_controller_advice: &'static str,
 }
 
-const fn help(
+pub(crate) const fn help(
     meaning: &'static str,
     kafka_behavior: &'static str,
     advice: &'static str,
@@ -26,7 +26,7 @@ impl CodeHelp {
     }
 }
 
-const BYTES_CHANGED: &str = "The bytes changed after they were written, because of a faulty disk, \
+pub(crate) const BYTES_CHANGED: &str = "The bytes changed after they were written, because of a faulty disk, \
     a bad copy or a manual edit.";
 const KAFKA_TRUNCATES: &str = "On startup, Kafka truncates the segment at that point and deletes \
     all later segments. A damaged snapshot stops the node.";
@@ -51,22 +51,18 @@ const KEEP_COPY_WITHOUT_RECORD: &str = "Compare the metadata on all controllers 
 const CHECK_MIXED_COPIES: &str = "Check whether files from two different copies were mixed up.";
 const COMPARE_COPIES: &str = "Compare the metadata on all controllers with `kraftlens verify` \
     before starting any of them.";
-const AUDIT_ALL_NODES: &str = "Do not start any node yet. Run `kraftlens audit` on the \
+pub(crate) const AUDIT_ALL_NODES: &str = "Do not start any node yet. Run `kraftlens audit` on the \
     directories of all nodes together, and follow its steps.";
 const NOT_WRITTEN_BY_KAFKA: &str = "The data is readable, but Kafka does not write it this way. \
     Another program created or edited the file.";
-const KAFKA_READS_NORMALLY: &str = "Kafka reads it normally.";
-const NO_ACTION_NEEDED: &str = "No action is needed.";
-const RENAMES_TO_STRAY: &str = "On startup, the broker renames the directory to *-stray and stops \
-    serving it. Releases before 3.7 may delete it.";
-const SAVE_PARTITION_DIR: &str =
-    "If you need the data, back up the directory before starting the broker.";
-const REFUSES_TO_START: &str = "Kafka refuses to start.";
+pub(crate) const KAFKA_READS_NORMALLY: &str = "Kafka reads it normally.";
+pub(crate) const NO_ACTION_NEEDED: &str = "No action is needed.";
+pub(crate) const REFUSES_TO_START: &str = "Kafka refuses to start.";
 
 impl Code {
-    /// The detailed explanation; `None` for audit rules, which provide their own.
+    /// `None` for the codes of rules and findings, which provide their own.
     #[expect(clippy::too_many_lines, reason = "a table with one row for each code")]
-    pub(crate) fn help(self) -> Option<CodeHelp> {
+    pub(crate) fn help_for_defect(self) -> Option<CodeHelp> {
         Some(match self {
             Self::CrcMismatch => help(BYTES_CHANGED, KAFKA_TRUNCATES, SAVE_COPY)
                 .multi_controller_advice(FIND_INTACT_COPY),
@@ -404,202 +400,11 @@ impl Code {
                  metadata.log.dir. If they are not meant to be used, move them elsewhere and run \
                  the audit again.",
             ),
-            Self::NoDirectoryId => help(
-                "The directory was formatted by a release before 3.7.",
-                "A newer broker adds a directory.id on startup.",
-                NO_ACTION_NEEDED,
-            ),
-            Self::UnregisteredNode => help(
-                "The node is new, was unregistered, or belongs to another cluster.",
-                "The node registers on startup, with no replicas assigned to it. The partitions \
-                 in its log directory become strays.",
-                "Check that this is the right log directory and the right metadata.",
-            ),
-            Self::UnregisteredDirectory => help(
-                "The log directory is new, or belongs to another broker.",
-                "The broker registers the directory on startup.",
-                "Check that this is the right log directory.",
-            ),
-            Self::MissingLogDir => help(
-                "A disk failed or is not mounted, the directory was removed from log.dirs, or you \
-                 did not pass all log directories to kraftlens.",
-                "The broker recreates the missing replicas and fetches their data from the \
-                 leaders.",
-                "If the disk holds the only replica of a partition, mount it before starting the \
-                 broker.",
-            ),
-            Self::ForeignMetadata => help(
-                "The controllers were reformatted, or the broker is configured with the wrong \
-                 controllers.",
-                "The broker treats all its partitions as strays, and does not serve them.",
-                "Do not start the broker until you have found the metadata that matches its data.",
-            ),
             Self::UnexpectedDirectory => help(
                 "The log directory contains a subdirectory that is not a partition.",
                 "Kafka refuses to start until it is removed.",
                 "Move it out of the log directory. If it is a renamed partition, restore its \
                  original name instead.",
-            ),
-            Self::DuplicateDirectory => help(
-                "A replica was being moved between log directories, or was copied manually.",
-                "Kafka refuses to start if a partition has two directories.",
-                "Keep the one that has all offsets, and move the other out of the log directories.",
-            ),
-            Self::RecreatedTopic => help(
-                "The topic was deleted while the broker was down, and a new topic was created \
-                 with the same name.",
-                RENAMES_TO_STRAY,
-                SAVE_PARTITION_DIR,
-            ),
-            Self::OrphanDirectory => help(
-                "The topic was deleted while the broker was down, or the log directory is from \
-                 another cluster.",
-                RENAMES_TO_STRAY,
-                SAVE_PARTITION_DIR,
-            ),
-            Self::NotAReplica => help(
-                "The replica was reassigned to another broker while this one was down.",
-                RENAMES_TO_STRAY,
-                SAVE_PARTITION_DIR,
-            ),
-            Self::NoTopicId => help(
-                "The partition.metadata file was deleted, or left out of the copy.",
-                RENAMES_TO_STRAY,
-                SAVE_PARTITION_DIR,
-            ),
-            Self::MisnamedDirectory => help(
-                "The directory was renamed, or its partition.metadata was copied from another \
-                 directory.",
-                "The broker loads it under the directory's name, so its real topic cannot find it.",
-                "Restore the directory's original name before starting the broker. If that name \
-                 is taken, move it out of the log directory instead.",
-            ),
-            Self::WrongLogDir => help(
-                "The replica was moved between log directories manually.",
-                "The broker loads it from here, and reports the new directory to the controllers.",
-                NO_ACTION_NEEDED,
-            ),
-            Self::StrayDirectory => help(
-                "The broker found a directory that was not in the metadata, and renamed it.",
-                "Kafka never deletes it.",
-                "Keep it unless you know that the topic was deleted or the replica was \
-                 reassigned. It may hold the only remaining data, which `kraftlens recover` can \
-                 restore.",
-            ),
-            Self::MissingReplica => help(
-                "A disk failed or is not mounted, the directory or its newest segments were \
-                 deleted, or there was a power failure. A log can also look too short if it was \
-                 copied from a running broker.",
-                "The broker creates an empty replica and fetches the data from the leader. If \
-                 this was the only complete replica, its messages are lost.",
-                "Restore the directory or its segments before starting the broker.",
-            ),
-            Self::MissingSegments => help(
-                "Segment files were deleted or emptied, often to free up space. A topic that used \
-                 to be compacted has similar gaps without having lost anything.",
-                "Kafka does not notice, and never fetches them again. While this replica is the \
-                 leader, consumers skip those messages, and followers delete everything before \
-                 its first segment.",
-                "Unless the topic used to be compacted, restore the segments from a backup or \
-                 from another replica.",
-            ),
-            Self::NoSegments => help(
-                "They were probably left out of the copy, for example by a *.log ignore rule. \
-                 Otherwise, a cleanup script may have mistaken them for text logs and deleted \
-                 them.",
-                "Kafka starts from the newest snapshot with empty partitions, and only warns \
-                 about the index files.",
-                "Copy the log directories again, including their .log files. If the originals are \
-                 gone too, restore them before starting any node.",
-            ),
-            Self::OutdatedDisk => help(
-                "The log directory was restored from a backup or volume snapshot, or an old copy \
-                 of it was audited together with newer copies of the other nodes.",
-                "Kafka opens the old logs without a warning. After a cold start, these replicas \
-                 can become leaders, and the others then truncate their newer messages.",
-                "Mount the current volume if it still exists. Otherwise, run `kraftlens audit` on \
-                 all nodes together before starting any of them.",
-            ),
-            Self::StaleTimeIndex => help(
-                "The index was damaged, or was copied from a running broker to one that was shut \
-                 down cleanly.",
-                "Kafka determines a segment's age from its time index, so retention deletes the \
-                 messages immediately.",
-                "Stop the broker and move the .index and .timeindex files elsewhere. Kafka \
-                 rebuilds them.",
-            ),
-            Self::StuckRetention => help(
-                "A producer sent a message with a timestamp in the future, usually because of a \
-                 wrong clock or unit.",
-                "Kafka deletes segments oldest first, by their largest timestamp, and stops at the \
-                 first one that has not expired. It logs no error, and the partition keeps growing.",
-                "Delete the records of that segment with kafka-delete-records.sh, or set \
-                 retention.bytes. To reject such messages, set message.timestamp.after.max.ms.",
-            ),
-            Self::DivergedReplica => help(
-                "A replica that was missing messages became the leader while this broker was down.",
-                "This replica truncates its log to match the leader's as soon as its broker \
-                 starts.",
-                "Back up the partition directory first: it may be the only one that has these \
-                 messages.",
-            ),
-            Self::DiskFull => help(
-                "The volume was filled by topics with long retention, or by other files. Kafka's \
-                 error only names the next file it tried to write, which is often the metadata \
-                 log.",
-                "Kafka takes the log directory offline, and cannot restart until there is free \
-                 space.",
-                "Expand the volume or move other files off it, then reduce the retention of the \
-                 largest topics. Do not delete anything in __cluster_metadata-0.",
-            ),
-            Self::CorruptReplica => help(
-                "A segment, its leader-epoch-checkpoint or the replica's log start offset was \
-                 damaged on disk.",
-                "After an unclean shutdown, the broker truncates the log at that batch. \
-                 Otherwise, consumers fail when they reach it.",
-                "Back up the directory, then restore the segment from a backup or from another \
-                 replica.",
-            ),
-            Self::UnreadableDirectory => help(
-                "You do not have permission to read the directory, or it is a symlink, which \
-                 kraftlens does not follow.",
-                KAFKA_READS_NORMALLY,
-                "Run kraftlens as the Kafka user, or with sudo.",
-            ),
-            Self::OldLastRecord => help(
-                "The node is down or disconnected, the quorum has no leader, or the backup job \
-                 has stopped. An incorrect clock has the same effect.",
-                "By default (metadata.max.idle.interval.ms), the active controller writes a \
-                 record twice a second, and every running node fetches it.",
-                "Check that the node is running and can reach the quorum. If this is a backup, \
-                 check the backup job.",
-            ),
-            Self::CopiedWhileRunning => help(
-                "A follower has records that are missing from the leader's copy, so the leader \
-                 was copied first. The only other explanation is a power failure.",
-                "Kafka most likely committed these records a moment later.",
-                "No action is needed. `kraftlens bundle` records whether a node was running.",
-            ),
-            Self::MetadataBehindData => help(
-                "The metadata was restored from a backup or lost its newest records, while the \
-                 partition directories stayed as they were.",
-                "Brokers rename the partitions of newer topics to *-stray. Leader epochs and \
-                 producer IDs are reused, so writes can fail or be dropped.",
-                "Do not start the brokers. Look for newer metadata on any node or in a backup.",
-            ),
-            Self::DeletedTopicData => help(
-                "A topic was deleted shortly before the node was stopped or copied.",
-                "The broker deletes these directories one minute after startup.",
-                "If the topic was deleted by mistake, back up the directories before starting the \
-                 broker.",
-            ),
-            Self::ZookeeperDirectory => help(
-                "meta.properties has version 0, so this broker's topics are defined in ZooKeeper, \
-                 not in a metadata log.",
-                "In KRaft mode, Kafka accepts the directory, and renames every partition that is \
-                 not in its metadata to *-stray.",
-                "Run the broker in ZooKeeper mode until it is migrated. Do not delete \
-                 meta.properties or format the directory.",
             ),
             Self::WrongOwner => help(
                 "Another user, often root, created the file. Either Kafka once ran as that user, \
@@ -616,167 +421,7 @@ impl Code {
                  holds the metadata log, the node stops.",
                 "Run chmod -R u+rwX on the log directory. Do not delete anything.",
             ),
-            Self::UnsafeStart => help(
-                "Together, these files have data that would be gone after a start. They may be \
-                 from different clusters, or from different times.",
-                "Kafka continues from the log of the voter that it elects, and discards whatever \
-                 does not match that log.",
-                "Check that you passed only the current directories of one cluster. If you did, \
-                 follow the steps of `kraftlens audit` before you start any node.",
-            ),
-            Self::PartlyAppliedPlan => help(
-                "`kraftlens apply` was interrupted, has not run on every node, or was undone on \
-                 some.",
-                "A node without the plan starts with its old metadata, and can truncate its \
-                 partitions or rename them to *-stray.",
-                "Do not start any node. Run `kraftlens apply` wherever it has not finished, or \
-                 undo it everywhere.",
-            ),
-            Self::SplitBrain => help(
-                "Two groups of nodes each elected their own leader, usually because \
-                 controller.quorum.voters was changed on only some of them.",
-                "The side that loses the next election also loses its topics: brokers rename \
-                 their partitions to *-stray.",
-                AUDIT_ALL_NODES,
-            ),
-            Self::ReformattedVoter => help(
-                "A controller lost its log directory, often because it was on ephemeral storage, \
-                 and was reformatted.",
-                "Brokers that connect to it truncate their own metadata logs, and rename their \
-                 partitions to *-stray.",
-                "Stop all nodes, and copy the newest metadata log from a broker to the \
-                 controllers. Use persistent volumes.",
-            ),
-            Self::RolledBackVoter => help(
-                "The machine or its disk was restored from an older image, and the node has run \
-                 since.",
-                "Kafka does not notice. It no longer knows about topics that were created after \
-                 the image was taken.",
-                "Keep the copy from before the rollback, and recreate any objects that exist only \
-                 there.",
-            ),
-            Self::UncommittedTail => help(
-                "A leader wrote records, but a new leader was elected before a majority had \
-                 fetched them.",
-                "The node truncates them when it follows the new leader.",
-                NO_ACTION_NEEDED,
-            ),
-            Self::HarmlessFork => help(
-                "The first voter ran on its own, and the others then elected a leader for the \
-                 same epoch.",
-                "Kafka does not notice, and all nodes have the same state.",
-                NO_ACTION_NEEDED,
-            ),
-            Self::Contradiction => help(
-                "Two copies have different committed records at the same offsets, or a snapshot \
-                 differs from the log that leads to it. The checksums are valid, so this is not \
-                 disk damage: a file was edited, or it is from a different history.",
-                "Kafka never compares these files, and would not notice.",
-                "Keep all the files, and find out which one was changed, for example with the \
-                 checksums in an earlier receipt. Commands whose answer depends on the difference \
-                 exit with status 2.",
-            ),
-            Self::LogReset => help(
-                "Between two copies, the cluster was restored from a backup, formatted again or \
-                 repaired. The changes in the older copies did happen, and `kraftlens history` \
-                 shows them.",
-                "Kafka knows only the current log. Changes after the restored state were undone, \
-                 so revoked ACLs and credentials may be valid again.",
-                "Use `kraftlens diff` to see what was undone, and keep the older copies. If the \
-                 reset was intended, accept it with `kraftlens verify --write-baseline`.",
-            ),
-            Self::DisjointLogs => help(
-                "One copy ends before the other begins, so there is no way to confirm that they \
-                 share the same history.",
-                "The node that is behind fetches a snapshot from the leader.",
-                NO_ACTION_NEEDED,
-            ),
-            Self::BatchHeadersDiffer => help(
-                BYTES_CHANGED,
-                "The CRC covers neither the offset nor the epoch, so the node can win an \
-                 election and truncate the intact logs.",
-                AUDIT_ALL_NODES,
-            ),
-            Self::RecordsAtRisk => help(
-                "A majority of the voters are behind, have new disks, or were restored from a \
-                 backup.",
-                "If they elect a leader among themselves, the other nodes truncate their logs to \
-                 match it.",
-                AUDIT_ALL_NODES,
-            ),
-            Self::TooFewVoters => help(
-                "Electing a leader takes a majority of the voters. In a dynamic quorum, a voter \
-                 can only vote with the log directory that it registered.",
-                "No leader is elected, and commands that change the voters time out.",
-                "Bring back the missing voters with their existing data.",
-            ),
-            Self::EmptyVoter => help(
-                "The voter has a new disk, or its metadata directory was removed.",
-                "It votes for any candidate, even one that is missing committed records.",
-                "Do not start it until the other voters have a leader.",
-            ),
-            Self::ForgottenElection => help(
-                "The last leader's quorum-state file was removed, or restored from a backup.",
-                "The node stops if another voter names it as the leader. No records are lost.",
-                "Do not start it until the other voters have a leader.",
-            ),
-            Self::StandaloneVoter => help(
-                "The node was formatted with --standalone, which is only for the first voter of \
-                 a new cluster.",
-                "It elects itself with an empty log, and any healthy voter that follows it \
-                 truncates its own log.",
-                AUDIT_ALL_NODES,
-            ),
-            Self::NeverElected => help(
-                "The controllers cannot reach or authenticate each other.",
-                "They keep requesting votes. In Kafka 4.0 and later, the epoch stays at 0 in the \
-                 meantime.",
-                "Check the addresses, certificates and authentication settings between the \
-                 controllers. Do not reformat them.",
-            ),
-            Self::ClusterIdMismatch => help(
-                "A node was formatted with a different cluster.id, or has a volume from another \
-                 cluster.",
-                "Nodes reject vote and fetch requests that carry a different cluster.id.",
-                "Mount the correct volume. If the log directory holds no data, you can correct \
-                 cluster.id in its meta.properties instead.",
-            ),
-            Self::DuplicateNodeId => help(
-                "A disk was cloned, or two nodes were formatted with the same node.id.",
-                "The controllers reject the second node that uses an ID.",
-                "Find out which node each log directory belongs to. Only one node may run with \
-                 that ID.",
-            ),
-            Self::TwoMetadataLogs => help(
-                "metadata.log.dir was changed, and the old metadata directory was left behind.",
-                REFUSES_TO_START,
-                "Keep the newer one in metadata.log.dir. Move only the other __cluster_metadata-0 \
-                 elsewhere.",
-            ),
-            Self::VoterListsDiffer => help(
-                "controller.quorum.voters was changed on some nodes of a static quorum.",
-                "Each list has its own majority, so there can be two leaders. Kafka 3.x refuses \
-                 a list that differs from quorum-state.",
-                "Stop all controllers, configure the same list on each, and delete quorum-state \
-                 wherever it has a different list.",
-            ),
-            Self::SnapshotsDisagree => help(
-                "Nodes wrote different states for the same records, or a snapshot comes from \
-                 another copy.",
-                "Kafka never compares snapshots, so the nodes that load them stay inconsistent \
-                 permanently.",
-                "Run `kraftlens diff` on the two files, and move the wrong one elsewhere before \
-                 starting its node.",
-            ),
-            Self::LogEndsInsideBatch => help(
-                "This node has the same records as the leader, but its batches begin at \
-                 different offsets.",
-                "The node stops on its first fetch, because the batch it receives begins before \
-                 its own log end offset.",
-                "Do not start the node until the other voters have a leader. It needs a new copy \
-                 of the metadata directory.",
-            ),
-            Self::Rule(_) => return None,
+            _ => return None,
         })
     }
 }

@@ -103,6 +103,11 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         count.saturating_sub(stored.count() as u64)
     }
 
+    /// The same for each code and severity.
+    pub(crate) fn unstored_counts(&self) -> impl Iterator<Item = (Code, u64)> {
+        self.counts.keys().map(|&key| (key.0, self.unstored_count(key)))
+    }
+
     /// The stored problems.
     pub fn stored(&self) -> &[T] {
         &self.stored

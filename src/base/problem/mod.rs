@@ -4,7 +4,7 @@
 
 mod code;
 mod diagnosed;
-mod explanations;
+pub(crate) mod explanations;
 mod fix;
 mod list;
 mod subject;
@@ -12,6 +12,7 @@ mod subject;
 pub(crate) use code::Layer;
 pub use code::{Code, RuleCode};
 pub use diagnosed::{Consequence, ConsequenceKind, Note, Problem};
+pub(crate) use explanations::CodeHelp;
 pub use fix::{Command, Fix, FixAction, Timing, When};
 pub(crate) use list::Problems;
 pub use list::{BoundedProblemList, Defects};

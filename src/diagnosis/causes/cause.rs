@@ -1,15 +1,16 @@
 //! Groups problems under their causes, so that one fault raises one alarm.
 
 use crate::base::ids::{NodeId, Offset};
-use crate::base::problem::{Code, DataLoss, Problem, Severity, SubjectId};
+use crate::base::problem::{Code, DataLoss, Defect, Problem, Severity, SubjectId};
 use crate::base::text::to_sentence;
+use crate::diagnosis::findings::{Finding, IncompleteReplicas};
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Impact, describe_consequences, subjects};
 use crate::evidence::{Cluster, NodeIndex};
-use crate::history::Contradiction;
 use crate::log::{FileKind, file_name};
-use crate::predict::ReplicaFault;
 use serde::Serialize;
+use std::borrow::{Borrow, BorrowMut};
+use std::sync::Arc;
 
 /// What a problem is about. Commands select by it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -41,45 +42,52 @@ pub struct Cause {
     /// How many more problems of its code were counted, but not kept.
     #[serde(rename = "omitted")]
     pub omitted_count: u64,
-    /// If it costs messages, how many are known to be gone or at risk.
     #[serde(skip)]
-    pub lost_messages: Option<u64>,
-    /// Whether the summary of the problem says itself which nodes it is about.
-    #[serde(skip)]
-    pub summary_names_nodes: bool,
-    /// Whether a healthy cluster would show it too, if its nodes were copied one by one.
-    #[serde(skip)]
-    pub may_be_due_to_copying: bool,
-    /// The messages that it costs, in sentences, the one with the count first.
-    #[serde(skip)]
-    pub message_loss: Vec<String>,
-    /// If it reports files that contradict each other, what was found.
-    #[serde(skip)]
-    pub(crate) contradiction: Option<Box<Contradiction>>,
-    /// If it reports incomplete replicas, what happened to them.
-    #[serde(skip)]
-    pub(crate) replica_fault: Option<ReplicaFault>,
+    finding: Option<Arc<Finding>>,
 }
 
 impl Cause {
+    /// The problem of a rule, or a reader's defect.
     pub(crate) fn new(
         problem: Problem,
         scope: Scope,
         nodes: impl IntoIterator<Item = NodeIndex>,
     ) -> Self {
-        Self {
-            problem,
-            scope,
-            nodes: nodes.into_iter().collect(),
-            symptoms: Vec::new(),
-            omitted_count: 0,
-            lost_messages: None,
-            summary_names_nodes: false,
-            may_be_due_to_copying: false,
-            message_loss: Vec::new(),
-            contradiction: None,
-            replica_fault: None,
+        let nodes = nodes.into_iter().collect();
+        Self { problem, scope, nodes, symptoms: Vec::new(), omitted_count: 0, finding: None }
+    }
+
+    /// Puts a finding into words.
+    pub(crate) fn from_finding(finding: impl Into<Finding>, cluster: &Cluster) -> Self {
+        let finding = finding.into();
+        let mut cause = Self::new(finding.describe(cluster), finding.scope(), finding.nodes());
+        cause.finding = Some(Arc::new(finding));
+        cause.with_subjects(cluster)
+    }
+
+    /// The facts behind its problem, on the first of its nodes. `None` for a rule's problem and for
+    /// a reader's defect.
+    pub fn finding(&self) -> Option<&Finding> {
+        self.finding.as_deref()
+    }
+
+    /// Its finding, if it is about replicas.
+    pub fn incomplete_replicas(&self) -> Option<&IncompleteReplicas> {
+        match self.finding()? {
+            Finding::IncompleteReplicas(replicas) => Some(replicas),
+            _ => None,
         }
+    }
+
+    /// If it costs messages, how many are known to be gone or at risk.
+    pub fn lost_messages(&self) -> Option<u64> {
+        self.incomplete_replicas()?.lost_messages
+    }
+
+    /// Whether the files do not show what is on the disks because of it.
+    pub(crate) fn may_explain_anything(&self) -> bool {
+        self.problem.code == Code::BadArchive
+            || self.finding().is_some_and(Finding::may_explain_anything)
     }
 
     /// Whether it is a warning or an error.
@@ -89,7 +97,7 @@ impl Cause {
 
     /// Gives its problems their subjects on the nodes.
     pub(crate) fn with_subjects(mut self, cluster: &Cluster) -> Self {
-        let event = self.contradiction.as_ref().map(|it| it.first_offset);
+        let event = self.finding().and_then(Finding::event);
         subjects::add_nodes_and_file(&mut self.problem, cluster, &self.nodes, event);
         self
     }
@@ -116,7 +124,7 @@ impl Cause {
 
     /// Whether it is the one problem for all paths that this user may not read.
     pub(crate) fn lists_denied_paths(&self) -> bool {
-        self.problem.code == Code::NotPermitted && self.nodes.is_empty()
+        matches!(self.finding(), Some(Finding::NotPermitted(_)))
     }
 
     /// Whether it is an error in a node's files that costs records.
@@ -124,12 +132,6 @@ impl Cause {
         self.scope == Scope::Files
             && self.problem.lost.is_some()
             && self.problem.severity == Severity::Error
-    }
-
-    /// Whether it is an only node without any segment, which its own advice may start.
-    pub(crate) fn leaves_nothing_to_protect(&self) -> bool {
-        self.problem.code == Code::NoSegments
-            && self.problem.fixes.iter().any(|fix| !fix.nodes_to_start().is_empty())
     }
 
     /// Its error about a dynamic config that keeps nodes from starting, if it has one.
@@ -174,25 +176,17 @@ impl Cause {
 
     /// Whether the summary leaves open which nodes it is about.
     fn needs_nodes(&self, cluster: &Cluster) -> bool {
-        cluster.nodes.len() > 1
-            && matches!(self.scope, Scope::Files | Scope::Node)
-            && !self.summary_names_nodes
-            && !self.has_node_as_subject(cluster)
-    }
+        if cluster.nodes.len() == 1 || !matches!(self.scope, Scope::Files | Scope::Node) {
+            return false;
+        }
+        if let Some(finding) = self.finding() {
+            return !finding.names_nodes(cluster);
+        }
 
-    /// Whether the summary has the ID of its only node, and no other copy has that ID too.
-    fn has_node_as_subject(&self, cluster: &Cluster) -> bool {
-        const CODES: [Code; 5] = [
-            Code::NotAReplica,
-            Code::UnregisteredDirectory,
-            Code::FOREIGN_LOG_DIRECTORY,
-            Code::REMOVED_CONTROLLER,
-            Code::REPLACED_VOTER_DIRECTORY,
-        ];
-        let [node] = self.nodes[..] else { return false };
-        let id = cluster.nodes[node].id();
-        CODES.contains(&self.problem.code)
-            && cluster.nodes.iter().filter(|other| other.id() == id).count() == 1
+        // A rule names its subjects, which is enough unless another copy has that ID too.
+        let is_about_nodes = matches!(self.problem.code, Code::Rule(_))
+            && self.problem.subjects.ids().all(|id| matches!(id, SubjectId::Node(_)));
+        !(is_about_nodes && matches!(self.nodes[..], [node] if cluster.has_unique_id(node)))
     }
 
     /// The title as a sentence, followed by what is at stake. `total_offline_partitions` counts
@@ -215,12 +209,15 @@ impl Cause {
     ) -> Vec<String> {
         let mut first = vec![to_sentence(&self.standalone_title(cluster))];
         let mut second = Vec::new();
-        if self.lost_messages.is_none() {
-            first.extend(impact.main);
-        } else {
-            first.extend(self.message_loss.first().cloned());
-            second.extend(self.message_loss.iter().skip(1).cloned());
+        if let Some(replicas) = self.incomplete_replicas()
+            && replicas.lost_messages.is_some()
+        {
+            let mut loss = replicas.describe_loss().into_iter();
+            first.extend(loss.next());
+            second.extend(loss);
             second.extend(impact.main);
+        } else {
+            first.extend(impact.main);
         }
         second.extend(impact.further);
         second.extend(describe_consequences(&self.problem, total_offline_partitions));
@@ -319,6 +316,37 @@ impl Cause {
             || self.needs_action()
                 && (is_same_file && problem.code != Code::WrongOwner || is_same_cut)
     }
+}
+
+impl Borrow<Defect> for Cause {
+    fn borrow(&self) -> &Defect {
+        &self.problem
+    }
+}
+
+impl BorrowMut<Defect> for Cause {
+    fn borrow_mut(&mut self) -> &mut Defect {
+        &mut self.problem
+    }
+}
+
+/// One cause for each fault, with the replicas that it harms less as symptoms.
+pub(crate) fn group_by_fault(all: Vec<IncompleteReplicas>, cluster: &Cluster) -> Vec<Cause> {
+    let mut causes: Vec<Cause> = Vec::new();
+    for replicas in all {
+        let fault = replicas.fault;
+        let next = Cause::from_finding(replicas, cluster);
+        match causes.last_mut() {
+            Some(worse) if worse.incomplete_replicas().is_some_and(|it| it.fault == fault) => {
+                worse.nodes.extend(&next.nodes);
+                worse.nodes.sort_unstable();
+                worse.nodes.dedup();
+                worse.add_as_symptom(next);
+            }
+            _ => causes.push(next),
+        }
+    }
+    causes
 }
 
 /// Puts each problem under the first earlier one that explains it.

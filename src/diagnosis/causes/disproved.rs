@@ -3,6 +3,7 @@
 //! People check one node first, and then all of them. An alarm that is gone by then needs a reason.
 
 use crate::base::problem::Code;
+use crate::diagnosis::findings::Finding;
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
@@ -113,6 +114,5 @@ fn find_disproof(
 
 /// Whether it comes from the disks of all brokers together.
 fn is_about_replicas(cause: &Cause) -> bool {
-    cause.summary_names_nodes
-        && (cause.problem.has_itemized_subjects() || cause.problem.code == Code::NoSegments)
+    matches!(cause.finding(), Some(Finding::IncompleteReplicas(_) | Finding::NoSegments(_)))
 }

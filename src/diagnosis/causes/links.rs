@@ -4,16 +4,16 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
 use crate::diagnosis::causes::cause::{Cause, Scope};
+use crate::diagnosis::findings::Symptom;
 use crate::diagnosis::rules::Property;
-use crate::predict::ReplicaFault;
 
 /// Causes, their symptoms, and when one follows from the other. An empty list stands for any code.
 type CausalLink = (&'static [Code], &'static [Code], fn(&Cause, &Cause) -> bool);
 
+/// For the causes that rules and readers find. A finding says in its own file what it explains.
 const CAUSAL_LINKS: &[CausalLink] = {
     use Code::*;
     &[
-        (&[NotPermitted], &[NotPermitted], |cause, _| cause.lists_denied_paths()),
         // Between rules.
         (
             &[Code::SERVER_PROPERTIES, Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS],
@@ -44,30 +44,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (&[Code::UNDER_MIN_ISR], &[Code::UNDER_REPLICATED_PARTITION], |cause, _| {
             cause.problem.find_consequence(ConsequenceKind::ReplicasBelowMinIsr).is_none()
         }),
-        // Between nodes.
-        (&[BatchHeadersDiffer], &[], |cause, symptom| {
-            symptom.scope == Scope::Files && covers_symptom_nodes(cause, symptom)
-        }),
-        (
-            &[ReformattedVoter, StandaloneVoter],
-            &[ClusterIdMismatch, Code::REPLACED_VOTER_DIRECTORY],
-            covers_symptom_nodes,
-        ),
-        (&[ReformattedVoter, StandaloneVoter], &[TooFewVoters], always),
-        (
-            &[ReformattedVoter, StandaloneVoter, RecordsAtRisk, EmptyVoter],
-            &[EmptyVoter, NoMetaProperties],
-            covers_symptom_nodes,
-        ),
-        (&[ReformattedVoter, StandaloneVoter, RecordsAtRisk], &[Code::ForgottenElection], always),
-        (&[DuplicateNodeId], &[Code::SERVER_PROPERTIES], covers_symptom_nodes),
-        (&[TooFewVoters], &[NoMetaProperties], |cause, symptom| {
-            is_error(cause) && covers_symptom_nodes(cause, symptom)
-        }),
-        (&[ClusterIdMismatch], &[NeverElected], always),
-        (&[ClusterIdMismatch], &[EmptyVoter], covers_symptom_nodes),
-        (&[VoterListsDiffer], &[Code::STATIC_VOTERS], always),
-        (&[VoterListsDiffer], &[SideFileMismatch, UnregisteredNode], covers_symptom_nodes),
+        // Between files, log directories and the state.
         // That some nodes have less than others hardly matters if none has it all.
         (&[MissingLogEnd], &[RecordsAtRisk], |cause, symptom| {
             let is_on_more_nodes =
@@ -75,41 +52,16 @@ const CAUSAL_LINKS: &[CausalLink] = {
             let last_lost = |one: &Cause| one.problem.lost_offsets().map(|(_, last)| last);
             is_error(cause) && (is_on_more_nodes || last_lost(cause) > last_lost(symptom))
         }),
-        // Between files, log directories and the state.
-        (&[MissingLogDir, NoTopicId], &[MissingLogDir, NoTopicId], |cause, symptom| {
-            cause.problem.code == symptom.problem.code
-                && cause.problem.has_itemized_subjects()
-                && covers_symptom_nodes(cause, symptom)
-        }),
-        (&[MissingLogDir], &[NoMetaProperties, UnregisteredDirectory], |cause, symptom| {
-            is_error(cause) && covers_symptom_nodes(cause, symptom)
-        }),
-        (
-            &[MetadataBehindData],
-            &[MetadataBehindData, OrphanDirectory, RecreatedTopic, NotAReplica, MissingReplica],
-            always,
-        ),
-        // A leader on old metadata removes all later epochs from its leader-epoch-checkpoint.
-        (&[MetadataBehindData], &[CorruptReplica], |_, symptom| {
-            symptom.replica_fault == Some(ReplicaFault::WrongEpochList)
-        }),
         // A snapshot that ends inside a batch is one fault, and the missing footer is what matters.
         (&[NoFooter], &[TruncatedBatch], |cause, symptom| {
             cause.problem.location.file == symptom.problem.location.file
                 && covers_symptom_nodes(cause, symptom)
-        }),
-        (&[NoSegments], &[MissingReplica], always),
-        (&[NoSegments], &[MissingLogEnd], |cause, symptom| {
-            !is_error(symptom) || cause.leaves_nothing_to_protect()
         }),
         (
             &[Code::FAILED_DIRECTORY, Code::REMOVED_DIRECTORY],
             &[UnregisteredDirectory],
             |_, symptom| symptom.problem.caused_by.is_some(),
         ),
-        (&[StrayDirectory], &[StrayDirectory], |cause, symptom| {
-            cause.summary_names_nodes && symptom.needs_action()
-        }),
         (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
         (&[Code::ELR_WITHOUT_FEATURE], &[PrematureRecordVersion], |cause, _| is_error(cause)),
         (&[Code::OTHER_DISTRIBUTION], &[UnknownRecordType, UnknownTag], |_, symptom| {
@@ -174,7 +126,14 @@ fn link_applies(
 fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
     // The heading and the exit status are those of the cause, so a warning would hide an error.
     let hides_error = cause.problem.severity == Severity::Warning && is_error(symptom);
-    !hides_error && CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, symptom))
+    if hides_error {
+        return false;
+    }
+
+    let is_on_same_nodes = covers_symptom_nodes(cause, symptom);
+    let candidate = Symptom { cause: symptom, code: symptom.problem.code, is_on_same_nodes };
+    cause.finding().is_some_and(|finding| finding.explains(&candidate))
+        || CAUSAL_LINKS.iter().any(|link| link_applies(link, cause, symptom))
 }
 
 /// Moves problems under causes that were found by another check.

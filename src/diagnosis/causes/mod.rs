@@ -14,7 +14,7 @@ use cause::{Cause, Scope};
 
 /// Turns all that the stages have found into one cause for each fault.
 pub(super) fn group(cluster: &Cluster, of_cluster: Vec<Cause>, of_nodes: Vec<Cause>) -> Vec<Cause> {
-    let mut all: Vec<Cause> = of_cluster.into_iter().map(|it| it.with_subjects(cluster)).collect();
+    let mut all = of_cluster;
     all.extend(cause::merge_across_nodes(cause::group_by_cause(of_nodes)));
 
     // What was concluded from the half-moved files of an interrupted `apply` is wrong. Above all,

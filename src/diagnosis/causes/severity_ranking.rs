@@ -47,20 +47,20 @@ pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
             !cause.lists_denied_paths(),
             Reverse(severity_for_sorting(cause)),
             rank(cause, loses_metadata),
-            Reverse(cause.lost_messages),
+            Reverse(cause.lost_messages()),
         )
     });
 }
 
 fn rank(cause: &Cause, loses_metadata: bool) -> Rank {
     let code = cause.problem.code;
-    if matches!(code, Code::BadArchive | Code::NoSegments | Code::PartlyAppliedPlan) {
+    if cause.may_explain_anything() {
         return Rank::MayExplainAnything;
     }
     if cause.loses_records() || matches!(code, Code::MetadataBehindData | Code::ForeignMetadata) {
         return Rank::LosesRecords;
     }
-    if cause.lost_messages.is_some() {
+    if cause.lost_messages().is_some() {
         return if loses_metadata { Rank::LosesMessages } else { Rank::OnlyLossIsMessages };
     }
     match cause.scope {

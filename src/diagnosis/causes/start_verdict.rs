@@ -1,8 +1,8 @@
-//! The verdict on the files as they are. If it forbids a start, the diagnosis has an error.
+//! The verdict on the files as they are.
 
-use super::{Cause, Scope};
-use crate::base::problem::{Code, Problem, Severity};
-use crate::evidence::{Cluster, NodeIndex};
+use super::Cause;
+use crate::base::problem::{Code, Severity};
+use crate::evidence::Cluster;
 use crate::predict::{
     AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, Verdict, verdict,
 };
@@ -64,23 +64,4 @@ pub(in crate::diagnosis) fn grade_lost_directories(
             cause.problem.severity = Severity::Error;
         }
     }
-}
-
-/// An error for a verdict that forbids a start, unless a check has found one already.
-pub(in crate::diagnosis) fn check_unsafe_start(
-    cluster: &Cluster,
-    verdict: &Verdict,
-    causes: &[Cause],
-) -> Option<Cause> {
-    if !verdict.forbids_start() || causes.iter().any(Cause::is_error_on_disk) {
-        return None;
-    }
-
-    let (nodes, lost): (Vec<NodeIndex>, _) = match verdict {
-        Verdict::LosesMessages(brokers) => (brokers.iter().copied().collect(), "messages"),
-        _ => (cluster.one_copy_per_node(), "metadata"),
-    };
-    let summary = format!("starting {} would lose {lost}", cluster.node_names(&nodes));
-    let problem = Problem::without_location(Code::UnsafeStart, summary).severity(Severity::Error);
-    Some(Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Node, nodes) })
 }

@@ -1,9 +1,9 @@
 //! The problems that rules find: in the state of the copy to keep, and in what only the other nodes
 //! have, such as their `server.properties` and `quorum-state`.
 
+use super::undeleted_topic::explain_failed_starts;
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Problem, Severity};
-use crate::diagnosis::all_disks::explain_failed_starts;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
 use crate::diagnosis::rules::Property;

@@ -1,7 +1,7 @@
 //! Turns what the rules found about configurations and releases into conditions of a start.
 
-use super::too_new_records::TooNewRecord;
 use crate::base::problem::{Code, Severity};
+use crate::diagnosis::findings::TooNewRecord;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, DiagnoseOptions};
 use crate::evidence::Cluster;

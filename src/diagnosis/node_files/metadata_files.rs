@@ -187,19 +187,13 @@ pub(crate) fn apply_startup_effects(
 }
 
 /// A note on what administrators changed in a node's records from an offset on.
-pub(crate) fn at_risk_objects_fact(node: &Node, from: Offset) -> Option<Note> {
-    let objects = list_admin_changes(node, from, None)?;
+fn at_risk_objects_fact(node: &Node, from: Offset) -> Option<Note> {
+    let objects = Vec::from_iter(admin_changes_since(node, from, None));
+    if objects.is_empty() {
+        return None;
+    }
+    let objects = crate::diagnosis::describe_objects(&objects);
     Some(Note::AtRisk(format!("You could lose changes to {objects}.")))
-}
-
-/// Lists the objects that administrators changed from an offset on, or `None` if there are none.
-pub(crate) fn list_admin_changes(
-    node: &Node,
-    from: Offset,
-    other: Option<&State>,
-) -> Option<String> {
-    let objects = Vec::from_iter(admin_changes_since(node, from, other));
-    (!objects.is_empty()).then(|| crate::diagnosis::describe_objects(&objects))
 }
 
 /// Whether `other` is only what the damage of `problem` looks like from further on.

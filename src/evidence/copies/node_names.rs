@@ -40,6 +40,11 @@ impl Cluster {
         }
     }
 
+    /// Whether a node has an ID that no other copy has.
+    pub(crate) fn has_unique_id(&self, node: NodeIndex) -> bool {
+        self.sorted_unique_ids(&[node]).is_some()
+    }
+
     /// `None` if one of the nodes has no ID, or shares it with another copy.
     fn sorted_unique_ids(&self, nodes: &[NodeIndex]) -> Option<Vec<i32>> {
         let unique_id = |&node: &NodeIndex| {

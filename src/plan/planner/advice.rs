@@ -9,6 +9,7 @@ use crate::diagnosis::{Cause, Scope};
 use crate::evidence::NodeIndex;
 use crate::plan::{Action, Condition, FileEdit, Step};
 use itertools::Itertools as _;
+use std::collections::HashSet;
 
 impl Planner<'_> {
     /// What a start depends on goes before it, and what needs a running cluster at the end.
@@ -204,15 +205,16 @@ impl Planner<'_> {
 
     /// Whether a cause endangers messages, and the steps save all of them.
     fn gets_its_messages(&self, cause: &Cause) -> bool {
-        let still_loses = self.plan.loss.messages.iter().any(|loss| {
-            cause.problem.subjects.listed.iter().any(|partition| partition.name == loss.partition)
-        });
-        cause.lost_messages > Some(0) && !still_loses
+        let Some(replicas) = cause.incomplete_replicas() else { return false };
+        let losses = self.plan.loss.messages.iter();
+        let still_lost: HashSet<&str> = losses.map(|loss| &*loss.partition).collect();
+        replicas.lost_messages > Some(0)
+            && replicas.partitions.iter().all(|partition| !still_lost.contains(&*partition.name()))
     }
 
     /// Whether a cause is about replicas, and the steps copy a good one over each of them.
     fn gets_its_replicas_replaced(&self, cause: &Cause) -> bool {
-        let Some(fault) = cause.replica_fault else { return false };
+        let Some(fault) = cause.incomplete_replicas().map(|it| it.fault) else { return false };
         let all = self.diagnosis.outcome.incomplete_replicas().map(|(_, replica)| replica);
         all.filter(|replica| replica.fault == fault).all(|replica| {
             self.planned_edits().any(|(_, edit)| {

@@ -191,7 +191,7 @@ impl Planner<'_> {
             to_save.retain(|node| {
                 self.diagnosis
                     .actionable_causes()
-                    .any(|cause| cause.nodes.contains(node) && cause.lost_messages.is_none())
+                    .any(|cause| cause.nodes.contains(node) && cause.lost_messages().is_none())
             });
         }
         self.push_backup(&to_save);

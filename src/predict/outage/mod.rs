@@ -10,7 +10,7 @@ mod readiness;
 mod service;
 
 pub use component::{Component, FailedComponents};
-pub use quorum::QuorumOutcome;
+pub use quorum::RemainingVoters;
 pub use readiness::Readiness;
 pub use service::ServingCluster;
 
@@ -100,7 +100,7 @@ pub struct Outage<'a> {
     pub affected_partitions: Vec<AffectedPartition<'a>>,
     /// What becomes of the quorum.
     #[serde(rename = "voters")]
-    pub quorum: QuorumOutcome,
+    pub quorum: RemainingVoters,
 }
 
 impl<'a> Outage<'a> {
@@ -144,7 +144,7 @@ impl<'a> Outage<'a> {
             counts_by_impact: BTreeMap::new(),
             new_leaders_by_broker: BTreeMap::new(),
             affected_partitions: Vec::new(),
-            quorum: QuorumOutcome::predict(cluster, failed),
+            quorum: RemainingVoters::predict(cluster, failed),
         }
     }
 

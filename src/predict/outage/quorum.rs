@@ -9,11 +9,11 @@ use crate::predict::outcome::count_votes;
 use serde::Serialize;
 use std::collections::BTreeMap;
 
-/// The quorum of controllers.
+/// The voters that an outage leaves.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-pub struct QuorumOutcome {
+pub struct RemainingVoters {
     /// All voters; empty if unknown.
     pub all: Vec<i32>,
     /// The voters not known to be gone.
@@ -35,7 +35,7 @@ pub struct QuorumOutcome {
     pub has_majority: Option<bool>,
 }
 
-impl QuorumOutcome {
+impl RemainingVoters {
     pub(super) fn predict(cluster: &ServingCluster<'_>, failed: &FailedComponents) -> Self {
         let image = cluster.image;
         let all = voter_ids(image);

@@ -2,7 +2,7 @@
 // Kafka: ReplicationControlManager.generateLeaderAndIsrUpdates and
 // PartitionChangeBuilder.tryElection.
 
-use super::{FailedComponents, Impact, QuorumOutcome, Readiness};
+use super::{FailedComponents, Impact, Readiness, RemainingVoters};
 use crate::base::broker_map::BrokerMap;
 use crate::base::ids::{NodeId, Uuid};
 use crate::image::{BrokerState, Image, Partition, Topic};
@@ -51,7 +51,7 @@ impl<'a> ServingCluster<'a> {
 
     /// Whether a majority of the voters works as things are. `None` if that is unknown.
     pub(crate) fn has_majority(&self) -> Option<bool> {
-        QuorumOutcome::predict(self, &FailedComponents::default()).has_majority
+        RemainingVoters::predict(self, &FailedComponents::default()).has_majority
     }
 }
 

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 
 /// A replica that lacks its directory, or committed messages. A follower that merely lags is one
 /// only if it can be elected.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, PartialEq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct IncompleteReplica {

@@ -3,7 +3,7 @@
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 use crate::plan::Premises;
-use crate::predict::outage::{AffectedPartition, Impact, Outage, QuorumOutcome};
+use crate::predict::outage::{AffectedPartition, Impact, Outage, RemainingVoters};
 use crate::render::{Page, Row, Tone};
 
 /// How many brokers or partitions are shown; JSON has them all.
@@ -91,7 +91,7 @@ fn broker_row(outage: &Outage<'_>) -> Row {
         .with_tone(outage.is_harmful().then_some(Tone::Warning))
 }
 
-fn controllers_row(quorum: &QuorumOutcome) -> Row {
+fn controllers_row(quorum: &RemainingVoters) -> Row {
     let voters = join_and(&quorum.all);
     let text = match quorum.all.len() {
         0 => "unknown: the log names no voters".to_owned(),
@@ -259,7 +259,7 @@ fn join_or(all: &[i32]) -> String {
     }
 }
 
-fn quorum_row(voters: &QuorumOutcome) -> Row {
+fn quorum_row(voters: &RemainingVoters) -> Row {
     let left = voters.votes();
     let all = counted(voters.all.len(), "voter", "voters");
     let counts = format!("{left} of {all} left, {} needed", voters.majority);

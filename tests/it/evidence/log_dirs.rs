@@ -245,7 +245,7 @@ fn dirs_are_checked_against_assignments() {
 
     // A partition of another broker, then one that does not exist.
     disks.partition("d1/t-2", T);
-    let code = ["warning not-a-replica"];
+    let code = ["warning orphan-directory"];
     assert_eq!(
         disks.outcome("t-2"),
         expected_outcome(&code, "not-a-replica renames-to-stray", true)

@@ -170,8 +170,8 @@ fn broker_has_a_minute_to_follow_a_reassignment() {
     append(&drill, "broker-4", off_broker_4, 600_000);
 
     let assess = |idle_ms| FakeKafka::new(&[4], idle_ms).assess(&drill.path("broker-4"));
-    assert!(find(&assess(630_000), "not-a-replica").is_none());
-    assert!(find(&assess(690_000), "not-a-replica").is_some());
+    assert!(find(&assess(630_000), "orphan-directory").is_none());
+    assert!(find(&assess(690_000), "orphan-directory").is_some());
 }
 
 #[test]

@@ -1,56 +1,69 @@
-//! Describes the incomplete replicas of an outcome: what happened, and who is hurt.
+//! The incomplete replicas of an outcome: what happened, and who is hurt.
 //!
 //! It decides nothing about data. One kind of fault is one cause, however many replicas have it.
 
-use super::{Cause, Scope};
-use crate::base::error::Location;
-use crate::base::ids::NodeId;
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{Code, Fix, Note, Problem, Severity, Subject, SubjectId, Subjects};
+use crate::base::problem::{Note, Subjects};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Thousands, counted, join_and, join_with_noun};
-use crate::evidence::{Assumption, Cluster};
-use crate::predict::{IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, ReplicaRecovery};
-use itertools::Itertools as _;
+use crate::diagnosis::findings::framework::*;
+use crate::evidence::Assumption;
+use crate::predict::{IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-/// The outcome has all of them.
 const MAX_LISTED_PARTITIONS: usize = 100;
 
 const HANGING_TRANSACTIONS: &str = "Without their state, open transactions could hang and block \
     read_committed consumers. After the startup, check with `kafka-transactions.sh find-hanging`.";
 
-pub(super) fn describe_incomplete_replicas(cluster: &Cluster, outcome: &Outcome) -> Vec<Cause> {
-    let mut groups: BTreeMap<(ReplicaFault, Harm), Vec<Entry<'_>>> = BTreeMap::new();
-    for (partition, replica) in outcome.incomplete_replicas() {
-        let entries = groups.entry((replica.fault, Harm::new(replica))).or_default();
-        match entries.last_mut() {
-            Some(entry) if std::ptr::eq(entry.partition, partition) => entry.replicas.push(replica),
-            _ => entries.push(Entry { partition, replicas: vec![replica] }),
-        }
-    }
+/// The replicas with the same fault and the same harm.
+#[derive(Clone, Debug, PartialEq)]
+pub struct IncompleteReplicas {
+    /// What happened to them.
+    pub fault: ReplicaFault,
+    /// What that costs.
+    pub harm: Harm,
+    /// Their partitions, the largest loss first. Each has only these of its replicas.
+    pub partitions: Vec<PartitionOutcome>,
+    /// If the harm is a loss, how many messages are known to be gone or at risk.
+    pub lost_messages: Option<u64>,
+    /// Whether there are other copies of a node, which were not searched for messages.
+    pub has_unsearched_copies: bool,
+}
 
-    let mut causes: BTreeMap<ReplicaFault, Cause> = BTreeMap::new();
-    for ((fault, harm), mut entries) in groups {
-        sort_by_key(&mut entries, |entry| Reverse(entry.lost_count()));
-        let cause = Group { cluster, fault, harm, entries }.to_cause();
-        if let Some(worse) = causes.get_mut(&fault) {
-            worse.nodes =
-                worse.nodes.iter().chain(&cause.nodes).copied().sorted().dedup().collect();
-            worse.add_as_symptom(cause);
-        } else {
-            causes.insert(fault, cause);
+impl IncompleteReplicas {
+    /// By fault, and within a fault the worst harm first.
+    pub(in crate::diagnosis) fn find(facts: &ClusterFacts<'_>) -> Vec<Self> {
+        let mut groups: BTreeMap<(ReplicaFault, Harm), Vec<PartitionOutcome>> = BTreeMap::new();
+        for partition in &facts.outcome.partitions {
+            let kind = |replica: &IncompleteReplica| (replica.fault, Harm::new(replica));
+            for wanted in partition.replicas.iter().map(kind).sorted().dedup() {
+                let mut part = partition.clone();
+                part.replicas.retain(|replica| kind(replica) == wanted);
+                groups.entry(wanted).or_default().push(part);
+            }
         }
+
+        let mut all = Vec::new();
+        for ((fault, harm), mut partitions) in groups {
+            sort_by_key(&mut partitions, |partition| Reverse(partition.lost_count()));
+            let counts = partitions.iter().map(PartitionOutcome::lost_count);
+            let lost_messages = (harm == Harm::Loss).then(|| counts.fold(0, u64::saturating_add));
+            let has_unsearched_copies = facts.cluster.has_unsearched_copies();
+            all.push(Self { fault, harm, partitions, lost_messages, has_unsearched_copies });
+        }
+        all
     }
-    causes.into_values().collect()
 }
 
 /// What a fault costs, the worst first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Harm {
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Harm {
+    /// Messages are gone or at risk.
     Loss,
+    /// They are, unless this is true.
     PossibleLoss(Assumption),
+    /// Kafka repairs it.
     None,
 }
 
@@ -64,13 +77,7 @@ impl Harm {
     }
 }
 
-/// The replicas of one partition that have the same fault.
-struct Entry<'a> {
-    partition: &'a PartitionOutcome,
-    replicas: Vec<&'a IncompleteReplica>,
-}
-
-impl Entry<'_> {
+impl PartitionOutcome {
     fn lacks(&self) -> OffsetSet {
         self.replicas.iter().flat_map(|replica| replica.lacks.ranges()).cloned().collect()
     }
@@ -80,16 +87,16 @@ impl Entry<'_> {
     }
 
     fn lost_count(&self) -> u64 {
-        self.endangered().union(&self.partition.gone).count()
+        self.endangered().union(&self.gone).count()
     }
 
     fn location(&self) -> Location {
-        let replica = self.replicas[0];
+        let replica = &self.replicas[0];
         let path = replica.path.as_deref().or(replica.renamed_dir.as_deref());
         path.map(Location::file).unwrap_or_default()
     }
 
-    fn to_object(&self) -> Subject {
+    fn to_subject(&self) -> Subject {
         let ids: Vec<i32> = self.replicas.iter().map(|replica| replica.broker).sorted().collect();
         let offsets = self.lacks().union(&self.endangered());
         let mut description = format!("on {}", join_with_noun("broker", &ids));
@@ -98,8 +105,8 @@ impl Entry<'_> {
         }
 
         let id = SubjectId::Replicas {
-            topic: self.partition.topic.clone(),
-            partition: self.partition.partition,
+            topic: self.topic.clone(),
+            partition: self.partition,
             brokers: ids.into_iter().map(NodeId).collect(),
         };
         let event = offsets.ranges().last().map(|range| range.end.plus(-1));
@@ -107,52 +114,130 @@ impl Entry<'_> {
     }
 }
 
-/// The partitions with the same fault and the same harm, the largest loss first.
-struct Group<'a> {
-    cluster: &'a Cluster,
-    fault: ReplicaFault,
-    harm: Harm,
-    entries: Vec<Entry<'a>>,
-}
+impl Report for IncompleteReplicas {
+    const SCOPE: Scope = Scope::Node;
+    const HELP: &'static [(Code, CodeHelp)] = &[
+        (
+            Code::MissingReplica,
+            help(
+                "A disk failed or is not mounted, the directory or its newest segments were \
+             deleted, or there was a power failure. A log can also look too short if it was \
+             copied from a running broker.",
+                "The broker creates an empty replica and fetches the data from the leader. If \
+             this was the only complete replica, its messages are lost.",
+                "Restore the directory or its segments before starting the broker.",
+            ),
+        ),
+        (
+            Code::MissingSegments,
+            help(
+                "Segment files were deleted or emptied, often to free up space. A topic that used \
+             to be compacted has similar gaps without having lost anything.",
+                "Kafka does not notice, and never fetches them again. While this replica is the \
+             leader, consumers skip those messages, and followers delete everything before \
+             its first segment.",
+                "Unless the topic used to be compacted, restore the segments from a backup or \
+             from another replica.",
+            ),
+        ),
+        (
+            Code::OutdatedDisk,
+            help(
+                "The log directory was restored from a backup or volume snapshot, or an old copy \
+             of it was audited together with newer copies of the other nodes.",
+                "Kafka opens the old logs without a warning. After a cold start, these replicas \
+             can become leaders, and the others then truncate their newer messages.",
+                "Mount the current volume if it still exists. Otherwise, run `kraftlens audit` on \
+             all nodes together before starting any of them.",
+            ),
+        ),
+        (
+            Code::StaleTimeIndex,
+            help(
+                "The index was damaged, or was copied from a running broker to one that was shut \
+             down cleanly.",
+                "Kafka determines a segment's age from its time index, so retention deletes the \
+             messages immediately.",
+                "Stop the broker and move the .index and .timeindex files elsewhere. Kafka \
+             rebuilds them.",
+            ),
+        ),
+        (
+            Code::DivergedReplica,
+            help(
+                "A replica that was missing messages became the leader while this broker was down.",
+                "This replica truncates its log to match the leader's as soon as its broker \
+             starts.",
+                "Back up the partition directory first: it may be the only one that has these \
+             messages.",
+            ),
+        ),
+        (
+            Code::CorruptReplica,
+            help(
+                "A segment, its leader-epoch-checkpoint or the replica's log start offset was \
+             damaged on disk.",
+                "After an unclean shutdown, the broker truncates the log at that batch. \
+             Otherwise, consumers fail when they reach it.",
+                "Back up the directory, then restore the segment from a backup or from another \
+             replica.",
+            ),
+        ),
+    ];
 
-impl Group<'_> {
-    fn replicas(&self) -> impl Iterator<Item = &IncompleteReplica> {
-        self.entries.iter().flat_map(|entry| entry.replicas.iter().copied())
+    fn nodes(&self) -> Vec<NodeIndex> {
+        self.replicas().map(|replica| replica.node).sorted().dedup().collect()
     }
 
-    fn sum(&self, count: impl Fn(&Entry<'_>) -> u64) -> u64 {
-        self.entries.iter().map(count).fold(0, u64::saturating_add)
+    fn names_nodes(&self, _: &Cluster) -> bool {
+        true
     }
 
-    fn to_cause(&self) -> Cause {
-        let summary = self.describe_fault();
+    fn describe(&self, _: &Cluster) -> Problem {
+        let location = self.partitions[0].location();
         let behavior = format!("{} {}", self.describe_harm(), self.kafka_behavior());
         let severity = if self.harm == Harm::Loss { Severity::Error } else { Severity::Warning };
-        let mut problem = Problem::new(code_of(self.fault), self.entries[0].location(), summary)
+        let mut problem = Problem::new(code_of(self.fault), location, self.describe_fault())
             .severity(severity)
             .kafka_behavior(behavior);
+
+        let listed = self.partitions.iter().take(MAX_LISTED_PARTITIONS);
+        let listed = listed.map(PartitionOutcome::to_subject).collect();
+        problem.subjects = Subjects { count: self.partitions.len() as u64, listed };
         problem.fixes = self.fixes();
         problem.notes.extend(self.describe_last_copies());
-        let mut topics = self.entries.iter().map(|entry| &entry.partition.topic);
+        let mut topics = self.partitions.iter().map(|partition| &partition.topic);
         if self.harm != Harm::None && topics.any(|topic| topic == "__transaction_state") {
             problem.notes.push(Note::Remark(HANGING_TRANSACTIONS.to_owned()));
         }
-        let listed = self.entries.iter().take(MAX_LISTED_PARTITIONS);
-        problem.subjects = Subjects {
-            count: self.entries.len() as u64,
-            listed: listed.map(Entry::to_object).collect(),
-        };
+        problem
+    }
 
-        let nodes = self.replicas().map(|replica| replica.node).sorted().dedup();
-        let mut cause = Cause::new(problem, Scope::Node, nodes);
-        cause.replica_fault = Some(self.fault);
-        cause.summary_names_nodes = true;
-        cause.may_be_due_to_copying = self.replicas().all(|replica| replica.may_be_earlier_copy);
-        if self.harm == Harm::Loss {
-            cause.lost_messages = Some(self.sum(|entry| entry.lost_count()));
-            cause.message_loss = self.describe_loss();
+    fn explains(&self, symptom: &Symptom<'_>) -> bool {
+        match self.fault {
+            ReplicaFault::NoTopicId => symptom.is_local(&[Code::NoTopicId]),
+            ReplicaFault::NoDisk => {
+                let of_new_disk = [Code::NoMetaProperties, Code::UnregisteredDirectory];
+                symptom.is_local(&[Code::MissingLogDir])
+                    || (self.harm == Harm::Loss && symptom.is_local(&of_new_disk))
+            }
+            _ => false,
         }
-        cause
+    }
+
+    fn may_be_due_to_copying(&self) -> bool {
+        self.replicas().all(|replica| replica.may_be_earlier_copy)
+    }
+}
+
+impl IncompleteReplicas {
+    /// Each of them.
+    pub fn replicas(&self) -> impl Iterator<Item = &IncompleteReplica> {
+        self.partitions.iter().flat_map(|partition| &partition.replicas)
+    }
+
+    fn sum(&self, count: impl Fn(&PartitionOutcome) -> u64) -> u64 {
+        self.partitions.iter().map(count).fold(0, u64::saturating_add)
     }
 
     fn describe_fault(&self) -> String {
@@ -161,7 +246,7 @@ impl Group<'_> {
         let brokers = join_with_noun("broker", &ids);
         let has = if ids.len() == 1 { "has" } else { "have" };
         let lacks = if ids.len() == 1 { "lacks" } else { "lack" };
-        let partitions = name_partitions(self.entries.iter()).unwrap_or_default();
+        let partitions = name_partitions(self.partitions.iter()).unwrap_or_default();
 
         match self.fault {
             ReplicaFault::NoDisk => {
@@ -178,8 +263,8 @@ impl Group<'_> {
             }
             ReplicaFault::ShortLog => {
                 // The first line has one count, and that is the loss.
-                let lacking = self.sum(|entry| entry.lacks().count());
-                let endangered = self.sum(|entry| entry.endangered().count());
+                let lacking = self.sum(|it| it.lacks().count());
+                let endangered = self.sum(|it| it.endangered().count());
                 if self.harm == Harm::Loss && endangered > 0 && endangered != lacking {
                     return format!("{brokers} {lacks} the latest messages of {partitions}");
                 }
@@ -237,9 +322,10 @@ impl Group<'_> {
         format!("{text}.")
     }
 
-    fn describe_loss(&self) -> Vec<String> {
+    /// The messages that it costs, in sentences, the one with the count first.
+    pub(crate) fn describe_loss(&self) -> Vec<String> {
         let mut sentences = Vec::new();
-        let endangered = self.sum(|entry| entry.endangered().count());
+        let endangered = self.sum(|it| it.endangered().count());
         if endangered > 0 {
             let messages = count_messages(endangered);
             sentences
@@ -260,11 +346,10 @@ impl Group<'_> {
             sentences.push("You could lose messages that other brokers may still have".to_owned());
         }
 
-        let gone = self.sum(|entry| entry.partition.gone.count());
-        let without_end =
-            name_partitions(self.entries.iter().filter(|entry| !entry.partition.is_end_known));
+        let gone = self.sum(|it| it.gone.count());
+        let without_end = name_partitions(self.partitions.iter().filter(|it| !it.is_end_known));
         let messages = counted(Thousands(gone), "message is", "messages are");
-        let has_unsearched_copies = self.cluster.has_unsearched_copies();
+        let has_unsearched_copies = self.has_unsearched_copies;
         let searched = if has_unsearched_copies {
             "the log directories that Kafka would use"
         } else {
@@ -289,8 +374,8 @@ impl Group<'_> {
                 .push("The other copies that you passed were not searched for messages".to_owned());
         }
 
-        let mut losing = self.entries.iter().filter(|entry| entry.lost_count() > 0);
-        if losing.any(|entry| entry.partition.topic == "__consumer_offsets") {
+        let mut losing = self.partitions.iter().filter(|it| it.lost_count() > 0);
+        if losing.any(|it| it.topic == "__consumer_offsets") {
             sentences.push("This includes consumer group offsets".to_owned());
         }
 
@@ -311,10 +396,10 @@ impl Group<'_> {
         sentences.iter().map(|sentence| format!("{sentence}.")).collect()
     }
 
-    /// Says why a broker whose own replicas are fine must stay down, as a labeled fact.
+    /// Says why a broker whose own replicas are fine must stay down.
     fn describe_last_copies(&self) -> Option<Note> {
-        let endangered = self.entries.iter().filter(|entry| !entry.endangered().is_empty());
-        let copies: Vec<_> = endangered.flat_map(|entry| &entry.partition.last_copies).collect();
+        let endangered = self.partitions.iter().filter(|it| !it.endangered().is_empty());
+        let copies: Vec<_> = endangered.flat_map(|it| &it.last_copies).collect();
         if copies.is_empty() {
             return None;
         }
@@ -328,11 +413,12 @@ impl Group<'_> {
 
     fn describe_holders(&self) -> String {
         let mut ids = Vec::new();
-        for entry in self.entries.iter().filter(|entry| !entry.endangered().is_empty()) {
+        for it in self.partitions.iter().filter(|it| !it.endangered().is_empty()) {
             // A corrupt replica can have every message, behind the bytes at which consumers stop.
-            let complete = entry.partition.complete_replicas.iter().map(|(id, _)| *id);
-            let others: Vec<i32> =
-                complete.filter(|id| entry.replicas.iter().all(|it| it.broker != *id)).collect();
+            let complete = it.complete_replicas.iter().map(|(id, _)| *id);
+            let others: Vec<i32> = complete
+                .filter(|id| it.replicas.iter().all(|replica| replica.broker != *id))
+                .collect();
             if others.is_empty() || self.fault == ReplicaFault::Diverged {
                 return "are still on disk".to_owned();
             }
@@ -347,7 +433,8 @@ impl Group<'_> {
         format!("{} still {has}", join_with_noun("broker", &ids))
     }
 
-    fn kafka_behavior(&self) -> &'static str {
+    /// What Kafka would do, without what that costs.
+    pub(crate) fn kafka_behavior(&self) -> &'static str {
         let can_erase = self.replicas().any(|replica| replica.recovery == ReplicaRecovery::AtRisk);
         match self.fault {
             ReplicaFault::MissingSegments => {
@@ -467,11 +554,13 @@ impl Group<'_> {
 }
 
 /// `orders-0 and 11 other partitions`; `None` if there is none.
-fn name_partitions<'a>(mut entries: impl Iterator<Item = &'a Entry<'a>>) -> Option<String> {
-    let first = entries.next()?.partition.name();
-    let Some(second) = entries.next() else { return Some(first) };
-    Some(match entries.count() {
-        0 => format!("{first} and {}", second.partition.name()),
+fn name_partitions<'a>(
+    mut partitions: impl Iterator<Item = &'a PartitionOutcome>,
+) -> Option<String> {
+    let first = partitions.next()?.name();
+    let Some(second) = partitions.next() else { return Some(first) };
+    Some(match partitions.count() {
+        0 => format!("{first} and {}", second.name()),
         more => format!("{first} and {} other partitions", Thousands(more as u64 + 1)),
     })
 }
@@ -492,8 +581,4 @@ fn code_of(fault: ReplicaFault) -> Code {
         ReplicaFault::StaleTimeIndex => Code::StaleTimeIndex,
         ReplicaFault::Diverged => Code::DivergedReplica,
     }
-}
-
-fn count_messages(count: u64) -> String {
-    counted(Thousands(count), "message", "messages")
 }

@@ -1,9 +1,7 @@
-//! Compares records that are ahead of metadata.version with the releases that the nodes run.
-
-use crate::base::problem::{Defect, Fix, Note, Problem, Severity};
-use crate::base::text::{join_with_noun, to_sentence};
-use crate::diagnosis::{Cause, Scope};
-use crate::evidence::{Cluster, Node, NodeIndex};
+use crate::base::problem::Defect;
+use crate::base::text::to_sentence;
+use crate::diagnosis::findings::framework::*;
+use crate::evidence::Node;
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::kafka::releases::Release;
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
@@ -11,12 +9,15 @@ use std::collections::BTreeSet;
 
 /// A record that the release of some nodes does not know. Only a patched build writes one, and the
 /// files do not show which nodes have the patch.
-pub(in crate::diagnosis) struct TooNewRecord {
-    defect: Defect,
+#[derive(Clone, Debug, PartialEq)]
+pub struct TooNewRecord {
+    /// The nodes whose log has it.
+    pub nodes: Vec<NodeIndex>,
     /// The first release that knows it.
-    needed: Release,
-    /// The ids of the nodes that run an older one.
-    older_nodes: Vec<i32>,
+    pub needed: Release,
+    /// The IDs of the nodes that run an older one.
+    pub older_nodes: Vec<i32>,
+    defect: Defect,
 }
 
 impl TooNewRecord {
@@ -36,7 +37,10 @@ impl TooNewRecord {
         if older_nodes.is_empty() {
             return None;
         }
-        Some(Self { defect: defect.clone(), needed, older_nodes })
+        let has_it =
+            |node: &Node| node.defects().stored().iter().any(|it| it.needed_level == Some(level));
+        let nodes = cluster.node_indexes().filter(|&node| has_it(&cluster.nodes[node])).collect();
+        Some(Self { nodes, needed, older_nodes, defect: defect.clone() })
     }
 
     /// The nodes that would read it at their next start, each with what Kafka would do.
@@ -45,34 +49,16 @@ impl TooNewRecord {
             "Kafka would stop at a record unless it is patched, or is {} or later.",
             self.needed
         );
-
-        let mut caveats = Vec::new();
-        for (index, node) in cluster.nodes.iter().enumerate() {
-            if node.id().is_none_or(|id| self.older_nodes.contains(&id.0))
-                && self.is_in_log_of(node)
-            {
-                caveats.push((index, text.clone()));
-            }
-        }
-        caveats
+        let mut nodes = self.nodes.clone();
+        nodes.retain(|&node| {
+            cluster.nodes[node].id().is_none_or(|id| self.older_nodes.contains(&id.0))
+        });
+        nodes.into_iter().map(|node| (node, text.clone())).collect()
     }
 
-    /// Whether a node's defect is about such a record, and so part of [`Self::to_cause`].
+    /// Whether a node's defect is about such a record, and so part of this finding.
     pub(in crate::diagnosis) fn reports(&self, defect: &Defect) -> bool {
         defect.needed_level == self.defect.needed_level
-    }
-
-    /// A warning that names the nodes with an older release.
-    pub(in crate::diagnosis) fn to_cause(&self, cluster: &Cluster) -> Cause {
-        let mut nodes: Vec<NodeIndex> = cluster.node_indexes().collect();
-        nodes.retain(|&node| self.is_in_log_of(&cluster.nodes[node]));
-
-        let problem = describe(&self.defect, &self.older_nodes, self.needed);
-        Cause { summary_names_nodes: true, ..Cause::new(problem, Scope::Files, nodes) }
-    }
-
-    fn is_in_log_of(&self, node: &Node) -> bool {
-        node.defects().stored().iter().any(|defect| self.reports(defect))
     }
 }
 
@@ -102,22 +88,34 @@ fn find_older_nodes(
     older.into_iter().collect()
 }
 
-fn describe(defect: &Defect, nodes: &[i32], needed: Release) -> Problem {
-    let names = join_with_noun("node", nodes);
-    let verb = if nodes.len() == 1 { "runs" } else { "run" };
+impl Report for TooNewRecord {
+    const SCOPE: Scope = Scope::Files;
 
-    let mut problem = Problem::without_advice(defect.clone());
-    problem.summary = format!(
-        "the log contains a record from Kafka {needed}, but {names} {verb} an older release"
-    );
-    problem.notes.push(Note::Remark(to_sentence(&defect.summary)));
-    problem
-        .severity(Severity::Warning)
-        .kafka_behavior(
-            "Unless it is patched, Kafka would stop at this record, and again on every restart.",
-        )
-        .fix(Fix::new(format!(
-            "upgrade {names} to Kafka {needed} or later, or make sure that every node has the \
-             patch that wrote the record"
-        )))
+    fn nodes(&self) -> Vec<NodeIndex> {
+        self.nodes.clone()
+    }
+
+    fn names_nodes(&self, _: &Cluster) -> bool {
+        true
+    }
+
+    fn describe(&self, _: &Cluster) -> Problem {
+        let needed = self.needed;
+        let names = join_with_noun("node", &self.older_nodes);
+        let verb = singular_or_plural(&self.older_nodes, "runs", "run");
+        let summary = format!(
+            "the log contains a record from Kafka {needed}, but {names} {verb} an older release"
+        );
+
+        Problem::without_advice(Defect { summary, ..self.defect.clone() })
+            .severity(Severity::Warning)
+            .note(to_sentence(&self.defect.summary))
+            .kafka_behavior(
+                "Unless it is patched, Kafka would stop at this record, and again on every restart.",
+            )
+            .fix(Fix::new(format!(
+                "upgrade {names} to Kafka {needed} or later, or make sure that every node has the \
+                 patch that wrote the record"
+            )))
+    }
 }

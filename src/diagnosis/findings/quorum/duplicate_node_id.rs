@@ -1,0 +1,104 @@
+use super::two_metadata_logs::are_disks_of_one_node;
+use crate::diagnosis::findings::framework::*;
+
+/// Two log directories with one node ID, which are not that node at different times.
+#[derive(Clone, Debug, PartialEq)]
+pub struct DuplicateNodeId {
+    /// That ID.
+    pub id: NodeId,
+    /// The copy that is not taken for the node, and the one that is.
+    pub copies: [NodeIndex; 2],
+    /// If both have the same directory.id too, the voter in whose place one of them may be.
+    pub missing_voter: Option<NodeId>,
+    /// Whether one of them has another node's server.properties, which no backup has.
+    pub is_clone: bool,
+}
+
+impl QuorumCheck for DuplicateNodeId {
+    fn find(ClusterFacts { cluster, voters, .. }: &ClusterFacts<'_>) -> Vec<Self> {
+        let absent = cluster.absent_voters();
+        let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
+
+        let mut all = Vec::new();
+        for (id, copies) in pairs_with_one_id(cluster) {
+            let [older, newer] = copies.map(|node| &cluster.nodes[node]);
+            if !older.has_records() || older.log_end() != newer.log_end() {
+                continue;
+            }
+
+            let is_clone = older.has_foreign_config() || newer.has_foreign_config();
+            if older.directory_id() != newer.directory_id() {
+                if !are_disks_of_one_node(cluster, id, copies) {
+                    all.push(Self { id, copies, missing_voter: None, is_clone });
+                }
+            } else if let [voter] = absent[..]
+                && voting == voters.ids.len()
+            {
+                all.push(Self { id, copies, missing_voter: Some(voter), is_clone });
+            }
+        }
+        all
+    }
+}
+
+/// Each copy that is not taken for its node, with the one that is. Both have a directory.id.
+pub(super) fn pairs_with_one_id(cluster: &Cluster) -> Vec<(NodeId, [NodeIndex; 2])> {
+    let current = cluster.one_copy_per_node();
+    let mut pairs = Vec::new();
+    for older in cluster.node_indexes().filter(|node| !current.contains(node)) {
+        if cluster.agrees_with_best(older)
+            && !cluster.unused_copies.contains(&older)
+            && let Some(id) = cluster.nodes[older].id()
+            && let Some(&newer) = current.iter().find(|&&it| cluster.nodes[it].id() == Some(id))
+            && [older, newer].iter().all(|&it| cluster.nodes[it].directory_id().is_some())
+        {
+            pairs.push((id, [older, newer]));
+        }
+    }
+    pairs
+}
+
+impl Report for DuplicateNodeId {
+    const SCOPE: Scope = Scope::Quorum;
+    const HELP: &'static [(Code, CodeHelp)] = &[(
+        Code::DuplicateNodeId,
+        help(
+            "A disk was cloned, or two nodes were formatted with the same node.id.",
+            "The controllers reject the second node that uses an ID.",
+            "Find out which node each log directory belongs to. Only one node may run with \
+             that ID.",
+        ),
+    )];
+
+    fn nodes(&self) -> Vec<NodeIndex> {
+        self.copies.to_vec()
+    }
+
+    fn describe(&self, cluster: &Cluster) -> Problem {
+        let id = self.id;
+        let labels = join_and(self.copies.map(|node| cluster.path_label(node)));
+        let problem =
+            |summary| problem_of_nodes(Code::DuplicateNodeId, cluster, &self.copies, summary);
+
+        let Some(voter) = self.missing_voter else {
+            let summary =
+                format!("{labels} are different log directories, but both claim to be node {id}");
+            return problem(summary).fix(Fix::new(
+                "find out which node each log directory belongs to, and correct node.id in the \
+                 meta.properties that is wrong",
+            ));
+        };
+
+        // A backup looks the same.
+        let severity = if self.is_clone { Severity::Error } else { Severity::Warning };
+        let summary = format!("both {labels} claim to be node {id}, and voter {voter} is missing");
+        problem(summary).severity(severity).fix(Fix::new(
+            "keep one of them stopped, and look for the missing node's data. A clone does not \
+             have its records or partitions",
+        ))
+    }
+
+    fn explains(&self, symptom: &Symptom<'_>) -> bool {
+        symptom.is_local(&[Code::SERVER_PROPERTIES])
+    }
+}
