@@ -1,6 +1,7 @@
 //! The first line of an answer.
 
 use super::rule_runner::operations::describe_in_one_sentence;
+use super::rules::migration::migration_dual_write::rollback_condition;
 use super::{Cause, Diagnosis, Scope, Situation};
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sorted_by_key;
@@ -114,6 +115,16 @@ impl Diagnosis {
         (format!("{found}."), Some(self.describe_situation()))
     }
 
+    fn describe_dual_write(&self) -> String {
+        let mut text = "The metadata has been migrated from ZooKeeper. You can still finalize the \
+            migration or roll it back."
+            .to_owned();
+        if let Some(condition) = rollback_condition(self.audited_state.image()) {
+            text += &format!(" Before a rollback, {condition}.");
+        }
+        text
+    }
+
     /// What is worth saying instead of "No problems found", although no action is needed.
     pub fn no_problem_caveat(&self) -> Option<String> {
         if let Some(lines) = &self.unchecked_data_lines {
@@ -150,9 +161,7 @@ impl Diagnosis {
                 )
             }
             None if self.offline_partition_count() == 0 => {
-                let caveat = "The metadata has been migrated from ZooKeeper. You can still \
-                     finalize the migration or roll it back.";
-                self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| caveat.to_owned())
+                self.has_code(Code::MIGRATION_DUAL_WRITE).then(|| self.describe_dual_write())
             }
             None if all_down && matches!(self.situation, Situation::Stopped { .. }) => {
                 Some("These files do not show the state before the shutdown.".to_owned())
@@ -177,6 +186,8 @@ pub(crate) struct Impact {
     pub main: Option<String>,
     /// A sentence about what could be lost on top of that.
     pub further: Option<String>,
+    /// Whether these name the topics that could be lost.
+    pub names_loss: bool,
 }
 
 impl Impact {
@@ -203,16 +214,23 @@ impl Impact {
             return Self {
                 main: Some(format!("Incomplete replicas could lose up to {messages}.")),
                 further: topics.map(|topics| format!("You could also lose {topics}.")),
+                names_loss: true,
             };
         }
-        Self { main, further }
+        let names_loss =
+            is_loss_known(worst, cluster) && describe_lost_topics(cluster, &outcome.loss).is_some();
+        Self { main, further, names_loss }
     }
+}
+
+/// A voter that is not here may have all records.
+fn is_loss_known(cause: &Cause, cluster: &Cluster) -> bool {
+    cause.scope == Scope::Quorum || cluster.absent_voters().is_empty()
 }
 
 fn describe_impact(cause: &Cause, cluster: &Cluster, outcome: &Outcome) -> Option<String> {
     let is_down = outcome.quorum.has_majority == Some(false);
-    // A voter that is not here may have all records.
-    let is_loss_known = cause.scope == Scope::Quorum || cluster.absent_voters().is_empty();
+    let is_loss_known = is_loss_known(cause, cluster);
     let topics = if is_loss_known { describe_lost_topics(cluster, &outcome.loss) } else { None };
     let drops_new_messages = is_loss_known && !outcome.data_ahead.is_empty();
     Some(match topics {

@@ -74,12 +74,13 @@ impl Action {
             }
             Self::AuditWithVoters { voters } => {
                 format!(
-                    "add the metadata of {} and run `kraftlens audit` again",
+                    "run `kraftlens audit` again, and pass the log directories of {} too",
                     join_all_with_noun("voter", voters)
                 )
             }
             Self::AuditWithBrokers { brokers } => format!(
-                "add the metadata of {}, which may be newer, and run `kraftlens audit` again",
+                "run `kraftlens audit` again, and pass the log directories of {} too. Their \
+                 metadata may be newer",
                 join_all_with_noun("broker", brokers)
             ),
             Self::VerifyDeep => {

@@ -48,6 +48,20 @@ impl Assessment {
             Action::Fix { cause_index, .. } => (options.is_shown)(cause_index),
             _ => true,
         });
+
+        // A brief page has no room for what follows the replacement of a voter.
+        let is_replacement = |step: &&Step| matches!(step.action, Action::ReplaceVoter { .. });
+        if !options.has_shell_lines
+            && let Some(last) = steps.iter().rposition(is_replacement)
+        {
+            let following = steps[last + 1..].iter().take_while(|step| {
+                step.only_if == steps[last].only_if
+                    && matches!(step.action, Action::WaitForLeader { .. } | Action::Fix { .. })
+            });
+            let end = last + 1 + following.count();
+            steps.drain(last + 1..end);
+        }
+
         let Some(position) = steps.iter().position(|step| step.replaces_later_steps()) else {
             return to_instructions(&steps, &self.cluster, options);
         };

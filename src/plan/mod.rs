@@ -307,11 +307,20 @@ pub fn assess(
     progress: &dyn Progress,
 ) -> Option<Assessment> {
     let mut assessment = assess_by_hand(cluster, options, progress)?;
-    repair::offer_repair(&mut assessment);
-    assessment.plan.add_way_on_without_copy();
-    running::keep_cluster_running(&mut assessment);
-    running::spare_copied_cluster(&mut assessment);
+    revise_plan(&mut assessment);
     Some(assessment)
+}
+
+/// Every pass over a finished plan. The planner knows only steps by hand, on stopped nodes.
+fn revise_plan(assessment: &mut Assessment) {
+    // Whether `recover` does better is only known once the steps by hand have been simulated.
+    repair::offer_repair(assessment);
+    // If it cannot, a search for a better copy would be the last step.
+    assessment.plan.add_way_on_without_copy();
+    // `whatif` has to see all the steps that stop a running node, and `recover` is one of them.
+    running::keep_cluster_running(assessment);
+    // The nodes that are still to be stopped may be running elsewhere, if these files are copies.
+    running::spare_copied_cluster(assessment);
 }
 
 /// Like [`assess`], but without trying a repair with new metadata.

@@ -85,6 +85,19 @@ pub(crate) fn find<'a>(answer: &'a Assessment, code: &str) -> Option<&'a Problem
         .find(|problem| problem.code.as_str() == code)
 }
 
+/// The first cause's finding of a kind: `finding!(answer, EmptyVoter)`.
+macro_rules! finding {
+    ($answer:expr, $kind:ident) => {{
+        use kraftlens::internal::diagnosis::findings::Finding;
+        let mut all = $answer.diagnosis.causes.iter().filter_map(|cause| cause.finding());
+        let found = all.find_map(|it| if let Finding::$kind(it) = it { Some(it) } else { None });
+        found.unwrap_or_else(|| {
+            panic!("no {}: {}", stringify!($kind), $crate::assessed::describe(&$answer))
+        })
+    }};
+}
+pub(crate) use finding;
+
 /// The node ids of some nodes, with -1 for a copy that has none.
 pub(crate) fn ids(cluster: &Cluster, nodes: &[NodeIndex]) -> Vec<i32> {
     nodes.iter().map(|&node| cluster.nodes[node].id().map_or(-1, |id| id.0)).collect()

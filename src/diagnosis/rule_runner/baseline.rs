@@ -43,7 +43,7 @@ impl Baseline {
     pub(crate) const MAX_OBJECTS_PER_PROBLEM: usize = 10_000;
 
     /// Accepts a problem. If a rule lists only some of its subjects, accepts any up to their count.
-    pub(crate) fn add(&mut self, problem: &Problem) {
+    pub fn add(&mut self, problem: &Problem) {
         let accepted = self.0.entry(problem.code.to_string()).or_default();
         if !problem.subjects.are_all_listed() {
             accepted.max_count = accepted.max_count.max(Some(problem.subjects.count));

@@ -30,8 +30,6 @@ impl Code {
     pub const OTHER_DISTRIBUTION: Self = features::other_distribution::RULE.code();
     pub(crate) const ELR_WITHOUT_FEATURE: Self = features::elr_without_feature::RULE.code();
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
-    pub(crate) const FOREIGN_LOG_DIRECTORY: Self =
-        directory_assignment::foreign_log_directory::RULE.code();
     pub(crate) const FAILED_DIRECTORY: Self = directory_assignment::failed_directory::RULE.code();
     pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
     pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();

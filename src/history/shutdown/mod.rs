@@ -514,11 +514,16 @@ pub(crate) fn restarted_combined_nodes(image: &Image) -> Option<(PointInTime, Ve
 
     let mut ids = Vec::new();
     for broker in image.cluster().brokers().values().filter(|broker| !broker.fenced) {
-        let Some(controller) = image.cluster().controllers().get(&broker.id) else { continue };
-        let registered = log.origin(controller.registration)?;
+        let is_new = match image.cluster().controllers().get(&broker.id) {
+            Some(controller) => {
+                let registered = log.origin(controller.registration)?;
+                !registered.in_snapshot && registered.offset > election.offset
+            }
+            // Below 3.7-IV0 no controller registers, but an only voter is elected once per start.
+            None => matches!(image.quorum().voter_ids()[..], [voter] if voter.0 == broker.id),
+        };
         let unfenced = log.origin(broker.fenced_change_record)?;
         let broker_registered = log.origin(broker.registration)?;
-        let is_new = !registered.in_snapshot && registered.offset > election.offset;
         if is_new && unfenced.offset.max(broker_registered.offset) < election.offset {
             ids.push(broker.id);
         }

@@ -1,11 +1,14 @@
 //! Plans for a quorum of which some voters are not here. They are unknown, not lost.
 
 use super::Planner;
-use crate::base::ids::Offset;
-use crate::base::problem::Code;
+use crate::base::ids::{NodeId, Offset};
+use crate::base::problem::{Code, Fix};
+use crate::base::text::join_all_with_noun;
 use crate::diagnosis::needs_absent_votes;
 use crate::evidence::{Cluster, Node, NodeIndex};
-use crate::plan::{Action, Condition};
+use crate::kafka::admin_commands::AdminCommand;
+use crate::model::nodes::admin_endpoints;
+use crate::plan::{Action, Condition, Step};
 use crate::predict::{
     AbsentVoters, Loss, QuorumElection, StartupPrediction, Unknown, Verdict, truncated_ranges,
     verdict,
@@ -121,14 +124,46 @@ impl Planner<'_> {
             return;
         }
 
+        // The log that is copied may be the last one.
+        if !self.plan.steps.iter().any(|step| matches!(step.action, Action::Backup { .. })) {
+            self.push_backup(&[self.cluster.best_node_index]);
+        }
+
         let absent = self.cluster.absent_voters();
+        let if_lost = Some(Condition::VotersLost { voters: absent.clone() });
         let missing = self.voters.majority().saturating_sub(self.present_voters().len());
-        for &voter in absent.iter().take(missing) {
+        let (replaced, others) = absent.split_at(missing.min(absent.len()));
+        for &voter in replaced {
             let directory_id = self.voters.directory_ids.get(&voter).copied();
             let action =
                 Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_index };
-            self.push(action, Some(Condition::VotersLost { voters: absent.clone() }));
+            self.push(action, if_lost.clone());
         }
+        if !replaced.is_empty() {
+            self.push_steps_after_replacement(others, if_lost);
+        }
+    }
+
+    /// A bare majority survives no further failure. `others` are the voters that are still lost.
+    fn push_steps_after_replacement(&mut self, others: &[NodeId], only_if: Option<Condition>) {
+        let best = self.cluster.best_node();
+        let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(best.state().image()));
+        let offset = best.log_end().1.plus(-1);
+        self.push(Action::WaitForLeader { offset, command }, only_if.clone());
+        if others.is_empty() {
+            return;
+        }
+
+        let voters = join_all_with_noun("voter", others);
+        let instruction = if self.voters.directory_ids.is_empty() {
+            format!("replace {voters} with a newly formatted node of the same node.id and address")
+        } else {
+            format!(
+                "take {voters} out of the quorum and add new controllers, with the \
+                 remove-controller and add-controller commands of kafka-metadata-quorum.sh"
+            )
+        };
+        self.plan.steps.push(Step { only_if, ..Step::advice(Fix::new(instruction)) });
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::cluster_names::{cluster_label, describe_id_collisions};
 use super::plan::{help_rows, loss_on_start_rows, step_rows};
-use super::problem::evidence_rows;
+use super::problem::evidence_below_headline;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
@@ -78,7 +78,10 @@ impl Summary {
         }
         Self {
             lines,
-            evidence: diagnosis.actionable_causes().next().map(evidence_rows).unwrap_or_default(),
+            evidence: match diagnosis.actionable_causes().next() {
+                Some(worst) => evidence_below_headline(worst, &diagnosis.impact_of(worst)),
+                None => Vec::new(),
+            },
             loss: loss_on_start_rows(assessment),
             steps,
             facts: ranked_cluster_rows(assessment),

@@ -29,7 +29,8 @@ impl Page {
 
         let mut rows = Vec::from_iter(place_row(&cause.problem));
         rows.extend(describe_consequences(&cause.problem, 0).map(sentence_row));
-        if shows_loss {
+        let is_loss_stated = shows_loss || impact.names_loss;
+        if shows_loss && !repeats_loss_list(assessment, cause) {
             rows.extend(behavior_and_loss_rows(assessment, cause));
         } else {
             rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
@@ -37,7 +38,7 @@ impl Page {
         }
         rows.extend(impact.further.map(sentence_row));
         rows.extend(custom_consequence_rows(&cause.problem));
-        rows.extend(detail_rows(cause, shows_loss));
+        rows.extend(detail_rows(cause, is_loss_stated));
 
         self.add_cause_block(assessment, index, rows);
         if let Some(command) = list {
@@ -123,6 +124,14 @@ fn sentence_row(text: impl AsRef<str>) -> Row {
     Row::prose("", to_sentence(text.as_ref()))
 }
 
+/// Whether a cause and its subjects already say all that the list of losses would.
+fn repeats_loss_list(assessment: &Assessment, cause: &Cause) -> bool {
+    let loss = &assessment.plan.loss;
+    let loses_only_messages =
+        loss.offsets.is_empty() && loss.replicas.is_empty() && !loss.may_reuse_ids_or_epochs;
+    loses_only_messages && cause.lost_messages().is_some()
+}
+
 /// What Kafka would do, and the list of what that would cost.
 fn behavior_and_loss_rows(assessment: &Assessment, cause: &Cause) -> Vec<Row> {
     let problem = &cause.problem;
@@ -146,6 +155,18 @@ pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     let mut rows = Vec::from_iter(place_row(&cause.problem));
     rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
     rows.extend(detail_rows(cause, false));
+    rows
+}
+
+/// The same below a headline, which has said what the cause costs.
+pub(super) fn evidence_below_headline(cause: &Cause, impact: &Impact) -> Vec<Row> {
+    let behavior = match cause.incomplete_replicas() {
+        Some(replicas) if replicas.lost_messages.is_some() => Some(replicas.kafka_behavior()),
+        _ => cause.problem.kafka_behavior.as_deref(),
+    };
+    let mut rows = Vec::from_iter(place_row(&cause.problem));
+    rows.extend(behavior.map(sentence_row));
+    rows.extend(detail_rows(cause, impact.names_loss));
     rows
 }
 
@@ -174,7 +195,7 @@ fn place_row(problem: &Problem) -> Option<Row> {
 }
 
 /// The affected objects, the notes and the first symptoms.
-fn detail_rows(cause: &Cause, is_loss_listed: bool) -> Vec<Row> {
+fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
     const MAX_LISTED_OBJECTS: usize = 3;
     /// Enough to see what they have in common.
     const MAX_SYMPTOMS: usize = 2;
@@ -184,7 +205,7 @@ fn detail_rows(cause: &Cause, is_loss_listed: bool) -> Vec<Row> {
     let mut rows =
         if is_explained { Vec::new() } else { subject_rows(problem, MAX_LISTED_OBJECTS) };
     for note in &problem.notes {
-        if !is_loss_listed || !matches!(note, Note::AtRisk(_)) {
+        if !is_loss_stated || !matches!(note, Note::AtRisk(_)) {
             rows.push(note_row(note));
         }
     }
@@ -196,13 +217,15 @@ fn detail_rows(cause: &Cause, is_loss_listed: bool) -> Vec<Row> {
     };
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
     let dir = problem.location.file.as_deref().and_then(Path::parent);
+    let mut previous = &problem.summary;
     for symptom in symptoms.iter().take(MAX_SYMPTOMS) {
-        if symptom.summary == problem.summary {
+        if symptom.summary == *previous {
             let place = format_relative_location(&symptom.location, dir);
             rows.push(Row::note(&format!("the same problem occurs at {place}")));
         } else {
             rows.push(Row::note(&symptom.summary));
         }
+        previous = &symptom.summary;
     }
     rows.extend(hidden_symptoms_row(cause, symptoms.len().saturating_sub(MAX_SYMPTOMS)));
     rows

@@ -1,13 +1,13 @@
 //! The faults of an ordinary day: a full disk, a scale-down, a feature that is on in half the
 //! places.
 
-use crate::assessed::{alarms, assess_only, assess_path, codes, describe, evidence, find};
+use crate::assessed::{alarms, assess_only, assess_path, codes, describe, evidence, find, finding};
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::batch_bytes;
 use crate::support::{builder, case, copy_dir, has_facts, numbers};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
-use kraftlens::internal::base::problem::Problem;
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
+use kraftlens::internal::base::problem::{FixAction, Problem};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
 use kraftlens::internal::log::{LogOptions, ReadDepth, ServerProperties};
@@ -70,10 +70,13 @@ fn assess_on_volume(path: &Path, volume: Volume) -> Assessment {
 fn full_disk_names_its_topics_and_their_retention() {
     let answer = assess_without_free_space(&case("disks/no-free-byte/data"));
     assert_eq!(alarms(&answer), [(Error, "disk-full")]);
-    let problem = find(&answer, "disk-full").unwrap();
-    assert!(has_facts(fact(problem, "Topic events"), &["retention.ms=-1", "no other"]));
-    assert!(!fact(problem, "Topic orders").contains("no other"));
-    assert!(fact(problem, "The metadata").contains(" 3.8 KiB"), "it has 3893 bytes");
+    let full = finding!(answer, DiskFull);
+    let [events, orders] =
+        ["events", "orders"].map(|name| full.topics.iter().find(|it| it.topic == name).unwrap());
+    assert_eq!(events.settings, ["retention.ms=-1"]);
+    assert_eq!(events.unreplicated_count, events.usage.replica_count);
+    assert_eq!(orders.unreplicated_count, 0);
+    assert_eq!(full.metadata_bytes, Some(3893));
 
     // The free space around a copy says nothing about the node.
     let copy = assess_path(&case("disks/no-free-byte/data"));
@@ -87,7 +90,7 @@ fn largest_topic_of_a_full_disk_comes_first() {
     let temp = tempfile::tempdir().unwrap();
     copy_with_larger_orders(&temp.path().join("data"));
     let answer = assess_without_free_space(temp.path());
-    assert!(find(&answer, "disk-full").unwrap().notes[0].text().starts_with("Topic orders"));
+    assert_eq!(finding!(answer, DiskFull).topics[0].topic, "orders");
 }
 
 #[test]
@@ -122,7 +125,7 @@ fn disk_without_inodes_is_full_and_a_read_only_one_is_not() {
 
     let answer = assess_on_volume(&data, Volume { lacks_inodes: true, ..roomy });
     assert_eq!(alarms(&answer), [(Error, "disk-full")]);
-    assert!(find(&answer, "disk-full").unwrap().summary.contains("inodes"));
+    assert!(!finding!(answer, DiskFull).lacks_bytes);
 }
 
 #[test]
@@ -131,17 +134,17 @@ fn retention_is_no_advice_if_other_files_fill_the_disk() {
     let data = temp.path().join("data");
     let used_bytes = copy_with_larger_orders(&data);
     let answer = assess_on_volume(&data, Volume { used_bytes, ..Volume::default() });
-    assert!(find(&answer, "disk-full").unwrap().fixes[1].text().contains("retention"));
+    assert!(find(&answer, "disk-full").unwrap().fixes[1].command_to_run().is_some());
 
     fs::write(data.join("java_pid1.hprof"), vec![0; 2 << 20]).unwrap();
     fs::write(data.join(format!("orders-0/{FIRST_SEGMENT}.cleaned")), vec![0; 1 << 20]).unwrap();
     let used_bytes = used_bytes + (7 << 20);
     let answer = assess_on_volume(&data, Volume { used_bytes, ..Volume::default() });
-    let problem = find(&answer, "disk-full").unwrap();
-    assert!(fact(problem, "file java_pid1.hprof").contains(" 2.0 MiB"));
-    assert!(fact(problem, "Leftover files").contains(" 1.0 MiB"));
-    assert!(fact(problem, "Other files").contains(" 4.0 MiB"));
-    assert!(problem.fixes.iter().all(|fix| !fix.text().contains("retention")));
+    let full = finding!(answer, DiskFull);
+    assert_eq!(full.large_files, [(2 << 20, "java_pid1.hprof".to_owned())]);
+    assert_eq!(full.leftovers.bytes, 1 << 20);
+    assert!(full.other_bytes().abs_diff(4 << 20) < 50_000, "{full:?}");
+    assert_eq!(find(&answer, "disk-full").unwrap().fixes.len(), 1);
 
     let list =
         run_json(&["list", arg(&data), "replicas", "--where=leftover > 0", "--columns=leftover"]);
@@ -258,7 +261,7 @@ fn failed_starts_name_the_directory_of_a_topic_that_was_just_deleted() {
     let without_dir = crate::assessed::assess_changed(&path, |dir| {
         std::fs::remove_dir_all(dir.join("drafts-0")).unwrap();
     });
-    assert_eq!(alarms(&without_dir), [(Warning, "failed-starts")]);
+    assert_eq!(alarms(&without_dir), [(Error, "failed-starts")]);
     assert_eq!(without_dir.diagnosis.causes[0].problem.notes, []);
 }
 
@@ -267,11 +270,8 @@ fn advice_for_strays_of_a_recreated_topic_has_the_option_that_recover_needs() {
     const CASE: &str = "disks/strays-of-one-node";
     let answer = assess(CASE, "all-nodes", &[]);
     let fixes = &answer.diagnosis.causes[0].problem.fixes;
-    let advice = fixes
-        .iter()
-        .find(|fix| matches!(fix.action, kraftlens::internal::base::problem::FixAction::Recover(_)))
-        .unwrap()
-        .text();
+    let advice =
+        fixes.iter().find(|fix| matches!(fix.action, FixAction::Recover(_))).unwrap().text();
     let option = advice.split([' ', '.']).find(|word| word.starts_with("--keep-topic=")).unwrap();
 
     let path = case(CASE).join("all-nodes");
@@ -286,7 +286,8 @@ fn strays_older_than_the_log_mean_lost_metadata() {
 
     let answer = assess(CASE, "after-the-start", &[]);
     assert_eq!(alarms(&answer), [(Error, "stray-directory")]);
-    assert!(has_facts(&answer.diagnosis.causes[0].problem.summary, &["lost", "2026-01-03"]));
+    const JANUARY_3: std::ops::Range<i64> = 1_767_398_400_000..1_767_484_800_000;
+    assert!(JANUARY_3.contains(&finding!(answer, StrayedTopics).new_log_since.unwrap().0));
 
     let mut actions = answer.plan.steps.iter().map(|step| &step.action);
     assert!(actions.any(
@@ -310,7 +311,9 @@ fn record_of_a_newer_release_names_the_nodes_that_stop() {
     let problem = &answer.diagnosis.causes[0].problem;
     assert_eq!(problem.location.offset, Some(Offset(39)));
     assert_eq!(problem.needed_level, Some(33));
-    assert!(has_facts(&problem.summary, &["4.4", "1", "2", "3", "4"]), "{}", problem.summary);
+    let record = finding!(answer, TooNewRecord);
+    assert_eq!(record.needed.to_string(), "4.4");
+    assert_eq!(record.older_nodes, [1, 2, 3, 4]);
 
     let path = case(CASE).join("nodes-on-4.2");
     let verified = kraftlens(["verify", path.to_str().unwrap()]);

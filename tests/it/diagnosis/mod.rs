@@ -3,6 +3,7 @@
 #[cfg(feature = "cli")]
 mod everyday;
 pub(crate) mod expected_answers;
+mod findings;
 pub(crate) mod invariants;
 #[cfg(feature = "cli")]
 mod node_files;

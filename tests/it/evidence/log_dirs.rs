@@ -7,7 +7,7 @@ use crate::assessed::{
 use crate::support::builder::{
     D1, D2, T, U, broker, config, feature, partition, partition_change, topic, write,
 };
-use crate::support::{case, copy_dir, has_facts, samples};
+use crate::support::{case, copy_dir, samples};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::base::problem::{Problem, Severity, StartupEffect};
 use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
@@ -72,8 +72,8 @@ fn dir_without_topic_id_is_only_problem() {
         classifications(&answer)[1].1.expected_topic_or_dir_id.unwrap().to_string(),
         "SLv6ZqGcT4a0qgAT-nhGQQ"
     );
-    let summary = &find(&answer, "no-topic-id").unwrap().summary;
-    assert!(summary.contains("probably"), "{summary}");
+    let guess = crate::assessed::finding!(answer, NoTopicId).likely_id;
+    assert_eq!(guess, classifications(&answer)[1].1.expected_topic_or_dir_id);
 }
 
 #[test]
@@ -97,12 +97,6 @@ fn seven_dirs_get_seven_classes() {
     assert_eq!(
         missing.join(" "),
         "orders-0 orders-1 test-topic-0 test-topic-1 test-topic-2 test-topic-3"
-    );
-    let message = &find(&answer, "recreated-topic").unwrap().summary;
-    assert!(
-        has_facts(message, &["deleted", "20", "2026-01-01T00:00:01.250Z"])
-            && has_facts(message, &["created", "21", "2026-01-01T00:00:01.500Z"]),
-        "{message}"
     );
 }
 

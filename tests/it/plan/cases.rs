@@ -308,9 +308,11 @@ fn batch_after_the_damage_counts_as_lost() {
 fn split_brain_names_a_deleted_topic() {
     let nodes =
         ["controller-1", "controller-2"].map(|node| case("copies/two-histories").join(node));
-    let facts = &assess_paths(&nodes).diagnosis.causes[0].problem.notes;
-    let sides: Vec<_> = facts.iter().filter(|note| note.text().contains("shared")).collect();
-    assert!(matches!(sides[..], [note] if note.text().contains("log of node 2")), "{facts:?}");
+    let answer = assess_paths(&nodes);
+    let sides = &crate::assessed::finding!(answer, SplitBrain).sides;
+    assert_eq!(crate::assessed::ids(&answer.cluster, &sides.kept), [2]);
+    assert!(sides.kept_changes.iter().any(|object| object == "topic:shared"), "{sides:?}");
+    assert!(sides.other_changes.iter().all(|object| object != "topic:shared"), "{sides:?}");
 }
 
 /// The controllers and one disk each of brokers 4 and 5 are blank.

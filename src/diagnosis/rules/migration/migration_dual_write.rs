@@ -32,16 +32,22 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         TO_ROLL_BACK,
         "restart the KRaft brokers in ZooKeeper mode, then stop the controllers",
     );
-    // Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one
-    // they saw.
-    let epoch = context.image().provenance().epoch;
-    if epoch.0 > 1 {
-        let raise = format!(
-            "make sure /controller_epoch in ZooKeeper is higher than {epoch}, and raise it if not"
-        );
+    if let Some(raise) = rollback_condition(context.image()) {
         violations.add_fix_when(TO_ROLL_BACK, raise);
     }
     let finish = "delete /controller and /migration in ZooKeeper, then restart the brokers without \
          the migration settings";
     violations.add_fix_when(TO_ROLL_BACK, finish);
+}
+
+/// What a rollback takes besides the usual steps, as an instruction.
+// Kafka: KAFKA-20488. Brokers ignore a ZooKeeper controller whose epoch is below the last one they
+// saw.
+pub(crate) fn rollback_condition(image: &crate::image::Image) -> Option<String> {
+    let epoch = image.provenance().epoch;
+    (epoch.0 > 1).then(|| {
+        format!(
+            "make sure /controller_epoch in ZooKeeper is higher than {epoch}, and raise it if not"
+        )
+    })
 }

@@ -10,7 +10,8 @@ pub(crate) const RULE: Rule = rule!("failed-starts", Severity::Warning, Check::S
          In three or more consecutive attempts, either the controller never became active or the \
          broker on the same node never registered. A broker gives up after \
          initial.broker.registration.timeout.ms (1 minute) and shuts down the process. With \
-         several combined nodes, an attempt shows as a new registration of each controller.",
+         several combined nodes, an attempt shows as a new registration of each controller. \
+         This is an error if these nodes had all the brokers that were up.",
     advice: "Look for the first error in the node's server log. Restarting again will not help.",
     kafka_references: "BrokerLifecycleManager, KafkaRaftClient.initialize",
 });
@@ -63,6 +64,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         HumanTime(last.time)
     );
     violations.add(Id::EpochLeader(last.epoch), record, detail);
+    if had_every_live_broker(context, &[node.0]) {
+        violations.set_severity(Severity::Error);
+    }
     if last.active_until.is_none() {
         violations.set_summary_if_one(format!(
             "node {node} exited immediately the last {count} times it was started"
@@ -87,16 +91,10 @@ fn check_combined_nodes(context: &Context<'_>, violations: &mut Violations<'_>) 
     for id in ids {
         let Some(broker) = context.image().cluster().brokers().get(&id) else { continue };
         let Some(unfenced) = context.log().origin(broker.fenced_change_record) else { continue };
-        let mut nodes = context.activity().registrations.iter();
-        let Some(node) = nodes.find(|it| it.role == NodeRole::Controller && it.id == id) else {
-            continue;
-        };
-
-        // A process registers again if its first request times out.
-        let later = node.registrations.iter().filter(|it| it.offset > unfenced.offset);
-        let starts = later.map(|it| it.process_index).unique().count();
+        let starts = count_starts_since(context, id, unfenced.offset);
         if starts >= MIN_STARTS {
-            let detail = format!("started {starts} times since its broker was last up");
+            let times = if starts == 2 { "twice".to_owned() } else { format!("{starts} times") };
+            let detail = format!("the node restarted {times} without its broker registering");
             violations.add(Id::Broker(id), broker.registration, detail);
             failing.push(id);
         }
@@ -105,4 +103,29 @@ fn check_combined_nodes(context: &Context<'_>, violations: &mut Violations<'_>) 
         "{} repeatedly exited within seconds of starting, before any broker came up",
         join_with_noun("node", &failing)
     ));
+    if had_every_live_broker(context, &failing) {
+        violations.set_severity(Severity::Error);
+    }
+}
+
+fn count_starts_since(context: &Context<'_>, id: i32, offset: Offset) -> usize {
+    let activity = context.activity();
+    let mut nodes = activity.registrations.iter();
+    match nodes.find(|it| it.role == NodeRole::Controller && it.id == id) {
+        // A process registers again if its first request times out.
+        Some(node) => {
+            let later = node.registrations.iter().filter(|it| it.offset > offset);
+            later.map(|it| it.process_index).unique().count()
+        }
+        None if context.image().quorum().voter_ids() == [NodeId(id)] => {
+            activity.elections.iter().filter(|election| election.offset > offset).count()
+        }
+        None => 0,
+    }
+}
+
+/// Whether these nodes took down a cluster that was serving clients.
+fn had_every_live_broker(context: &Context<'_>, nodes: &[i32]) -> bool {
+    let mut live = context.registered_brokers().filter(|broker| !broker.fenced).peekable();
+    live.peek().is_some() && live.all(|broker| nodes.contains(&broker.id))
 }

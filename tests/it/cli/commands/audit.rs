@@ -106,6 +106,21 @@ fn baseline_suppresses_accepted_problems() {
 }
 
 #[test]
+fn baseline_does_not_hide_a_worse_form() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("accepted.json");
+    for name in ["partitions/offline", "segments/crc-mismatch"] {
+        let path = project().join("tests/cases").join(name);
+        let status = |option| kraftlens(["audit", arg(&path), option, arg(&file)]).status;
+        assert_eq!([status("--write-baseline"), status("--baseline")], [1, 0], "{name}");
+
+        let text = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(&file, text.replace("\"error\"", "\"warning\"")).unwrap();
+        assert_eq!(status("--baseline"), 1, "{name}");
+    }
+}
+
+#[test]
 fn baseline_accepts_damage_by_location() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");

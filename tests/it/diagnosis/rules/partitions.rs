@@ -1,9 +1,10 @@
 //! Rules on partitions.
 
-use super::Example;
 use super::brokers::{fence, registration};
+use super::{Example, audit_records, cluster, problem, reported_objects};
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::diagnosis::rule_runner::AuditOptions;
 use kraftlens::internal::record::{RecordBuilder, record};
 
 /// Moves partition 0 to these replicas and directories.
@@ -150,4 +151,31 @@ fn invalid_partition_is_reported_despite_full_isr() {
         record("PartitionRecord", 0).set("PartitionId", 7).set("TopicId", T).set("Leader", -1),
     ];
     assert_eq!(broken.map(found), [1; 9]);
+}
+
+#[test]
+fn baseline_does_not_hide_a_later_election_of_the_same_partition() {
+    let elect = |leader: i32| {
+        let unclean = partition_change(0).set("Leader", leader).set("Isr", vec![leader]);
+        [
+            unclean.set("LeaderRecoveryState", 1i8),
+            partition_change(0).set("LeaderRecoveryState", 0i8),
+        ]
+    };
+    let audit_elections = |leaders: &[i32], options: &AuditOptions| {
+        let all = cluster().into_iter().chain(leaders.iter().flat_map(|leader| elect(*leader)));
+        audit_records(&(0..).zip(all).collect::<Vec<_>>(), options)
+    };
+
+    let mut options = AuditOptions::default();
+    let first = audit_elections(&[3], &options);
+    options.baseline.add(problem(&first, "unclean-election"));
+    assert_eq!(reported_objects("unclean-election", &audit_elections(&[3], &options)).len(), 0);
+
+    let later = audit_elections(&[3, 2], &options);
+    let [second] = &problem(&later, "unclean-election").subjects.listed[..] else { panic!() };
+    assert!(second.event > problem(&first, "unclean-election").subjects.listed[0].event);
+
+    let both = audit_elections(&[3, 2], &AuditOptions::default());
+    assert_eq!(problem(&both, "unclean-election").summary.matches("t-0").count(), 1);
 }
