@@ -40,6 +40,8 @@ pub struct Subject {
     pub id: SubjectId,
     /// If the problem is an event, such as an election or a loss, its offset.
     pub event: Option<Offset>,
+    /// If it is a loss, how many offsets it takes. A gap can grow without its end moving.
+    pub lost_count: Option<u64>,
     /// The display name, such as `broker 2` or `orders-0`.
     pub name: String,
     /// Its node in the tree, such as `/image/topics/byName/orders/0`. Empty if it has none.
@@ -164,7 +166,15 @@ impl Subject {
         };
         let tree_path = usual_tree_path(&id);
         let location = Location::default();
-        Self { id, event: None, name, tree_path, description: String::new(), location }
+        Self {
+            id,
+            event: None,
+            lost_count: None,
+            name,
+            tree_path,
+            description: String::new(),
+            location,
+        }
     }
 
     /// Replaces its usual name.
@@ -188,6 +198,9 @@ impl Subject {
             key += &format!(" at offset {offset}");
         } else if is_on_nodes && let Some(position) = self.location.position {
             key += &format!(" at byte {position}");
+        }
+        if let Some(count) = self.lost_count {
+            key += &format!(" ({count} lost)");
         }
         key
     }

@@ -76,6 +76,8 @@ pub(in crate::diagnosis) fn add_nodes_and_file(
     }
     let last_lost = problem.lost_offsets().map(|(_, last)| last);
     let event = event.or(problem.location.offset).or(last_lost);
+    let lost_count =
+        problem.lost_offsets().map(|(first, last)| last.0.abs_diff(first.0).saturating_add(1));
 
     let mut ids: Vec<NodeId> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
     if let Some(path) = problem.location.file.clone() {
@@ -84,7 +86,7 @@ pub(in crate::diagnosis) fn add_nodes_and_file(
         let owner = candidates.map(|node| &*cluster.nodes[node]).find(|node| owns(node, &path));
         if let Some(id) = identify_file(&path, owner) {
             let location = problem.location.clone();
-            problem.subjects.add(Subject { event, location, ..Subject::new(id) });
+            problem.subjects.add(Subject { event, lost_count, location, ..Subject::new(id) });
         }
         if ids.is_empty() {
             ids.extend(owner.and_then(Node::id));
@@ -92,10 +94,10 @@ pub(in crate::diagnosis) fn add_nodes_and_file(
     }
 
     for id in ids {
-        problem.subjects.add(Subject { event, ..Subject::new(SubjectId::Node(id)) });
+        problem.subjects.add(Subject { event, lost_count, ..Subject::new(SubjectId::Node(id)) });
     }
     if problem.subjects.count == 0 {
-        problem.subjects.add(Subject { event, ..Subject::new(SubjectId::Cluster) });
+        problem.subjects.add(Subject { event, lost_count, ..Subject::new(SubjectId::Cluster) });
     }
 }
 

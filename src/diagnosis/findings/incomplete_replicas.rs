@@ -110,7 +110,8 @@ impl PartitionOutcome {
             brokers: ids.into_iter().map(NodeId).collect(),
         };
         let event = offsets.ranges().last().map(|range| range.end.plus(-1));
-        Subject { event, description, location: self.location(), ..Subject::new(id) }
+        let lost_count = event.map(|_| offsets.count());
+        Subject { event, lost_count, description, location: self.location(), ..Subject::new(id) }
     }
 }
 

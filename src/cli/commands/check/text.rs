@@ -264,7 +264,12 @@ fn add_heading(
     page: &mut Page,
 ) {
     let Some(severity) = problems.iter().map(|cause| cause.problem.severity).max() else {
-        page.line(no_problem_headline(report, assessment), Tone::Heading);
+        // A filter or a baseline hides a problem, but not what a start would do.
+        let headline = no_problem_headline(report, assessment);
+        match assessment.verdict_warning() {
+            Some(warning) => page.line(format!("{warning} {headline}"), Tone::Warning),
+            None => page.line(headline, Tone::Heading),
+        }
         return;
     };
 

@@ -106,6 +106,23 @@ fn baseline_suppresses_accepted_problems() {
 }
 
 #[test]
+fn baseline_hides_neither_the_verdict_nor_a_larger_loss() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("accepted.json");
+    let path = project().join("tests/cases/quorum/empty-disk-beside-a-lagging-one");
+    let audit = |option| kraftlens(["audit", arg(&path), option, arg(&file)]);
+    audit("--write-baseline");
+
+    let accepted = audit("--baseline");
+    assert_eq!(accepted.status, 0);
+    assert!(accepted.out.starts_with("Do not start"), "{}", accepted.out);
+
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, text.replace("(260 lost)", "(200 lost)")).unwrap();
+    assert_eq!(audit("--baseline").status, 1);
+}
+
+#[test]
 fn baseline_does_not_hide_a_worse_form() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
