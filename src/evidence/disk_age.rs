@@ -105,7 +105,7 @@ fn is_behind_replicas(
             if !view.isr.iter().chain(view.elr.iter()).any(|id| id == broker.id) {
                 continue;
             }
-            let Some(end) = end_known_to_disk(disk, broker.id, topic, &view) else { continue };
+            let Some(end) = end_known_to_disk(disk, broker, topic, &view) else { continue };
 
             let mut others = view.replicas.iter().filter_map(|id| witnesses.get(&id));
             if others.any(|other| committed_end_on(other, topic, partition.id()) > Some(end)) {
@@ -120,7 +120,7 @@ fn is_behind_replicas(
 /// has lost something. A disk from before the partition was created has neither.
 fn end_known_to_disk(
     disk: &LogDir,
-    broker: i32,
+    broker: &BrokerInventory<'_>,
     topic: &Topic,
     view: &PartitionView<'_>,
 ) -> Option<Offset> {
@@ -132,9 +132,13 @@ fn end_known_to_disk(
     }
 
     let mut assignments = view.replicas.iter().zip(view.directories.iter());
-    let is_assigned = assignments.any(|(id, dir)| id == broker && disk.directory_id() == Some(dir));
-    let has_trace =
-        checkpointed.reached().is_some() || !disk.dirs_named(topic.name(), number).is_empty();
+    let is_assigned =
+        assignments.any(|(id, dir)| id == broker.id && disk.directory_id() == Some(dir));
+    // A replica that was moved to another disk by hand keeps its assignment until the next start.
+    let has_trace = broker.node.log_dirs.iter().any(|disk| {
+        disk.checkpoints.get(topic.name(), number).reached().is_some()
+            || !disk.dirs_named(topic.name(), number).is_empty()
+    });
     (is_assigned && !has_trace).then_some(Offset(0))
 }
 

@@ -441,8 +441,12 @@ fn backup_is_no_disk_of_a_broker_whose_metadata_was_cleared() {
     assert!(!is_not_checked(&answer, "broker-6.bak"));
 
     fs::remove_dir_all(site.root.join("broker-6/data/clicks-0")).unwrap();
-    let answer = site.audit().unwrap();
-    assert!(answer.has_error() && is_not_checked(&answer, "broker-6.bak"));
+    assert!(site.audit().unwrap().has_error());
+
+    // Only the backup has that replica.
+    paste(&site, "find ");
+    assert!(site.root.join("broker-6/data/clicks-0").is_dir());
+    assert_eq!(codes(&site.audit().unwrap()), [""; 0]);
 }
 
 #[test]

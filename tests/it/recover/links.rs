@@ -222,8 +222,16 @@ fn recover_refuses_the_links_that_apply_would() {
         with_link(&data.join(name), |target| {
             assert_eq!(drill.refusal(&none()), Reason::Link, "{name}");
             assert!(has(&bundle(&data), "not packed"), "{name}");
-            let bundles = drill.bundles();
-            assert_eq!(kraftlens(["recover", arg(bundles.path())]).status, 2, "{name}");
+            let bundles = tempfile::tempdir().unwrap();
+            for node in subdirs(drill.root()) {
+                let out = bundles.path().join(node.file_name().unwrap()).with_extension("tar.gz");
+                let packed = kraftlens(["bundle", "--reveal", arg(&node), "--out", arg(&out)]);
+                // The lock has no content that a backup could lack.
+                let is_incomplete = node.ends_with("broker-4") && name != ".lock";
+                assert_eq!(packed.status, i32::from(is_incomplete), "{name}");
+            }
+            let recovered = kraftlens(["recover", arg(bundles.path())]);
+            assert_eq!(recovered.status, 2, "{name}");
 
             let moved = target.with_file_name("moved");
             fs::rename(target, &moved).unwrap();
