@@ -74,8 +74,9 @@ fn each_mistake_is_reported_with_its_setting() {
 fn unusual_settings_that_work_raise_no_alarm() {
     let second_controller_listener = [
         "controller.listener.names=CONTROLLER,NEW",
-        "listeners=PLAINTEXT://:9101,CONTROLLER://:9301,NEW://:9401",
-        "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,NEW:SSL",
+        "listeners=PLAINTEXT://:9101,SASL_PLAINTEXT://:9201,CONTROLLER://:9301,NEW://:9401",
+        "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,NEW:SSL,\
+         SASL_PLAINTEXT:SASL_PLAINTEXT",
     ];
     let rows = [
         &second_controller_listener[..],
