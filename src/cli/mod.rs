@@ -177,7 +177,11 @@ fn run(
         Ok(()) if are_properties_split => {
             Err(exit_status::usage_error("put all --server-properties options after the command"))
         }
-        Ok(()) => run_with_warnings(cli, is_text_format(&matches), &mut paged),
+        Ok(()) => {
+            // In a pipe, a warning would be taken for one more name. It goes to stderr instead.
+            let is_list_of_names = !paged.is_terminal && ["ls", "find", "shell"].contains(&name);
+            run_with_warnings(cli, is_text_format(&matches) && !is_list_of_names, &mut paged)
+        }
         Err(error) => Err(error),
     };
     let answer = match pager.finish() {

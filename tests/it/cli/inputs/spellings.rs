@@ -69,7 +69,7 @@ fn answer(name: &str, (cwd, paths): &Spelling, out_dir: &Path) -> String {
 fn without_paths(text: &str, typed: &[PathBuf]) -> String {
     let is_path = |word: &str| {
         let bare = word.trim_matches(['`', '\'', ',', ':', ';', '(', ')']);
-        let in_sentence = bare.trim_end_matches(['`', '.']);
+        let in_sentence = bare.strip_suffix('.').unwrap_or(bare).trim_end_matches('`');
         word.contains('/')
             || typed.iter().any(|path| path == Path::new(bare) || path == Path::new(in_sentence))
     };

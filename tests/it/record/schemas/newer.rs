@@ -56,7 +56,9 @@ fn incomplete_state_is_reported_until_jar_is_supplied() {
         let mut args = command.to_vec();
         args.insert(if command[0] == "list" { 2 } else { 1 }, arg(&log));
         let ran = kraftlens(&args);
-        assert!(has_facts(&first(&ran), &["1 unknown"]), "{command:?}: {}", ran.out);
+        // A pipe gets nothing but names from `ls`.
+        let warning = if command[0] == "ls" { ran.err.clone() } else { first(&ran) };
+        assert!(has_facts(&warning, &["1 unknown"]), "{command:?}: {warning}");
         args.extend(["--format", "json"]);
         let ran = kraftlens(&args);
         serde_json::from_str::<serde_json::Value>(&ran.out)
