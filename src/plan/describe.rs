@@ -112,9 +112,9 @@ impl Action {
                     directory_id.map_or_else(String::new, |id| format!(" and directory.id={id}"));
                 let log = cluster.nodes[*source].metadata_dir().unwrap_or_default();
                 format!(
-                    "as {KAFKA_USER}, copy {} and the meta.properties next to it to a new log \
-                     directory, and set node.id={voter}{directory} there. Start that node before \
-                     any broker",
+                    "copy {} and the meta.properties next to it to a new log directory, and set \
+                     node.id={voter}{directory} there. Do both as {KAFKA_USER}. Start that node \
+                     before any broker",
                     quote(&log)
                 )
             }

@@ -2,6 +2,7 @@
 
 use super::Cause;
 use crate::base::problem::{Code, Severity};
+use crate::diagnosis::findings::Finding;
 use crate::evidence::Cluster;
 use crate::predict::{
     AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, Verdict, verdict,
@@ -17,6 +18,14 @@ pub(in crate::diagnosis) fn judge(
 ) -> Verdict {
     let cluster = election.cluster;
     let among_these = verdict(outcome);
+
+    // If both sides have the same epochs, Kafka truncates neither, and runs on with two histories.
+    let is_split = |cause: &Cause| {
+        matches!(cause.finding(), Some(Finding::SplitBrain(_))) && cause.is_error_on_disk()
+    };
+    if among_these == Verdict::Safe && causes.iter().any(is_split) {
+        return Verdict::LosesMetadata;
+    }
 
     // Files without an error may only be behind an absent leader, or have uncommitted records.
     let absent_voters = if among_these.forbids_start()

@@ -29,7 +29,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         // The epochs that this controller led while decommissioned.
         let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
             let began = offset(leader.record);
-            Some(leader.epoch) == epoch || began > from && to.is_none_or(|to| began < Some(to))
+            (Some(leader.epoch) == epoch || began > from) && to.is_none_or(|to| began < Some(to))
         });
         let Some(first) = led.next() else {
             continue;

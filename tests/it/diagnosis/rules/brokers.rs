@@ -54,7 +54,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "broker-down",
             violating: vec![fence(3), without_3(0)],
-            expected: &["broker 3: 2023-11-14 22:13:45 1"],
+            expected: &["broker 3: 3 down 2023-11-14 22:13:45"],
             near_miss: vec![stop(3), without_3(0)],
         },
         Example {
@@ -137,7 +137,12 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "stale-controller",
-            violating: vec![controller(3005, 3, false)],
+            // One that has only just registered would be joining.
+            violating: vec![
+                controller(3005, 3, false),
+                voters(&[(3000, 1, "c0"), (3001, 2, "c1"), (3002, 3, "c2"), (3005, 4, "c5")]),
+                voters(&[(3000, 1, "c0"), (3001, 2, "c1"), (3002, 3, "c2")]),
+            ],
             expected: &["controller 3005: 2023-11-14 22:13:45 3000 3001 3002"],
             near_miss: vec![controller(3002, 3, false), controller(3005, 3, true)],
         },

@@ -45,7 +45,7 @@ pub(super) fn examples() -> Vec<Example> {
                 [
                     &[("a", None), ("b", Some("7"))],
                     &[("a", Some("")), ("b", Some("7"))],
-                    &[("a", None)],
+                    &[("a", None), ("b", None)],
                 ],
             ),
             expected: &["static config a of broker 2: empty 2", "static config b of broker 3: 2 7"],
@@ -58,7 +58,7 @@ pub(super) fn examples() -> Vec<Example> {
         Example {
             rule: "static-config-drift",
             // Secrets are not compared, so the output does not reveal whether they are equal.
-            violating: brokers(33, [secret, other_secret, &[("node.id", Some("3"))]]),
+            violating: brokers(33, [secret, other_secret, &[("my.password", None)]]),
             expected: &["static config my.password of broker 3: 2 [redacted]"],
             near_miss: brokers(33, [secret, secret, other_secret]),
         },

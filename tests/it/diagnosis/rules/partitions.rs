@@ -107,7 +107,7 @@ fn directories() -> Vec<Example> {
         Example {
             rule: "failed-directory",
             violating: with(Uuid::LOST),
-            expected: &["t-0: lost 4"],
+            expected: &["t-0: failed 4"],
             near_miss: with(D4),
         },
         // A reserved id is not a removed directory.
