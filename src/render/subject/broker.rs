@@ -2,7 +2,6 @@
 
 use super::{PageBuilder, Subject, address_rows, field_rows};
 use crate::base::lazy::get_or_init_parallel;
-use crate::base::problem::Code;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
@@ -174,10 +173,7 @@ impl<'a> PageBuilder<'_, 'a> {
             (_, Some(BrokerPhase::StoppedCleanly)) => ("!", "shut down", Tone::Warning),
             _ => ("✗", "down", Tone::Error),
         };
-        // That problem stands right above, and says the same.
-        if self.marks().first().is_none_or(|mark| mark.code != Some(Code::BROKER_DOWN)) {
-            self.add_state(symbol, &format!("{state}{since}"), tone, &mut page);
-        }
+        self.add_state(symbol, &format!("{state}{since}"), tone, &mut page);
         self.add_stopped_cluster_note(&mut page);
 
         let differences = self.config_difference_rows(id);

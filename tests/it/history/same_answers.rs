@@ -55,13 +55,15 @@ impl<'a> Surfaces<'a> {
         self.browser.press("<Enter>").wait_for_screen()
     }
 
-    /// The first line of a page, from `cat` and from the browser.
+    /// The line with the state on a page, from `cat` and from the browser.
     fn state_lines(&mut self, subject: &str) -> [String; 2] {
-        let page = kraftlens(["cat", self.path, subject]).out;
-        let printed = page.lines().nth(1).unwrap_or_else(|| panic!("{} {subject}", self.path));
-        let screen = self.screen(subject);
-        let shown = screen.lines().skip_while(|line| !line.contains('┏')).nth(1).expect(&screen);
-        [printed.to_lowercase(), shown.to_lowercase()]
+        let printed = kraftlens(["cat", self.path, subject]).out.to_lowercase();
+        let shown = self.screen(subject).to_lowercase();
+        let title = subject.replace(':', " ");
+        [
+            state_line(printed.lines().skip_while(|line| *line != title)).expect(&printed),
+            state_line(shown.lines().skip_while(|line| !line.contains('┏'))).expect(&shown),
+        ]
     }
 
     /// The lines of the report after a heading, with `|` between their cells.
@@ -80,7 +82,7 @@ impl<'a> Surfaces<'a> {
         for [id, state, since] in nodes {
             let node = format!("{} {kind} {id}", self.path);
 
-            let cells = Regex::new(&format!(" {id}  +{state}  ")).unwrap();
+            let cells = Regex::new(&format!(" {id}  +(last seen )?{state}  ")).unwrap();
             let row = table.lines().find(|line| cells.is_match(line));
             let row = row.unwrap_or_else(|| panic!("{node} is {state}\n{table}"));
             // The time of a broker is on its page, below the table.
@@ -95,8 +97,8 @@ impl<'a> Surfaces<'a> {
                 assert_same_since(&line, &since, &node);
             }
 
-            let start = format!("|{id}|{state}|");
-            let row = self.report_lines(heading).find(|row| row.starts_with(&start));
+            let start = Regex::new(&format!(r"^\|{id}\|(last seen: )?{state}\|")).unwrap();
+            let row = self.report_lines(heading).find(|row| start.is_match(row));
             assert_same_since(&row.expect(&node), &since, &node);
             all_since.push(since);
         }
@@ -148,6 +150,13 @@ impl<'a> Surfaces<'a> {
         assert!(has_count, "{what}\n{filtered}");
         count
     }
+}
+
+/// A page has its title, its problems and then its state, before the first section.
+fn state_line<'p>(page: impl Iterator<Item = &'p str>) -> Option<String> {
+    let lines = page.skip(1).map(|line| line.trim_matches(['"', '┃', '▐', ' ']));
+    let top = lines.take_while(|line| !line.is_empty());
+    top.filter(|line| line.starts_with(['●', '★', '⊘', '!', '✗', '?'])).last().map(str::to_owned)
 }
 
 fn topic_selector(topic: &Value) -> String {

@@ -63,7 +63,11 @@ fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) 
     };
     let mut state = lifecycle.state.name().to_owned();
     if matches!(status, Status::Leader | Status::Good) && ctx.is_state_outdated() {
-        state = if status == Status::Leader { "last leader" } else { "last seen" }.to_owned();
+        state = match status {
+            _ if !is_overview_panel => format!("last seen {state}"),
+            Status::Leader => "last leader".to_owned(),
+            _ => "last seen".to_owned(),
+        };
         status = Status::LastSeen;
     }
 
