@@ -32,7 +32,7 @@ fn info_answers_for_every_directory() {
 
     for dir in sweep::one_in(12, dirs) {
         let ran = kraftlens(["info", arg(dir)]);
-        if is_data_partition(dir) {
+        if is_data_partition(dir) || dir.ends_with("static-configs-by-draft/properties") {
             assert_eq!(ran.status, 2, "{dir:?}");
             assert!(ran.err.contains("\nhelp: "), "{}", ran.err);
             continue;

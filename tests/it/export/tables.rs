@@ -155,6 +155,8 @@ fn tree_from_rows(out: &TempDir) -> BTreeMap<String, String> {
         match row["name"].as_str().unwrap() {
             "metadata.version" => add(&row, "/features/metadataVersion", "Optional[<levelName>]"),
             "kraft.version" => {}
+            // Kafka's tree has no entry for a feature that is off.
+            _ if row["level"] == 0 => {}
             _ => add(&row, "/features/finalized_<name>", "<level>"),
         }
     }

@@ -156,6 +156,19 @@ fn healthy_cluster_has_only_its_drift_and_can_be_upgraded() {
 }
 
 #[test]
+fn file_of_a_broker_that_was_not_passed_is_not_called_checked() {
+    let cluster = sample("after");
+    let file = properties(1);
+    let mentions_broker = |args: &[&str]| {
+        let answer = only_cluster(args);
+        items(&answer["notSeen"]).iter().any(|it| has_facts(it.as_str().unwrap(), &["node 1"]))
+    };
+
+    assert!(mentions_broker(&["audit", arg(&cluster), "--server-properties", arg(&file)]));
+    assert!(!mentions_broker(&["audit", arg(&cluster)]));
+}
+
+#[test]
 fn records_show_the_value_as_it_was_written() {
     let records = kraftlens(["records", arg(&sample("after")), "-o", "jsonl"]).out;
 

@@ -89,8 +89,8 @@ def ask_kraftlens(binary, release, text):
     answer = json.loads(output)["configFiles"]
     findings = {"error": "", "warning": "", "not checked": " ".join(answer["notSeen"])}
     for problem in answer["problems"]:
-        for evidence in problem["subjects"]["objects"]:
-            findings[problem["severity"]] += evidence["what"] + "; "
+        for subject in problem["subjects"]["objects"]:
+            findings[problem["severity"]] += subject.get("what", "") + "; "
     return findings
 
 
