@@ -105,12 +105,11 @@ fn files_ending(dir: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
-/// Runs kraftlens and returns its stdout. Damage in an ignored file does not change the exit
-/// status.
-fn kraftlens(arguments: &[&OsStr]) -> String {
+/// Runs kraftlens and returns its stdout.
+fn kraftlens(arguments: &[&OsStr], status: i32) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_kraftlens")).args(arguments).output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(0), "{arguments:?}: {stderr}");
+    assert_eq!(output.status.code(), Some(status), "{arguments:?}: {stderr}");
     String::from_utf8(output.stdout).unwrap()
 }
 
@@ -118,13 +117,16 @@ fn kraftlens(arguments: &[&OsStr]) -> String {
 fn tree(path: &Path) -> String {
     let options = ["--format", "kafka-jsonl", "--reveal"].map(OsStr::new);
     let arguments = [&[OsStr::new("tree"), path.as_os_str()], &options[..]].concat();
-    kraftlens(&arguments)
+
+    // The snapshot without a footer is ahead of the log, so the state lacks its records.
+    let has_damaged_snapshot = !files_ending(path, "-2147483647.checkpoint").is_empty();
+    kraftlens(&arguments, i32::from(has_damaged_snapshot))
 }
 
 /// A file as kafka-dump-log prints it.
 fn dump(path: &Path) -> String {
     let options = ["--format", "dump-log", "--reveal"].map(OsStr::new);
-    kraftlens(&[&[OsStr::new("records"), path.as_os_str()], &options[..]].concat())
+    kraftlens(&[&[OsStr::new("records"), path.as_os_str()], &options[..]].concat(), 0)
 }
 
 #[test]

@@ -49,8 +49,7 @@ fn with_hole() -> Drill {
 }
 
 fn assess_with_limit(drill: &Drill, unflushed_bytes_limit: u64) -> Assessment {
-    let mut options = LogOptions::default();
-    options.unflushed_bytes_limit = unflushed_bytes_limit;
+    let options = LogOptions { unflushed_bytes_limit, ..LogOptions::default() };
     assess_only(collect(&[drill.root().into()], &[], &options), &DiagnoseOptions::default())
 }
 

@@ -24,7 +24,7 @@ const CHECK: Check = Check::Partitions {
                 && !failed_replicas(partition).is_empty())
     },
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(failed_replicas(partition).into_iter());
+        let on = partition.context.brokers.describe_ids(failed_replicas(partition));
         (partition.state.last_record(), format!("its log directory has failed on broker {on}"))
     },
     consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],

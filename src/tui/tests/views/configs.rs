@@ -102,9 +102,10 @@ fn keys_hints_and_dates_keep_their_middle() {
     line_with(&model, &["┃", "remote.log.manager.copy.max.bytes.per.second"]);
 
     let mut model = open_overview("tests/cases/upgrades/blocked-by-old-controllers", (80, 24));
+    let cut_date = regex::Regex::new("[0-9-]…[0-9]").unwrap();
     for typed in ["1", "44"] {
         keys(&mut model, typed);
         let screen = text(&model);
-        assert!(!regex::Regex::new("[0-9-]…[0-9]").unwrap().is_match(&screen), "{screen}");
+        assert!(!cut_date.is_match(&screen), "{screen}");
     }
 }
