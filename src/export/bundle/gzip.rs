@@ -3,9 +3,10 @@
 //! Like pigz, it deflates chunks separately and joins them into a single gzip member (RFC 1952),
 //! which any reader accepts. The output does not depend on the number of cores.
 
-use flate2::{Compress, Compression, Crc, FlushCompress};
+use flate2::Crc;
 use rayon::prelude::*;
 use std::io::{self, Write};
+use zlib_rs::{Deflate, DeflateFlush};
 
 /// Large enough that it costs little to start each chunk without a dictionary.
 const CHUNK_BYTES: usize = 512 * 1024;
@@ -14,7 +15,9 @@ const CHUNKS_PER_ROUND: usize = 16;
 const ROUND_BYTES: usize = CHUNK_BYTES * CHUNKS_PER_ROUND;
 
 /// Level 1 of zlib-rs uses only the fixed Huffman codes, which makes a bundle much larger.
-const LEVEL: Compression = Compression::new(2);
+const LEVEL: i32 = 2;
+/// A window of 32 KiB, the largest that deflate has.
+const WINDOW_BITS: u8 = 15;
 
 /// The magic number, deflate, "has a comment", no time, no extra flags, and an unknown system.
 const HEADER: [u8; 10] = [0x1f, 0x8b, 0x08, 0x10, 0, 0, 0, 0, 0, 0xff];
@@ -81,13 +84,16 @@ impl<W: Write> Write for GzipWriter<W> {
 /// Deflate blocks that end at a byte boundary, so that those of the next chunk can follow.
 fn deflate(chunk: &[u8]) -> io::Result<Vec<u8>> {
     // Input that does not compress grows by an eighth at most.
-    let mut blocks = Vec::with_capacity(chunk.len() + chunk.len() / 8 + 64);
-    let mut compressor = Compress::new(LEVEL, false);
-    compressor.compress_vec(chunk, &mut blocks, FlushCompress::Sync)?;
+    let mut blocks = vec![0; chunk.len() + chunk.len() / 8 + 64];
+    let mut compressor = Deflate::new(LEVEL, false, WINDOW_BITS);
+    let status = compressor.compress(chunk, &mut blocks, DeflateFlush::SyncFlush);
+    status.map_err(|error| io::Error::other(error.as_str()))?;
 
-    if blocks.len() == blocks.capacity() {
+    let length = compressor.total_out() as usize;
+    if length == blocks.len() {
         return Err(io::Error::other("the compressor needs more space than its format allows"));
     }
+    blocks.truncate(length);
     Ok(blocks)
 }
 

@@ -67,6 +67,8 @@ impl ProblemMarks {
         // The lack of votes is the quorum's problem. A node's own says what is wrong with it.
         for of_object in marks.marks.values_mut() {
             of_object.sort_by_key(|it| (Reverse(it.severity), it.code == Some(Code::TooFewVoters)));
+            // Thousands of partitions may have a single mark each.
+            of_object.shrink_to_fit();
         }
         marks
     }
