@@ -74,8 +74,9 @@ fn changed_partition_takes_no_more_memory() {
 #[test]
 fn browser_takes_at_most_25_bytes_per_partition() {
     use kraftlens::internal::tui::HeadlessApp;
-    // The buffers of threads, filters and the fuzzy matcher.
-    const FIXED: usize = 1 << 20;
+    // The buffers of threads, filters and the fuzzy matcher, and the marks of problems. The peaks
+    // with 70,000 and 140,000 partitions extrapolate to this much without any.
+    const FIXED: usize = 1_152 << 10;
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = tempfile::tempdir().unwrap();
     let topics = 3_500;
