@@ -242,7 +242,8 @@ pub mod unstable {
         };
         pub use crate::evidence::{
             Assumed, Assumption, Cluster, ClusterRelation, CommitProof, Evidence, Fork, ForkKind,
-            IdCollision, LogLineage, Node, NodeIndex, RunState, Sighting, Support, collect,
+            IdCollision, LogLineage, Node, NodeIndex, RunState, Sighting, Support, UncheckedData,
+            collect,
         };
         pub use crate::log::{LiveProbe, ReadDepth, ServerProperties, SystemProbe};
         pub use crate::source::Volume;
@@ -274,14 +275,18 @@ pub mod unstable {
         pub mod findings {
             pub use crate::diagnosis::findings::*;
         }
+        pub use crate::diagnosis::rule_runner::operations::{
+            Operation, OperationKind, Operations, Presence,
+        };
         pub use crate::diagnosis::rule_runner::{Audit, AuditOptions, Baseline};
         pub use crate::diagnosis::{
             Cause, DiagnoseOptions, Diagnosis, Disproof, Disproved, MaxAge, Scope, Situation,
             diagnose,
         };
-        pub use crate::history::PointInTime;
         pub use crate::history::shutdown::{BrokerStop, Shutdown, StopKind};
+        pub use crate::history::{AffectedPartitions, BrokerPhase, PointInTime, Reassignment};
         pub use crate::image::Progress;
+        pub use crate::model::nodes::EventTime;
     }
 
     /// Unstable: which steps to take. [`assess`](plan::assess) runs both the diagnosis and the
@@ -308,7 +313,8 @@ pub mod unstable {
         pub use crate::image::{Change, Quota, Tally, TypeTally};
         pub use crate::kafka::codes::ZkMigrationState;
         pub use crate::log::{
-            CopySeries, MomentRange, ReadProgress, RecoveredLog, RecoveryFailure, Truncation,
+            CopySeries, FileGroups, MomentRange, ReadProgress, RecoveredLog, RecoveryFailure,
+            Truncation,
         };
         pub use crate::record::{Decode, SpanSink, Text};
         pub use crate::source::{BufferId, Overlay, SourceBuffers};

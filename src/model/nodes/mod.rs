@@ -8,5 +8,6 @@ mod node_history;
 pub(crate) use admin_endpoints::{admin_endpoints, voter_address};
 pub(crate) use config_route::ConfigRoute;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
+pub use node_history::EventTime;
+pub(crate) use node_history::max_metadata_version;
 pub use node_history::{ControllerEvent, NodeHistory};
-pub(crate) use node_history::{EventTime, max_metadata_version};
