@@ -135,7 +135,9 @@ named! {
     /// What a broker is doing.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum BrokerPhase {
+        /// Registered and unfenced.
         Up = "broker-up" => "up",
+        /// In a controlled shutdown, and not fenced yet.
         ShuttingDown = "broker-shutting-down" => "shutting down",
         /// Fenced after a controlled shutdown.
         StoppedCleanly = "broker-stopped" => "shut down",

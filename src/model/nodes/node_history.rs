@@ -22,6 +22,7 @@ const MAX_EVENTS_PER_NODE: usize = 64;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct EventTime {
+    /// The offset of the record.
     pub offset: Offset,
     /// Negative if the files have no time.
     pub time: Timestamp,
