@@ -70,6 +70,10 @@ fn without_paths(text: &str, typed: &[PathBuf]) -> String {
     let is_path = |word: &str| {
         let bare = word.trim_matches(['`', '\'', ',', ':', ';', '(', ')']);
         let in_sentence = bare.strip_suffix('.').unwrap_or(bare).trim_end_matches('`');
+        // An ellipsis is not `..` at the end of a sentence.
+        if bare == "..." {
+            return false;
+        }
         word.contains('/')
             || typed.iter().any(|path| path == Path::new(bare) || path == Path::new(in_sentence))
     };
