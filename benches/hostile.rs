@@ -1,5 +1,5 @@
-//! Measures each command's CPU time on hostile files of at most 1 MiB. The target is less than two
-//! seconds, and the bench fails if a command misses it.
+//! Measures each command on hostile files of at most 1 MiB. The targets are less than two seconds
+//! of CPU time and 64 MiB, and the bench fails if a command misses one.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 
@@ -9,6 +9,8 @@ mod hostile;
 use std::time::Duration;
 
 fn main() {
-    let failures = hostile::check_all(Duration::from_secs(2));
+    let limits =
+        hostile::Limits { cpu_time: Duration::from_secs(2), memory_kib: hostile::MAX_MEMORY_KIB };
+    let failures = hostile::check_all(limits);
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

@@ -116,8 +116,15 @@ fn run(path: &Path, args: &[&str]) -> RunResult {
 /// Longer than any run takes, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The memory limit of a run.
-const MAX_MEMORY_KIB: u64 = 64 << 10;
+/// The memory limit of a run of the release build, including its code.
+pub(crate) const MAX_MEMORY_KIB: u64 = 64 << 10;
+
+/// What one run may take.
+#[derive(Clone, Copy)]
+pub(crate) struct Limits {
+    pub(crate) cpu_time: Duration,
+    pub(crate) memory_kib: u64,
+}
 
 /// All files and archives. The compressed files have up to `records` records.
 fn all(records: u64) -> Vec<files::HostileFile> {
@@ -132,7 +139,7 @@ fn read(
     hostile: &files::HostileFile,
     dir: &Path,
     commands: &[&[&str]],
-    max_cpu_time: Duration,
+    limits: Limits,
 ) -> (Vec<String>, Option<u64>, (Duration, String)) {
     let path = dir.join(&hostile.name).join(hostile.file);
     std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -153,11 +160,11 @@ fn read(
             failures.push(format!("{what} is a usage error: {first_line}"));
         }
         let peak = result.peak.unwrap_or(0);
-        if peak > MAX_MEMORY_KIB {
+        if peak > limits.memory_kib {
             failures.push(format!("{what} took {} MiB", peak >> 10));
         }
         let time = result.time.unwrap_or_default();
-        if time > max_cpu_time {
+        if time > limits.cpu_time {
             failures.push(format!("{what} took {time:.1?}"));
         }
         if result.peak.is_some() {
@@ -172,14 +179,10 @@ fn read(
 }
 
 /// Runs the commands on the files and returns the failures.
-fn check(
-    files: &[files::HostileFile],
-    commands: &[&[&str]],
-    max_cpu_time: Duration,
-) -> Vec<String> {
+fn check(files: &[files::HostileFile], commands: &[&[&str]], limits: Limits) -> Vec<String> {
     let dir = tempfile::tempdir().unwrap();
     let results: Vec<_> =
-        files.par_iter().map(|hostile| read(hostile, dir.path(), commands, max_cpu_time)).collect();
+        files.par_iter().map(|hostile| read(hostile, dir.path(), commands, limits)).collect();
 
     let mut failures = Vec::new();
     let mut has_memory = false;
@@ -201,16 +204,21 @@ fn check(
 }
 
 /// Runs every command on every file and returns the failures.
-pub(crate) fn check_all(max_cpu_time: Duration) -> Vec<String> {
+pub(crate) fn check_all(limits: Limits) -> Vec<String> {
     // This many records fill the decompression budget of a file of this size.
-    check(&all(300_000), COMMANDS, max_cpu_time)
+    check(&all(300_000), COMMANDS, limits)
 }
 
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "measures memory through /proc")]
-fn no_1_mib_file_takes_64_mib() {
+fn no_1_mib_file_exceeds_the_memory_limit() {
+    // The profile `checked` has overflow checks and no LTO, which enlarge the program's code.
+    // benches/hostile.rs holds the release build to the limit itself.
+    const LARGER_CODE_KIB: u64 = 4 << 10;
+
     // benches/hostile.rs checks the target of two seconds. A busy machine can take several times as
     // long, so this limit only catches unbounded growth.
-    let failures = check_all(Duration::from_secs(20));
+    let cpu_time = Duration::from_secs(20);
+    let failures = check_all(Limits { cpu_time, memory_kib: MAX_MEMORY_KIB + LARGER_CODE_KIB });
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
