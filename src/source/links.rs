@@ -10,6 +10,7 @@ use std::ffi::OsStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::OwnedFd;
+use std::os::unix::ffi::OsStrExt as _;
 use std::path::Path;
 
 /// Does not wait for the other end of a pipe.
@@ -21,6 +22,9 @@ const READ: OFlags =
 const SEARCH: OFlags = OFlags::PATH.union(OFlags::DIRECTORY).union(OFlags::CLOEXEC);
 #[cfg(not(target_os = "linux"))]
 const SEARCH: OFlags = OFlags::RDONLY.union(OFlags::DIRECTORY).union(OFlags::CLOEXEC);
+
+/// As many as Linux follows in one path.
+const MAX_LINKS: usize = 40;
 
 /// Bundles record this text for a link in place of a partition directory.
 pub(crate) const SYMLINK_REASON: &str = "it is a link, and links are not followed";
@@ -80,30 +84,38 @@ enum Expected {
     Stream,
 }
 
+/// The links on the way to a file.
+#[derive(Default)]
+struct Trail {
+    link_count: usize,
+    /// The untrusted users who could have made one of them.
+    linkers: Vec<User>,
+}
+
 fn open_permitted(path: &Path, links: Links, expected: Expected) -> io::Result<(File, Stat)> {
     let Some((parent, name)) = path.parent().zip(path.file_name()) else {
         return Err(not_regular(FileType::Directory));
     };
     let parent = default_to_current_dir(parent);
 
-    let mut linkers = Vec::new();
+    let mut trail = Trail::default();
     let is_outside_log_dirs =
         expected == Expected::Stream || name.as_encoded_bytes().ends_with(b"server.properties");
     let dir = match parent.parent().zip(parent.file_name()) {
-        _ if is_outside_log_dirs => open_each_dir(parent, &mut linkers)?,
+        _ if is_outside_log_dirs => open_each_dir(parent, &mut trail)?,
         Some((log_dir, partition)) if is_partition_file(name) => {
             let log_dir = sys::open(default_to_current_dir(log_dir), SEARCH, Mode::empty())?;
-            open_entry(&log_dir, partition, Expected::Dir, Links::FollowIfPermitted, &mut linkers)?
+            open_entry(&log_dir, partition, Expected::Dir, Links::FollowIfPermitted, &mut trail)?
         }
         _ => sys::open(parent, SEARCH, Mode::empty())?,
     };
-    let file = open_entry(&dir, name, expected, links, &mut linkers)?;
+    let file = open_entry(&dir, name, expected, links, &mut trail)?;
     let stat = sys::fstat(&file)?;
     if expected == Expected::RegularFile {
         check_regular(&stat)?;
     }
 
-    for user in linkers {
+    for user in trail.linkers {
         if user.uid != stat.st_uid && !user.can_reach(path, &stat)? {
             return Err(io::Error::other(LinkError::NotPermitted(user.uid)));
         }
@@ -118,11 +130,11 @@ fn open_permitted(path: &Path, links: Links, expected: Expected) -> io::Result<(
     Ok((file.into(), stat))
 }
 
-/// Opens a directory name by name, so that `linkers` learns of every link on the way.
-fn open_each_dir(path: &Path, linkers: &mut Vec<User>) -> io::Result<OwnedFd> {
+/// Opens a directory name by name, so that `trail` learns of every link on the way.
+fn open_each_dir(path: &Path, trail: &mut Trail) -> io::Result<OwnedFd> {
     let mut dir = sys::open(if path.is_absolute() { "/" } else { "." }, SEARCH, Mode::empty())?;
     for name in path.strip_prefix("/").unwrap_or(path) {
-        dir = open_entry(&dir, name, Expected::Dir, Links::FollowIfPermitted, linkers)?;
+        dir = open_entry(&dir, name, Expected::Dir, Links::FollowIfPermitted, trail)?;
     }
     Ok(dir)
 }
@@ -135,13 +147,13 @@ fn is_partition_file(name: &OsStr) -> bool {
         || name == "quorum-state"
 }
 
-/// Opens an entry of `dir`. If that is a link, adds the users who could have made it to `linkers`.
+/// Opens an entry of `dir`. If that is a link, adds it to `trail`.
 fn open_entry(
     dir: &OwnedFd,
     name: &OsStr,
     expected: Expected,
     links: Links,
-    linkers: &mut Vec<User>,
+    trail: &mut Trail,
 ) -> io::Result<OwnedFd> {
     let flags = match expected {
         Expected::Dir => SEARCH,
@@ -160,13 +172,52 @@ fn open_entry(
         return Err(io::Error::other(LinkError::Refused));
     }
 
-    linkers.extend(User::untrusted_owner(&link));
-    linkers.extend(User::untrusted_owner(&sys::fstat(dir)?));
+    trail.link_count += 1;
+    if trail.link_count > MAX_LINKS {
+        return Err(Errno::LOOP.into());
+    }
+    trail.linkers.extend(User::untrusted_owner(&link));
+    trail.linkers.extend(User::untrusted_owner(&sys::fstat(dir)?));
+
     // Merely opening a device can have an effect.
-    if expected == Expected::RegularFile || (expected == Expected::Stream && !linkers.is_empty()) {
+    let is_untrusted = !trail.linkers.is_empty();
+    if expected == Expected::RegularFile || (expected == Expected::Stream && is_untrusted) {
         check_regular(&sys::statat(dir, name, AtFlags::empty())?)?;
     }
-    Ok(sys::openat(dir, name, flags, Mode::empty())?)
+
+    // The link behind /dev/stdin can lead to a pipe, which has no path.
+    if is_in_proc(dir) {
+        return Ok(sys::openat(dir, name, flags, Mode::empty())?);
+    }
+    open_link_target(dir, name, expected, trail)
+}
+
+/// Follows a link name by name, because its target can have links of other users in it.
+fn open_link_target(
+    dir: &OwnedFd,
+    name: &OsStr,
+    expected: Expected,
+    trail: &mut Trail,
+) -> io::Result<OwnedFd> {
+    let target = sys::readlinkat(dir, name, Vec::new())?;
+    let mut names = Path::new(OsStr::from_bytes(target.as_bytes())).iter();
+    let last = names.next_back().ok_or(Errno::NOENT)?;
+
+    let mut dir = dir.try_clone()?;
+    for name in names {
+        dir = open_entry(&dir, name, Expected::Dir, Links::FollowIfPermitted, trail)?;
+    }
+    open_entry(&dir, last, expected, Links::FollowIfPermitted, trail)
+}
+
+#[cfg(target_os = "linux")]
+fn is_in_proc(dir: &OwnedFd) -> bool {
+    sys::fstatfs(dir).is_ok_and(|it| it.f_type == sys::PROC_SUPER_MAGIC)
+}
+
+#[cfg(not(target_os = "linux"))]
+fn is_in_proc(_: &OwnedFd) -> bool {
+    false
 }
 
 fn check_regular(stat: &Stat) -> io::Result<()> {
@@ -227,5 +278,36 @@ impl User {
         let found = sys::statat(&dir, name, AtFlags::SYMLINK_NOFOLLOW)?;
         let is_same_file = found.st_dev == file.st_dev && found.st_ino == file.st_ino;
         Ok(is_same_file && self.has_access(file, Mode::RGRP, Mode::ROTH))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::fs;
+    use std::os::unix::fs::{chown, symlink};
+
+    #[test]
+    fn link_to_itself_is_an_error() {
+        let temp = tempfile::tempdir().unwrap();
+        symlink("loop/loop", temp.path().join("loop")).unwrap();
+        let error = open_stream(&temp.path().join("loop/server.log")).unwrap_err();
+        assert_eq!(error.raw_os_error(), Some(Errno::LOOP.raw_os_error()));
+    }
+
+    /// Under sudo, the prompt's history would be there. Only root can give a directory away.
+    #[test]
+    fn path_below_the_directory_of_another_user_is_not_trusted() {
+        let temp = tempfile::tempdir().unwrap();
+        let home = temp.path().join("home");
+        fs::create_dir(&home).unwrap();
+        symlink(&home, temp.path().join("link")).unwrap();
+        let paths = ["home/state/history", "link/state/history"].map(|it| temp.path().join(it));
+        assert!(paths.iter().all(|path| is_controlled_by_trusted_users(path)));
+
+        if rustix::process::geteuid().is_root() {
+            chown(&home, Some(1001), None).unwrap();
+            assert!(!paths.iter().any(|path| is_controlled_by_trusted_users(path)));
+        }
     }
 }

@@ -333,12 +333,16 @@ fn link_of_another_user_on_the_way_to_a_config_or_a_server_log_is_checked() {
         .unwrap();
     symlink(outside.path(), node.join("config")).unwrap();
     lchown(node.join("config"), KAFKA_UID, KAFKA_UID).unwrap();
+    symlink("broker-4/config/server.log", drill.path("link-of-root")).unwrap();
 
     for (mode, is_read) in [(0o755, true), (0o700, false)] {
         fs::set_permissions(outside.path(), fs::Permissions::from_mode(mode)).unwrap();
         let evidence = collect(std::slice::from_ref(&node), &[], &LogOptions::default());
         assert_eq!(evidence.clusters[0].nodes[0].config.is_some(), is_read);
-        let explained = kraftlens(["explain", arg(&node.join("config/server.log"))]);
-        assert_eq!(format!("{}{}", explained.out, explained.err).contains(SECRET), is_read);
+        for log in [node.join("config/server.log"), drill.path("link-of-root")] {
+            let explained = kraftlens(["explain", arg(&log)]);
+            let output = format!("{}{}", explained.out, explained.err);
+            assert_eq!(output.contains(SECRET), is_read, "{log:?}");
+        }
     }
 }
