@@ -13,7 +13,7 @@ use crate::history::Gap;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
-use crate::log::{ReadDepth, ServerProperties};
+use crate::log::{ReadDepth, ServerProperties, file_name};
 use crate::predict::Outcome;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -51,7 +51,7 @@ pub(super) fn find_not_checked(
 
 /// What leads the answer if Kafka would check data on startup that was not read.
 pub(super) fn describe_unchecked_data(cluster: &Cluster) -> Option<[String; 2]> {
-    let UncheckedData { nodes, bytes } = cluster.unchecked_data()?;
+    let UncheckedData { nodes, bytes, unreadable_dirs } = cluster.unchecked_data()?;
     let ids: Vec<_> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
     let brokers = if ids.is_empty() {
         "Kafka".to_owned()
@@ -59,6 +59,19 @@ pub(super) fn describe_unchecked_data(cluster: &Cluster) -> Option<[String; 2]> 
         capitalize(&join_with_noun("broker", &ids))
     };
     let is_one = ids.len() <= 1;
+
+    let machine = if is_one { "its machine" } else { "a machine" };
+    let them = if is_one { "it" } else { "them" };
+
+    if !unreadable_dirs.is_empty() {
+        let names = join_and(unreadable_dirs.iter().map(|dir| file_name(dir)).unique());
+        let fact = format!("{brokers} did not shut down cleanly, and {names} could not be read.");
+        let advice = format!(
+            "If {machine} crashed or lost power, check a readable copy without links (`cp -RL`) \
+             before you start {them}."
+        );
+        return Some([fact, advice]);
+    }
 
     let their = if is_one { "its" } else { "their" };
     let fact = format!(
@@ -69,8 +82,6 @@ pub(super) fn describe_unchecked_data(cluster: &Cluster) -> Option<[String; 2]> 
     let mut disks = nodes.iter().flat_map(|&node| &cluster.nodes[node].log_dirs);
     let is_bundled = disks.any(|disk| disk.has_only_summaries && disk.unchecked_bytes() > 0);
     let command = if is_bundled { "`kraftlens bundle`" } else { "this" };
-    let machine = if is_one { "its machine" } else { "a machine" };
-    let them = if is_one { "it" } else { "them" };
     let advice = format!(
         "If {machine} crashed or lost power, run {command} again with --deep before you start {them}."
     );

@@ -6,29 +6,40 @@
 use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::log::LogOptions;
+use std::path::PathBuf;
 
 /// Unflushed data that Kafka would check on startup, and that was not read.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UncheckedData {
     /// The nodes that have it; never empty.
     pub nodes: Vec<NodeIndex>,
-    /// The size of those segments in bytes.
+    /// The size of those segments in bytes, as far as it is known.
     pub bytes: u64,
+    /// The partition directories that cannot be read, even with `--deep`.
+    pub unreadable_dirs: Vec<PathBuf>,
 }
 
 impl Cluster {
     /// `None` if all was read that the brokers would check on startup.
     pub fn unchecked_data(&self) -> Option<UncheckedData> {
-        let mut unchecked = UncheckedData { nodes: Vec::new(), bytes: 0 };
+        let mut unchecked = UncheckedData::default();
         for index in self.one_copy_per_node() {
-            let bytes = unchecked_bytes(&self.nodes[index].log_dirs);
-            if bytes > 0 {
+            let node = &self.nodes[index];
+            let bytes = unchecked_bytes(&node.log_dirs);
+            let unreadable_dirs = find_unreadable_dirs(node);
+            if bytes > 0 || !unreadable_dirs.is_empty() {
                 unchecked.nodes.push(index);
                 unchecked.bytes = unchecked.bytes.saturating_add(bytes);
+                unchecked.unreadable_dirs.extend(unreadable_dirs);
             }
         }
-        (unchecked.bytes > 0).then_some(unchecked)
+        (!unchecked.nodes.is_empty()).then_some(unchecked)
     }
+}
+
+fn find_unreadable_dirs(node: &Node) -> Vec<PathBuf> {
+    let dirs = node.partition_dirs().filter(|(disk, dir)| dir.is_unreadable_after_crash(disk));
+    dirs.map(|(disk, dir)| disk.path.join(&*dir.name)).collect()
 }
 
 /// Reads the unflushed segments of all stopped nodes, or of none if they are too large. Reading

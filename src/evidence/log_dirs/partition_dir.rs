@@ -253,10 +253,15 @@ impl PartitionDir {
             }
         }
 
-        if depth > ReadDepth::Listing
-            && let Ok(summary) = PartitionSummary::load(storage, path, depth, checked_from)
-        {
-            dir.summary = Some(Arc::new(Ok(summary)));
+        if depth > ReadDepth::Listing {
+            match PartitionSummary::load(storage, path, depth, checked_from) {
+                Ok(summary) => dir.summary = Some(Arc::new(Ok(summary))),
+                Err(reason) if dir.recovery_point(disk).is_some() => {
+                    dir.summary = Some(Arc::new(Err(reason)));
+                }
+                // A running broker may just have deleted a segment, so this is tried again.
+                Err(_) => {}
+            }
         }
         Some(dir)
     }
@@ -272,6 +277,13 @@ impl PartitionDir {
             return Some(Offset(i64::MAX));
         }
         Some(disk.checkpoints.get(self.topic(), self.partition).recovery_point.unwrap_or_default())
+    }
+
+    /// Whether Kafka would check its log on startup, and we cannot read that log at all.
+    pub(in crate::evidence) fn is_unreadable_after_crash(&self, disk: &LogDir) -> bool {
+        let is_unreadable = matches!(self.topic_id, TopicIdFile::Link | TopicIdFile::Unreadable(_))
+            || self.summary.as_deref().is_some_and(|summary| summary.is_err());
+        is_unreadable && self.suffix.is_none() && self.recovery_point(disk).is_some()
     }
 
     /// The same directory after every batch from its recovery point on was read. `None` if that

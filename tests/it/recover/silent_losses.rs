@@ -78,6 +78,27 @@ fn hole_in_an_unflushed_segment_is_found_without_deep() {
 }
 
 #[test]
+fn partition_that_cannot_be_read_after_a_crash_is_unchecked() {
+    for linked in ["big-0", "big-0/leader-epoch-checkpoint"] {
+        let drill = with_hole();
+        let path = drill.path("broker-6/data").join(linked);
+        let outside = tempfile::tempdir().unwrap();
+        fs::rename(&path, outside.path().join("target")).unwrap();
+        std::os::unix::fs::symlink(outside.path().join("target"), &path).unwrap();
+
+        let answer = assess_path(drill.root());
+        let unreadable = answer.cluster.unchecked_data().unwrap().unreadable_dirs;
+        assert_eq!(unreadable, [drill.path("broker-6/data/big-0")]);
+        assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(Unknown::UncheckedData));
+        assert_eq!(kraftlens(["verify", "--deep", arg(drill.root())]).status, 2);
+
+        // After a clean shutdown, Kafka does not check it either.
+        fs::write(drill.path("broker-6/data/.kafka_cleanshutdown"), "").unwrap();
+        assert_eq!(assess_path(drill.root()).cluster.unchecked_data(), None);
+    }
+}
+
+#[test]
 fn only_segments_that_kafka_checks_count() {
     let drill = saved("solo/killed");
     let size = drill.path("broker-6").join(BIG_SEGMENT).metadata().unwrap().len();
