@@ -1,10 +1,10 @@
-//! The steps that change files, as lines for a POSIX shell. None of them deletes anything.
+//! The steps that change files, as lines for a POSIX shell. None of them deletes a file.
 
 use super::{Action, FileEdit, Preparation};
 use crate::base::text::shell_quote;
 use crate::evidence::Cluster;
 use itertools::Itertools as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// A new directory for what is saved or moved away. Without the variable, the command fails.
 const NEW_DIR: &str = r#""$(mktemp -d "${SAVE_DIR:?}/XXXXXX")""#;
@@ -54,9 +54,7 @@ impl Action {
 impl FileEdit {
     fn shell_line(&self) -> String {
         match self {
-            Self::MoveAway { paths } => {
-                format!("mv {} {NEW_DIR}", paths.iter().map(|path| quote(path)).join(" "))
-            }
+            Self::MoveAway { paths } => move_away_line(paths),
             Self::Rename { from, to } => format!("mv -n {} {}", quote(from), quote(to)),
             Self::CopyLog { from, to } => {
                 let to = quote(to);
@@ -82,8 +80,18 @@ impl Preparation {
     fn shell_line(&self) -> String {
         match self {
             Self::CreateLogDir { path, .. } => format!("mkdir -p {}", quote(path)),
-            Self::MoveAway { path, .. } => format!("mv {} {NEW_DIR}", quote(path)),
+            Self::MoveAway { path, .. } => move_away_line(std::slice::from_ref(path)),
         }
+    }
+}
+
+fn move_away_line(paths: &[PathBuf]) -> String {
+    let quoted = paths.iter().map(|path| quote(path)).join(" ");
+    let moved = format!("mv {quoted} {NEW_DIR}");
+    match paths {
+        // It belongs to root, so Kafka's user cannot move it. It is nearly always empty, though.
+        [path] if path.ends_with("lost+found") => format!("rmdir {quoted} || {moved}"),
+        _ => moved,
     }
 }
 
