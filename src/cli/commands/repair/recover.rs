@@ -206,6 +206,8 @@ impl RecoverArgs {
                 let paths: Vec<_> = self.paths.iter().map(|path| path.to_string_lossy()).collect();
                 let mut args = vec!["audit"];
                 args.extend(paths.iter().map(|path| &**path));
+                // Without it, `audit` may not read the data in which the damage was found.
+                args.push("--deep");
                 let audit = global.suggested_command(&args);
 
                 let saved = self.out.as_ref().map(|path| path.to_string_lossy());
