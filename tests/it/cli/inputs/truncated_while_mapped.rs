@@ -3,6 +3,7 @@
 use crate::cli::{arg, write_raw_segment};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::record::record;
+use rustix::process::{Pid, Signal, kill_process};
 use std::io::Read as _;
 use std::path::Path;
 use std::process::{Child, Stdio};
@@ -98,4 +99,32 @@ fn records_reports_truncation() {
     assert_eq!(output.status.code(), Some(2), "{stderr}");
     let last: Vec<_> = stderr.lines().rev().take(2).collect();
     assert!(last[1].contains(EXPECTED_TERMS[0]) && last[0].contains(EXPECTED_TERMS[1]), "{stderr}");
+}
+
+/// The signal is sent by hand, since a truncation cannot be timed to hit while the file is written.
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn unfinished_output_is_removed() {
+    let input = tempfile::tempdir().unwrap();
+    write_large_log(input.path());
+
+    for _attempt in 0..100 {
+        let output = tempfile::tempdir().unwrap();
+        let is_empty = || std::fs::read_dir(output.path()).unwrap().next().is_none();
+        let mut command = crate::cli::command();
+        command.args(["bundle", arg(input.path()), "--reveal", "--out"]);
+        command.arg(output.path().join("node.tar.gz")).stdout(Stdio::null()).stderr(Stdio::null());
+        let mut child = command.spawn().unwrap();
+        while is_empty() {
+            assert!(child.try_wait().unwrap().is_none() || !is_empty(), "it wrote nothing");
+        }
+        let _ = kill_process(Pid::from_child(&child), Signal::BUS);
+        let status = child.wait().unwrap();
+
+        if !output.path().join("node.tar.gz").exists() {
+            assert_eq!((status.code(), is_empty()), (Some(2), true));
+            return;
+        }
+    }
+    panic!("the bundle was always finished before the signal arrived");
 }
