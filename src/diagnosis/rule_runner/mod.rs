@@ -15,13 +15,13 @@ pub(crate) use baseline::AcceptedSubjects;
 pub use baseline::Baseline;
 pub use options::AuditOptions;
 
-use super::causes::links::{demote_rule_symptoms, demote_to_symptom};
+use super::causes::links::demote_rule_symptoms;
 use super::rules::framework::{
     Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations,
 };
 use super::rules::{Property, static_configs};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
-use crate::base::problem::{Code, ConsequenceKind, Defect, Fix, Problem, Problems, Severity};
+use crate::base::problem::{Code, ConsequenceKind, Problem, Problems, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
@@ -335,19 +335,16 @@ fn run_rules_once(
     if state.image().features().distribution().is_some() {
         all.retain(|it| !it.rule.has(Property::ApacheKafkaOnly));
     }
+    // What these rules miss may be in the records that were not read.
+    if context.missing_records_defect.is_some() {
+        all.retain(|it| !it.rule.has(Property::ReliesOnAbsence));
+    }
     let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> =
         all.into_iter().filter_map(Violations::into_problem).collect();
     if options.lists_counted_partitions {
         for problem in &mut rule_problems {
             counted_partitions::list(problem, &context, options);
-        }
-    }
-    if let Some(missing) = context.missing_records_defect {
-        for problem in &mut rule_problems {
-            if problem.code.has(Property::ReliesOnAbsence) {
-                downgrade_absence_problem(problem, missing);
-            }
         }
     }
     let rank = |code| RULES.iter().position(|rule| rule.code() == code);
@@ -357,19 +354,6 @@ fn run_rules_once(
         operations: context.operations,
         baselined_count: accepted,
     }
-}
-
-/// Downgrades a problem about an absent object to info, because the object may be in the missing
-/// records.
-fn downgrade_absence_problem(problem: &mut Problem, missing: &Defect) {
-    let why = match missing.code {
-        Code::PartialLog | Code::NoBaseSnapshot => {
-            "the missing object may have been created before the start of the available log"
-        }
-        _ => "the missing object may be in records that cannot be read",
-    };
-    demote_to_symptom(problem, &missing.location, why);
-    problem.fixes = vec![Fix::new("check a complete copy of the metadata before you act on this")];
 }
 
 struct LogRuleObserver {

@@ -39,7 +39,7 @@ pub enum Property {
     /// cluster of another distribution.
     ApacheKafkaOnly,
     /// It relies on the absence of a registration, topic, voter, feature or dynamic config, which
-    /// a damaged log may only hide.
+    /// a damaged or partial log may only hide. It is skipped on such a log.
     ReliesOnAbsence,
     /// It says nothing about a node whose static configs are unknown.
     NeedsStaticConfigs,

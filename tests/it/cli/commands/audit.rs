@@ -241,16 +241,16 @@ fn truncated_snapshot_is_one_problem() {
     assert!(symptoms.iter().any(|symptom| symptom["code"] == "cut-batch"), "{cluster}");
 }
 
-/// An unknown broker may have registered before the start of the log, so it is not an error.
+/// An unknown broker may have registered before the start of the log, so it is not reported.
 #[test]
-fn problem_that_may_predate_log_is_info() {
+fn object_that_may_predate_log_is_not_called_missing() {
     let starts_above_zero = project().join("tests/cases/segments/log-starts-above-zero/a");
     let cluster = only_cluster(&["audit", arg(&starts_above_zero)]);
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
     let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
     let symptoms: Vec<_> =
         symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();
-    assert_eq!(symptoms, [r#""unknown-topic" "warning""#, r#""unregistered-broker" "info""#]);
+    assert_eq!(symptoms, [r#""unknown-topic" "warning""#]);
     assert!(!cluster.to_string().contains("reassign"), "{cluster}");
 }
 

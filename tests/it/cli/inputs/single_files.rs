@@ -3,6 +3,7 @@
 use crate::cli::{arg, codes, command, items, kraftlens, only_cluster, run_json};
 use crate::support::{case, copy_dir, samples};
 use itertools::Itertools as _;
+use kraftlens::Code;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -315,6 +316,29 @@ fn all_files_of_a_directory_are_that_directory() {
     // Only the suggested commands name a path.
     let lines = |text: &str| text.lines().filter(|line| !line.contains("kraftlens")).join("\n");
     assert_eq!(lines(&each.out), lines(&whole.out));
+}
+
+#[test]
+fn segment_by_itself_violates_no_rule_that_its_directory_does_not() {
+    let rule_codes = |path: &Path| {
+        let answer = crate::assessed::assess_path(path);
+        let problems = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
+        let codes = problems.map(|problem| problem.code);
+        codes.filter(|code| matches!(code, Code::Rule(_))).collect::<Vec<_>>()
+    };
+
+    // It has a config and an ACL of topics that were created before it.
+    let segment = samples().join(DEMO_SEGMENT);
+    let of_segment = rule_codes(&segment);
+    let of_directory = rule_codes(segment.parent().unwrap());
+    assert!(of_segment.iter().any(|code| code.as_str() == "broker-down"));
+    assert!(of_segment.iter().all(|code| of_directory.contains(code)), "{of_segment:?}");
+}
+
+#[test]
+fn recover_does_not_take_a_segment_for_the_whole_state() {
+    let output = kraftlens(["recover", arg(&samples().join(DEMO_SEGMENT))]);
+    assert_eq!((output.status, &*output.out), (2, ""), "{}", output.err);
 }
 
 #[test]
