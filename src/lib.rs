@@ -192,7 +192,8 @@ pub mod problems {
     pub use crate::base::error::PermissionDenied;
     pub use crate::base::ids::ParseUuidError;
     pub use crate::base::problem::{
-        BoundedProblemList, DataLoss, DefectSpecialCase, RuleCode, SalvageableBatch, StartupEffect,
+        BoundedProblemList, CausedBy, DataLoss, DefectSpecialCase, RuleCode, SalvageableBatch,
+        StartupEffect,
     };
     pub use crate::image::NewerKafkaRecords;
 }
@@ -260,16 +261,16 @@ pub mod unstable {
         pub use crate::predict::{
             ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss, NodeStart, Obstacle,
             Outcome, PartitionOutcome, QuorumOutcome, ReplicaFate, ReplicaFault, ReplicaLoss,
-            ReplicaRecovery, StartCondition, StartupEvent, StartupPrediction, Unknown,
-            UnknownNumber, Verdict,
+            ReplicaRecovery, StartCondition, StartFailure, StartupEvent, StartupPrediction,
+            Unknown, UnknownNumber, Verdict,
         };
     }
 
     /// Unstable: what is wrong, and which problem causes which.
     pub mod diagnosis {
         pub use crate::base::problem::{
-            Command, Consequence, ConsequenceKind, Fix, FixAction, Note, Problem, Subject,
-            SubjectId, Subjects, Timing, When,
+            Command, Consequence, ConsequenceKind, Fix, FixAction, MissingVolume, Note, Problem,
+            Subject, SubjectId, Subjects, Timing, When,
         };
         /// The facts behind the problems of the quorum, the log directories and the replicas.
         pub mod findings {

@@ -10,7 +10,8 @@ use crate::evidence::Cluster;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::predict::{Loss, MessageLoss, Outcome, ReplicaFate};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
+use std::path::PathBuf;
 
 impl Diagnosis {
     /// The answer: the worst problem, or the situation. The first line has at most two sentences.
@@ -210,7 +211,7 @@ impl Impact {
             && outcome.quorum.has_majority != Some(false)
         {
             let messages = counted(Thousands(truncated), "message", "messages");
-            let topics = describe_lost_topics(cluster, &outcome.loss);
+            let topics = describe_lost_topics(cluster, outcome);
             return Self {
                 main: Some(format!("Incomplete replicas could lose up to {messages}.")),
                 further: topics.map(|topics| format!("You could also lose {topics}.")),
@@ -218,7 +219,7 @@ impl Impact {
             };
         }
         let names_loss =
-            is_loss_known(worst, cluster) && describe_lost_topics(cluster, &outcome.loss).is_some();
+            is_loss_known(worst, cluster) && describe_lost_topics(cluster, outcome).is_some();
         Self { main, further, names_loss }
     }
 }
@@ -231,7 +232,7 @@ fn is_loss_known(cause: &Cause, cluster: &Cluster) -> bool {
 fn describe_impact(cause: &Cause, cluster: &Cluster, outcome: &Outcome) -> Option<String> {
     let is_down = outcome.quorum.has_majority == Some(false);
     let is_loss_known = is_loss_known(cause, cluster);
-    let topics = if is_loss_known { describe_lost_topics(cluster, &outcome.loss) } else { None };
+    let topics = if is_loss_known { describe_lost_topics(cluster, outcome) } else { None };
     let drops_new_messages = is_loss_known && !outcome.data_ahead.is_empty();
     Some(match topics {
         Some(topics) if is_down => {
@@ -261,8 +262,18 @@ fn describe_impact(cause: &Cause, cluster: &Cluster, outcome: &Outcome) -> Optio
 }
 
 /// `812 messages in orders and other topics`, the largest first.
-fn describe_lost_topics(cluster: &Cluster, loss: &Loss) -> Option<String> {
+fn describe_lost_topics(cluster: &Cluster, outcome: &Outcome) -> Option<String> {
+    let loss = &outcome.loss;
     let mut counts = count_strayed_messages(cluster, loss);
+
+    // A replica without its topic ID is renamed too, but its topic stays, and its own problem
+    // counts what that costs.
+    let incomplete = outcome.incomplete_replicas().filter_map(|(_, it)| it.path.as_ref());
+    let incomplete: HashSet<&PathBuf> = incomplete.collect();
+    let others = loss.replicas.iter().filter(|replica| !incomplete.contains(&replica.path));
+    let topics: HashSet<&str> = others.map(|replica| &*replica.topic).collect();
+    counts.retain(|topic, _| topics.contains(topic));
+
     for topic in loss.objects.iter().filter_map(|object| object.strip_prefix("topic:")) {
         counts.entry(topic).or_default();
     }

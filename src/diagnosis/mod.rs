@@ -304,12 +304,6 @@ impl Diagnosis {
         self.actionable_causes().map(|cause| cause.problem.severity).max()
     }
 
-    /// Whether an error keeps a majority of the voters from coming up.
-    pub(crate) fn has_no_majority(&self) -> bool {
-        self.outcome.quorum.has_majority == Some(false)
-            && self.worst_severity() == Some(Severity::Error)
-    }
-
     /// Whether a problem with this code was found, as a cause or as a symptom.
     pub fn has_code(&self, code: Code) -> bool {
         self.causes.iter().flat_map(Cause::problems).any(|problem| problem.code == code)

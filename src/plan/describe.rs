@@ -1,13 +1,13 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
 use super::{Action, Assessment, Condition, FileEdit, Plan, Preparation, Safety, Step};
-use crate::base::problem::{Code, Command};
+use crate::base::problem::{Code, Command, Fix, FixAction};
 use crate::base::text::{
     Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause, shell_quote,
 };
 use crate::diagnosis::{Cause, count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
-use crate::predict::{Loss, MessageLoss, ReplicaFate};
+use crate::predict::{Loss, MessageLoss, ReplicaFate, Verdict};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -121,6 +121,9 @@ impl Action {
             Self::Fix { fix, nodes, .. } if nodes.is_empty() || cluster.nodes.len() == 1 => {
                 fix.text()
             }
+            Self::Fix { fix: Fix { action: FixAction::Mount(volume), .. }, nodes, .. } => {
+                volume.describe_mount(&format!("it on {}", cluster.all_node_names(nodes)))
+            }
             Self::Fix { fix, nodes, .. } => {
                 with_condition(&format!("on {}", cluster.all_node_names(nodes)), &fix.text())
             }
@@ -229,9 +232,12 @@ impl Condition {
 }
 
 impl Assessment {
-    /// `Do not start node 1.`, if the verdict forbids a start on these files. Nodes that run have
-    /// started already.
+    /// `Do not start node 1.`, if the verdict forbids a start on these files, or if one would fail
+    /// and the plan keeps nodes down. Nodes that run have started already.
     pub(crate) fn verdict_warning(&self) -> Option<String> {
+        if matches!(self.diagnosis.verdict, Verdict::CannotStart(_)) {
+            return self.plan.do_not_start_warning(&self.cluster);
+        }
         if !self.diagnosis.verdict.forbids_start() {
             return None;
         }

@@ -61,7 +61,7 @@ impl Premises {
             diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some());
 
         let has_error = diagnosis.worst_severity() == Some(Severity::Error);
-        let is_unsafe = diagnosis.verdict.endangers_data() || diagnosis.has_no_majority();
+        let is_unsafe = diagnosis.verdict.rules_out_changes();
         let mut unknown_because =
             Self::prevents_simulation(diagnosis).then(|| assessment.headline());
         if unknown_because.is_none() && !is_unsafe {

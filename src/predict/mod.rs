@@ -34,5 +34,5 @@ pub(crate) use retention::time_retention;
 pub use retention::{TopicExpiry, first_topic_to_expire};
 pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction};
-pub use verdict::{Safety, Unknown, Verdict, verdict};
+pub use verdict::{Safety, StartFailure, Unknown, Verdict, verdict};
 pub(crate) use worst_copies::choose_worst_copies;

@@ -69,12 +69,25 @@ pub enum Verdict {
     Safe,
     /// The files show no loss, but do not rule one out.
     Unknown(Unknown),
+    /// The files show no loss, but Kafka would not come up on them.
+    CannotStart(StartFailure),
     /// The start of these brokers can cost messages that a disk still has.
     LosesMessages(BTreeSet<NodeIndex>),
     /// The cluster would continue without metadata that it once had.
     LosesMetadata,
     /// A recovery plan is only partly applied.
     UnfinishedRecovery,
+}
+
+/// Why Kafka would not come up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StartFailure {
+    /// Too few voters would start to elect a leader.
+    NoMajority,
+    /// A dynamic config would keep the nodes from starting.
+    FatalConfig,
+    /// The other nodes would start, but at least one would not.
+    NodeFails,
 }
 
 /// Why the files do not show whether a start is safe.
@@ -124,9 +137,15 @@ impl Verdict {
         self.safety() == Safety::DoNotStart
     }
 
-    /// Whether data would be lost at a start, or at an election among nodes that run already.
-    pub(crate) fn endangers_data(&self) -> bool {
-        self.forbids_start() || *self == Self::Unknown(Unknown::AlreadyRunning)
+    /// Whether the cluster has to be repaired before any planned change: it cannot elect a leader,
+    /// or would lose data at a start or at an election among nodes that run already.
+    pub(crate) fn rules_out_changes(&self) -> bool {
+        self.forbids_start()
+            || matches!(
+                self,
+                Self::Unknown(Unknown::AlreadyRunning)
+                    | Self::CannotStart(StartFailure::NoMajority)
+            )
     }
 
     /// A stable code for why it is not safe.
@@ -134,17 +153,20 @@ impl Verdict {
         match self {
             Self::Safe => None,
             Self::Unknown(unknown) => Some(unknown.code_and_clause().0),
+            Self::CannotStart(StartFailure::NoMajority) => Some("no-majority"),
+            Self::CannotStart(StartFailure::FatalConfig) => Some("fatal-config"),
+            Self::CannotStart(StartFailure::NodeFails) => Some("node-fails"),
             Self::LosesMessages(_) => Some("loses-messages"),
             Self::LosesMetadata => Some("loses-metadata"),
             Self::UnfinishedRecovery => Some("unfinished-recovery"),
         }
     }
 
-    /// The verdict without its reason.
+    /// Whether the data is safe. Without a majority, that depends on how one is restored.
     pub fn safety(&self) -> Safety {
         match self {
-            Self::Safe => Safety::Safe,
-            Self::Unknown(_) => Safety::Unknown,
+            Self::Unknown(_) | Self::CannotStart(StartFailure::NoMajority) => Safety::Unknown,
+            Self::Safe | Self::CannotStart(_) => Safety::Safe,
             Self::LosesMessages(_) | Self::LosesMetadata | Self::UnfinishedRecovery => {
                 Safety::DoNotStart
             }

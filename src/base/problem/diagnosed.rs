@@ -22,8 +22,6 @@ pub struct Problem {
     pub notes: Vec<Note>,
     /// Suggested fixes, starting with those that lose no data.
     pub fixes: Vec<Fix>,
-    /// The code of the problem in `caused_by`, if that is one. Not every problem has a location.
-    pub(crate) cause_code: Option<Code>,
 }
 
 /// A further fact about a problem, in complete sentences.
@@ -62,7 +60,6 @@ impl Problem {
             consequences: Vec::new(),
             notes: Vec::new(),
             fixes: Vec::new(),
-            cause_code: None,
             faulty_nodes: Vec::new(),
         }
     }

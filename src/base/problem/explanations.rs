@@ -8,6 +8,8 @@ pub(crate) struct CodeHelp {
     pub meaning: &'static str,
     pub kafka_behavior: &'static str,
     pub advice: &'static str,
+    /// Whether the advice is to change files in a log directory.
+    pub edits_files: bool,
     /// Additional advice for when there are other controllers. May be empty.
     pub multi_controller_advice: &'static str,
 }
@@ -17,10 +19,14 @@ pub(crate) const fn help(
     kafka_behavior: &'static str,
     advice: &'static str,
 ) -> CodeHelp {
-    CodeHelp { meaning, kafka_behavior, advice, multi_controller_advice: "" }
+    CodeHelp { meaning, kafka_behavior, advice, edits_files: false, multi_controller_advice: "" }
 }
 
 impl CodeHelp {
+    pub(crate) const fn editing_files(self) -> Self {
+        Self { edits_files: true, ..self }
+    }
+
     const fn multi_controller_advice(self, multi_controller_advice: &'static str) -> Self {
         Self { multi_controller_advice, ..self }
     }
@@ -120,7 +126,8 @@ impl Code {
                  misnamed.",
                 "Kafka refuses to start, reads the offsets twice, or reuses them for new records.",
                 "Move the files that belong to the other copy elsewhere before starting the node.",
-            ),
+            )
+            .editing_files(),
             Self::MisnumberedBatch => help(
                 BYTES_CHANGED,
                 "Kafka refuses to start, or reads the records at the wrong offsets.",
@@ -139,7 +146,8 @@ impl Code {
                  offsets in the file are too far from it.",
                 "Rename the file to match its first offset. If that name is taken, move the file \
                  elsewhere.",
-            ),
+            )
+            .editing_files(),
             Self::NoFooter => help(
                 "The node stopped while writing the snapshot, or the copy is truncated. Objects \
                  may be missing.",
@@ -181,7 +189,8 @@ impl Code {
                  ahead of the log, it may delete the entire log.",
                 "Move the snapshot elsewhere before starting the node, unless the log begins \
                  where the snapshot ends.",
-            ),
+            )
+            .editing_files(),
             Self::SnapshotInsideBatch => help(
                 "Kafka only takes snapshots at batch boundaries.",
                 "Kafka replays the entire batch, so some records are applied twice. This can stop \
@@ -195,6 +204,7 @@ impl Code {
                  as strays.",
                 "If the log is complete, move the snapshot elsewhere before starting the node.",
             )
+            .editing_files()
             .multi_controller_advice("Otherwise, compare it with the other controllers."),
             Self::MissingLogEnd => help(
                 "The newest segments are missing, or the *.log files were left out of the copy.",
@@ -245,14 +255,16 @@ impl Code {
                 "A file was renamed, or added to the directory manually.",
                 "Kafka refuses to start, or ignores the file.",
                 "Move the file out of the directory, or restore its original name.",
-            ),
+            )
+            .editing_files(),
             Self::BadSideFile => help(
                 "The disk was full, or the machine lost power while the file was being written.",
                 REFUSES_TO_START,
                 "Recreate meta.properties from the node's other log directories. Remove \
                  quorum-state only while the other voters have a leader, because without it the \
                  node could vote twice.",
-            ),
+            )
+            .editing_files(),
             Self::BadValueFrame | Self::BadRecord | Self::LeftoverBytes => help(
                 "The record is damaged, or a release wrote it in a nonstandard format.",
                 NO_NODE_STARTS,
@@ -390,7 +402,8 @@ impl Code {
                 "If the directory contains data, do not format it. Recreate the file with \
                  version=1 and the node.id, cluster.id and directory.id from the node's \
                  registration. If it is empty, check that its volume is mounted.",
-            ),
+            )
+            .editing_files(),
             Self::MisplacedLogDir => help(
                 "A backup was unpacked inside the log directory instead of replacing it, or the \
                  directory was renamed and another one took its name.",
@@ -399,13 +412,15 @@ impl Code {
                 "Move these files to the configured path, or change log.dirs and \
                  metadata.log.dir. If they are not meant to be used, move them elsewhere and run \
                  the audit again.",
-            ),
+            )
+            .editing_files(),
             Self::UnexpectedDirectory => help(
                 "The log directory contains a subdirectory that is not a partition.",
                 "Kafka refuses to start until it is removed.",
                 "Move it out of the log directory. If it is a renamed partition, restore its \
                  original name instead.",
-            ),
+            )
+            .editing_files(),
             Self::WrongOwner => help(
                 "Another user, often root, created the file. Either Kafka once ran as that user, \
                  or the file was copied in.",

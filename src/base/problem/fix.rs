@@ -24,8 +24,11 @@ pub struct Fix {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FixAction {
-    /// Look at something, or change a setting or a file. No tool does it, and it starts no node.
+    /// Look at something, or change a setting. No tool does it, and it starts no node.
     Manual(String),
+    /// Change files in a log directory by hand. Root would follow any link that Kafka's user has
+    /// planted there, and could leave files that Kafka cannot read.
+    EditFiles(String),
     /// Run one of Kafka's tools, or one of the system's.
     Run {
         /// What the command does.
@@ -53,6 +56,8 @@ pub enum FixAction {
     },
     /// Change controller.quorum.voters, with all controllers stopped at once.
     ChangeStaticVoters(String),
+    /// Mount a volume again. That can make every other step unnecessary, so a plan asks for it first.
+    Mount(MissingVolume),
     /// Format a blank log directory, after which its node can start.
     Format {
         /// Its node, if that is known.
@@ -73,6 +78,26 @@ pub enum FixAction {
         /// The brokers that it is assigned to.
         brokers: Vec<NodeId>,
     },
+}
+
+/// What suggests that a volume is missing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MissingVolume {
+    /// A log directory is empty.
+    EmptyMountPoint,
+    /// The broker's replicas were on a disk that is not here.
+    OriginalDisk,
+}
+
+impl MissingVolume {
+    /// The instruction to mount `what`, such as `it on node 4`.
+    pub(crate) fn describe_mount(self, what: &str) -> String {
+        let mount = format!("mount {what} and run `kraftlens audit` again");
+        match self {
+            Self::EmptyMountPoint => format!("{mount}. Do not format the empty mount point"),
+            Self::OriginalDisk => format!("{mount} before you change or start anything"),
+        }
+    }
 }
 
 /// The condition of a fix.
@@ -106,6 +131,11 @@ impl Fix {
         FixAction::Manual(instruction.into()).into()
     }
 
+    /// Creates a fix that changes files in a log directory.
+    pub(crate) fn edit_files(instruction: impl Into<String>) -> Self {
+        FixAction::EditFiles(instruction.into()).into()
+    }
+
     /// Creates a fix that starts or restarts nodes.
     pub(crate) fn start(
         nodes: impl IntoIterator<Item = NodeId>,
@@ -113,6 +143,20 @@ impl Fix {
     ) -> Self {
         let nodes = nodes.into_iter().collect();
         FixAction::Start { nodes, instruction: instruction.into(), then_run: None }.into()
+    }
+
+    /// Creates the fix for a volume that may only be unmounted.
+    pub(crate) fn mount(volume: MissingVolume) -> Self {
+        let condition = match volume {
+            MissingVolume::EmptyMountPoint => "if a volume is not mounted",
+            MissingVolume::OriginalDisk => "if the original disk still exists",
+        };
+        Self::from(FixAction::Mount(volume)).when(condition)
+    }
+
+    /// Whether it mounts a volume.
+    pub fn is_mount(&self) -> bool {
+        matches!(self.action, FixAction::Mount(_))
     }
 
     /// Sets the condition.
@@ -209,10 +253,12 @@ impl FixAction {
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Manual(_) => "manual",
+            Self::EditFiles(_) => "edit-files",
             Self::Run { .. } => "run",
             Self::Retire { .. } => "retire",
             Self::Start { .. } => "start",
             Self::ChangeStaticVoters(_) => "change-static-voters",
+            Self::Mount(_) => "mount",
             Self::Format { .. } => "format",
             Self::Recover(_) => "recover",
             Self::RestoreOnlyReplica { .. } => "restore-only-replica",
@@ -226,6 +272,8 @@ impl FixAction {
             | Self::Start { instruction: text, .. }
             | Self::ChangeStaticVoters(text)
             | Self::Recover(text) => text.clone(),
+            Self::EditFiles(text) => format!("{text}. Change these files as the Kafka user"),
+            Self::Mount(volume) => volume.describe_mount("it"),
             Self::Retire { verb, node, .. } => format!("{verb} {node}"),
             Self::Format { disk, command, needs_second_audit, .. } => {
                 let mut text = format!("format {}", disk.display());
@@ -250,8 +298,8 @@ impl FixAction {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(rename = "Fix"))]
 struct FixEntry<'a> {
-    /// `manual`, `run`, `retire`, `start`, `change-static-voters`, `format`, `recover` or
-    /// `restore-only-replica`.
+    /// `manual`, `edit-files`, `run`, `retire`, `start`, `change-static-voters`, `mount`, `format`,
+    /// `recover` or `restore-only-replica`.
     kind: &'static str,
     /// The condition under which the fix applies, if the files are not enough to decide.
     #[serde(skip_serializing_if = "Option::is_none")]

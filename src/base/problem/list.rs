@@ -113,6 +113,10 @@ impl<T: BorrowMut<Defect> + PartialEq> BoundedProblemList<T> {
         &self.stored
     }
 
+    pub(crate) fn into_stored(self) -> Vec<T> {
+        self.stored
+    }
+
     /// Groups the stored problems by file, so that per-file reports need not scan the whole list
     /// each time.
     pub(crate) fn by_file(&self) -> DefectsByFile<'_> {

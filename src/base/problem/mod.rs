@@ -13,7 +13,7 @@ pub(crate) use code::Layer;
 pub use code::{Code, RuleCode};
 pub use diagnosed::{Consequence, ConsequenceKind, Note, Problem};
 pub(crate) use explanations::CodeHelp;
-pub use fix::{Command, Fix, FixAction, Timing, When};
+pub use fix::{Command, Fix, FixAction, MissingVolume, Timing, When};
 pub(crate) use list::Problems;
 pub use list::{BoundedProblemList, Defects};
 pub use subject::{Subject, SubjectId, Subjects};
@@ -106,10 +106,31 @@ pub struct Defect {
     pub loads_if_record_skipped: Option<bool>,
     /// For a record that is ahead of metadata.version: the first level that writes it.
     pub needed_level: Option<i16>,
-    /// The location of the damage that caused this defect, and an explanation.
-    pub caused_by: Option<(Location, String)>,
+    /// The damage that caused this defect.
+    pub caused_by: Option<CausedBy>,
     /// What sets it apart from other defects of its code.
     pub special_case: Option<DefectSpecialCase>,
+}
+
+/// What a defect follows from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CausedBy {
+    /// Where the cause is. The default if it is in no file.
+    pub location: Location,
+    /// The code of the cause, if it is reported as a problem of its own.
+    pub code: Option<Code>,
+    /// A clause that says what the cause is.
+    pub explanation: String,
+}
+
+impl CausedBy {
+    pub(crate) fn new(location: Location, explanation: impl Into<String>) -> Self {
+        Self { location, code: None, explanation: explanation.into() }
+    }
+
+    pub(crate) fn defect(cause: &Defect) -> Self {
+        Self { code: Some(cause.code), ..Self::new(cause.location.clone(), &cause.summary) }
+    }
 }
 
 /// A fact about a defect that its code does not imply, and on which the advice depends.
@@ -253,9 +274,9 @@ impl Defect {
     /// The approximate memory use in bytes.
     fn memory_size(&self) -> usize {
         let texts = [&self.expected, &self.found, &self.kafka_behavior];
-        let others = [&self.conflict, &self.caused_by];
         let lengths = texts.into_iter().flatten().map(String::len);
-        let lengths = lengths.chain(others.into_iter().flatten().map(|(_, text)| text.len()));
+        let lengths = lengths.chain(self.conflict.iter().map(|(_, text)| text.len()));
+        let lengths = lengths.chain(self.caused_by.iter().map(|cause| cause.explanation.len()));
         size_of::<Self>()
             + lengths.sum::<usize>()
             + self.summary.len()

@@ -146,6 +146,10 @@ impl Cause {
         std::iter::once(&self.problem).chain(&self.symptoms)
     }
 
+    pub(crate) fn into_problems(self) -> impl Iterator<Item = Problem> {
+        std::iter::once(self.problem).chain(self.symptoms)
+    }
+
     /// The summary, with the nodes that it is about if the cluster has others.
     pub(crate) fn title(&self, cluster: &Cluster) -> String {
         self.with_nodes(&self.problem.summary, cluster)
@@ -278,9 +282,9 @@ impl Cause {
     fn explains(&self, other: &Problem) -> bool {
         let problem = &self.problem;
         // Many problems have no place, so that alone does not identify a cause.
-        if let Some((location, _)) = &other.caused_by
-            && *location == problem.location
-            && (location.file.is_some() || other.cause_code == Some(problem.code))
+        if let Some(cause) = &other.caused_by
+            && cause.location == problem.location
+            && (cause.location.file.is_some() || cause.code == Some(problem.code))
             && self.needs_action()
         {
             return problem.caused_by.is_none() || problem.code == other.code;

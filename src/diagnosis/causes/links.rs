@@ -1,8 +1,9 @@
 //! Which problem follows from which. A symptom is shown under its cause, and needs no action of its
 //! own.
 
-use crate::base::error::Location;
-use crate::base::problem::{Code, Consequence, ConsequenceKind, Defects, Problem, Severity};
+use crate::base::problem::{
+    CausedBy, Code, Consequence, ConsequenceKind, Defects, Problem, Severity,
+};
 use crate::diagnosis::causes::cause::{Cause, Scope};
 use crate::diagnosis::findings::Symptom;
 use crate::diagnosis::rules::Property;
@@ -138,16 +139,22 @@ fn follows_from(symptom: &Cause, cause: &Cause) -> bool {
 
 /// Moves problems under causes that were found by another check.
 pub(crate) fn move_symptoms_under_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
+    // The loop runs backwards, so each symptom goes before those that it has moved so far.
+    let mut own_counts: Vec<usize> = causes.iter().map(|cause| cause.symptoms.len()).collect();
     for index in (0..causes.len()).rev() {
-        let symptom = causes.remove(index);
-        // `demote_rule_symptoms` has done the problems of the state among each other.
-        let mut others = causes
-            .iter_mut()
-            .filter(|cause| cause.scope != Scope::State || symptom.scope != Scope::State);
-        match others.find(|cause| follows_from(&symptom, cause)) {
-            Some(cause) => cause.add_as_symptom(symptom),
-            None => causes.insert(index, symptom),
-        }
+        let symptom = &causes[index];
+        let found = causes.iter().enumerate().position(|(other, cause)| {
+            // `demote_rule_symptoms` has done the problems of the state among each other.
+            let are_both_of_state = cause.scope == Scope::State && symptom.scope == Scope::State;
+            other != index && !are_both_of_state && follows_from(symptom, cause)
+        });
+        let Some(found) = found else { continue };
+
+        let position = own_counts[found];
+        own_counts.remove(index);
+        let problems = causes.remove(index).into_problems();
+        let found = if found > index { found - 1 } else { found };
+        causes[found].symptoms.splice(position..position, problems);
     }
     causes
 }
@@ -166,8 +173,7 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
                     causes.find(|cause| link_applies(link, cause, &symptom))
             {
                 add_as_consequence(cause, &symptom.problem);
-                demote_to_symptom(&mut symptom.problem, &cause.location, &cause.summary);
-                symptom.problem.cause_code = Some(cause.code);
+                demote_to_symptom(&mut symptom.problem, CausedBy::defect(cause));
             }
             all.insert(index, symptom);
         }
@@ -181,11 +187,8 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
         if let Some(end) = missing_end
             && problem.code.has(Property::Transient)
         {
-            demote_to_symptom(
-                problem,
-                &end.location,
-                "this may have changed in the missing records",
-            );
+            let explanation = "this may have changed in the missing records";
+            demote_to_symptom(problem, CausedBy::new(end.location.clone(), explanation));
         }
         // No release writes such a record at this level, so it does not reflect a controller's
         // decision.
@@ -199,7 +202,7 @@ pub(crate) fn demote_rule_symptoms(problems: Vec<Problem>, defects: &Defects) ->
         if let Some(defect) = early
             && problem.severity == Severity::Warning
         {
-            demote_to_symptom(problem, &defect.location, &defect.summary);
+            demote_to_symptom(problem, CausedBy::defect(defect));
         }
     }
     problems
@@ -222,7 +225,7 @@ fn add_as_consequence(cause: &mut Problem, symptom: &Problem) {
     }
 }
 
-pub(crate) fn demote_to_symptom(problem: &mut Problem, cause: &Location, reason: &str) {
+fn demote_to_symptom(problem: &mut Problem, cause: CausedBy) {
     problem.severity = Severity::Info;
-    problem.caused_by = Some((cause.clone(), reason.to_owned()));
+    problem.caused_by = Some(cause);
 }

@@ -5,12 +5,56 @@ use crate::base::problem::{Code, Severity};
 use crate::diagnosis::findings::Finding;
 use crate::evidence::Cluster;
 use crate::predict::{
-    AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, Verdict, verdict,
+    AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, StartFailure, Unknown, Verdict,
+    verdict,
 };
 
 /// `outcome` is that of `scenario`, in which the voters here elect the leader. `causes` are the
 /// problems that were found in the files.
 pub(in crate::diagnosis) fn judge(
+    election: &QuorumElection<'_>,
+    scenario: Scenario<'_>,
+    outcome: &Outcome,
+    causes: &[Cause],
+) -> Verdict {
+    let of_data = judge_data(election, scenario, outcome, causes);
+    let Some(failure) = find_start_failure(election.cluster, outcome, causes) else {
+        return of_data;
+    };
+
+    // A loss matters more than a failure, and so does a doubt about one, as long as the quorum
+    // could go ahead and cause it.
+    match of_data {
+        Verdict::Safe => Verdict::CannotStart(failure),
+        Verdict::Unknown(Unknown::AlreadyRunning | Unknown::NoSegments) => of_data,
+        Verdict::Unknown(_) if failure == StartFailure::NoMajority => Verdict::CannotStart(failure),
+        _ => of_data,
+    }
+}
+
+/// Only an error counts: a node that was never meant to start again has a lesser problem.
+fn find_start_failure(
+    cluster: &Cluster,
+    outcome: &Outcome,
+    causes: &[Cause],
+) -> Option<StartFailure> {
+    if causes.iter().all(|cause| cause.problem.severity != Severity::Error) {
+        return None;
+    }
+    if outcome.quorum.has_majority == Some(false) {
+        return Some(StartFailure::NoMajority);
+    }
+    if causes.iter().any(|cause| cause.fatal_config().is_some()) {
+        return Some(StartFailure::FatalConfig);
+    }
+
+    let current = cluster.one_copy_per_node();
+    let all_come_up = current.iter().all(|&node| outcome.nodes[node].comes_up());
+    if all_come_up { None } else { Some(StartFailure::NodeFails) }
+}
+
+/// Whether a start would lose data, once whatever prevents it is out of the way.
+fn judge_data(
     election: &QuorumElection<'_>,
     scenario: Scenario<'_>,
     outcome: &Outcome,

@@ -7,7 +7,7 @@ pub(super) use crate::base::problem::explanations::{
     AUDIT_ALL_NODES, BYTES_CHANGED, KAFKA_READS_NORMALLY, NO_ACTION_NEEDED, REFUSES_TO_START, help,
 };
 pub(super) use crate::base::problem::{
-    Code, CodeHelp, Fix, FixAction, Problem, Severity, Subject, SubjectId,
+    CausedBy, Code, CodeHelp, Fix, FixAction, Problem, Severity, Subject, SubjectId,
 };
 pub(super) use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 pub(super) use crate::diagnosis::Scope;
@@ -49,6 +49,12 @@ pub(super) trait Report {
 
     /// Whether another problem follows from it, and needs no action of its own.
     fn explains(&self, _symptom: &Symptom<'_>) -> bool {
+        false
+    }
+
+    /// Whether its summary already says what its symptoms with this code do. Only `-v` and the
+    /// JSON list those.
+    fn restates(&self, _symptom: Code) -> bool {
         false
     }
 
@@ -200,6 +206,10 @@ macro_rules! findings {
 
             pub(super) fn explains(&self, symptom: &Symptom<'_>) -> bool {
                 match self { $(Self::$name(it) => it.explains(symptom),)+ }
+            }
+
+            pub(crate) fn restates(&self, symptom: Code) -> bool {
+                match self { $(Self::$name(it) => it.restates(symptom),)+ }
             }
 
             pub(super) fn may_be_due_to_copying(&self) -> bool {

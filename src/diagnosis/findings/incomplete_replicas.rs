@@ -3,7 +3,7 @@
 //! It decides nothing about data. One kind of fault is one cause, however many replicas have it.
 
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{Note, Subjects};
+use crate::base::problem::{MissingVolume, Note, Subjects};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::Assumption;
@@ -13,8 +13,9 @@ use std::collections::BTreeMap;
 
 const MAX_LISTED_PARTITIONS: usize = 100;
 
-const HANGING_TRANSACTIONS: &str = "Without their state, open transactions could hang and block \
-    read_committed consumers. After the startup, check with `kafka-transactions.sh find-hanging`.";
+const HANGING_TRANSACTIONS: &str = "__transaction_state is affected, so open transactions could \
+    hang and block read_committed consumers. After the startup, check with \
+    `kafka-transactions.sh find-hanging`.";
 
 /// The replicas with the same fault and the same harm.
 #[derive(Clone, Debug, PartialEq)]
@@ -127,7 +128,8 @@ impl Report for IncompleteReplicas {
                 "The broker creates an empty replica and fetches the data from the leader. If \
              this was the only complete replica, its messages are lost.",
                 "Restore the directory or its segments before starting the broker.",
-            ),
+            )
+            .editing_files(),
         ),
         (
             Code::MissingSegments,
@@ -139,7 +141,8 @@ impl Report for IncompleteReplicas {
              its first segment.",
                 "Unless the topic used to be compacted, restore the segments from a backup or \
              from another replica.",
-            ),
+            )
+            .editing_files(),
         ),
         (
             Code::OutdatedDisk,
@@ -161,7 +164,8 @@ impl Report for IncompleteReplicas {
              messages immediately.",
                 "Stop the broker and move the .index and .timeindex files elsewhere. Kafka \
              rebuilds them.",
-            ),
+            )
+            .editing_files(),
         ),
         (
             Code::DivergedReplica,
@@ -182,7 +186,8 @@ impl Report for IncompleteReplicas {
              Otherwise, consumers fail when they reach it.",
                 "Back up the directory, then restore the segment from a backup or from another \
              replica.",
-            ),
+            )
+            .editing_files(),
         ),
     ];
 
@@ -221,6 +226,16 @@ impl Report for IncompleteReplicas {
                 let of_new_disk = [Code::NoMetaProperties, Code::UnregisteredDirectory];
                 symptom.is_local(&[Code::MissingLogDir])
                     || (self.harm == Harm::Loss && symptom.is_local(&of_new_disk))
+            }
+            _ => false,
+        }
+    }
+
+    fn restates(&self, symptom: Code) -> bool {
+        match self.fault {
+            ReplicaFault::NoTopicId => symptom == Code::NoTopicId,
+            ReplicaFault::NoDisk => {
+                matches!(symptom, Code::MissingLogDir | Code::UnregisteredDirectory)
             }
             _ => false,
         }
@@ -472,8 +487,8 @@ impl IncompleteReplicas {
                  bytes."
             }
             _ if can_erase => {
-                "After a cold start, such a replica could become the leader, and the others would \
-                 truncate their logs to match it."
+                "After a cold start, an incomplete replica could become the leader, and the others \
+                 would truncate their logs to match it."
             }
             ReplicaFault::NoDisk | ReplicaFault::NoDirectory => {
                 "Kafka would recreate missing replicas as empty logs."
@@ -487,9 +502,9 @@ impl IncompleteReplicas {
     /// What only a person can do. The plan has the repairs that these files allow.
     fn fixes(&self) -> Vec<Fix> {
         if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
-            return vec![Fix::new(
+            return vec![Fix::edit_files(
                 "with the broker stopped, replace these partition directories with those of the \
-                 newer copy, as the Kafka user. Then run `kraftlens audit` again without that copy",
+                 newer copy. Then run `kraftlens audit` again without that copy",
             )];
         }
 
@@ -502,14 +517,14 @@ impl IncompleteReplicas {
             )
             .when("if the other brokers are down too"),
             Harm::PossibleLoss(Assumption::CopiedWhileRunning | Assumption::LeftOutOfCopy) => {
-                Fix::new("restore the missing files before starting the broker")
+                Fix::edit_files("restore the missing files before starting the broker")
                     .when("if these are the original log directories")
             }
             Harm::PossibleLoss(Assumption::MayBeCompacted) => {
                 Fix::new("run this again with --server-properties")
             }
             Harm::PossibleLoss(_) if self.fault == ReplicaFault::WrongEpoch => {
-                Fix::new("replace these replicas while the broker is stopped")
+                Fix::edit_files("replace these replicas while the broker is stopped")
                     .when("if another broker has an intact replica")
             }
             Harm::Loss | Harm::PossibleLoss(_) => self.fix_for_loss(),
@@ -530,25 +545,24 @@ impl IncompleteReplicas {
     fn fix_for_loss(&self) -> Fix {
         match self.fault {
             ReplicaFault::NoDisk | ReplicaFault::OutdatedDisk => {
-                Fix::new("mount it before starting the broker")
-                    .when("if the original disk still exists")
+                Fix::mount(MissingVolume::OriginalDisk)
             }
             ReplicaFault::NoTopicId => {
-                Fix::new("copy partition.metadata from another directory of the same topic")
+                Fix::edit_files("copy partition.metadata from another directory of the same topic")
             }
-            ReplicaFault::WrongLogStart => Fix::new(
+            ReplicaFault::WrongLogStart => Fix::edit_files(
                 "set these entries in log-start-offset-checkpoint to 0 before starting the broker",
             ),
-            ReplicaFault::StaleTimeIndex => Fix::new(
+            ReplicaFault::StaleTimeIndex => Fix::edit_files(
                 "move the .index and .timeindex files of these replicas elsewhere. Kafka will \
                  rebuild them",
             ),
-            ReplicaFault::WrongEpochList => Fix::new(
+            ReplicaFault::WrongEpochList => Fix::edit_files(
                 "move the leader-epoch-checkpoint of these replicas elsewhere while the broker is \
                  stopped",
             ),
             ReplicaFault::Diverged => Fix::new("back up these replicas before starting the broker"),
-            _ => Fix::new("restore these replicas while the broker is stopped")
+            _ => Fix::edit_files("restore these replicas while the broker is stopped")
                 .when("if a backup or another broker has the messages"),
         }
     }

@@ -6,15 +6,15 @@ use crate::base::problem::{Code, Defect, DefectSpecialCase, Fix, Problem, Severi
 
 impl From<Defect> for Problem {
     fn from(defect: Defect) -> Self {
-        let advice = match &defect.special_case {
+        let fix = match &defect.special_case {
             Some(detail) => Some(advise_on_detail(detail, &defect)),
-            None => advise_on_code(&defect).map(str::to_owned),
+            None => advise_on_code(&defect),
         };
-        Self { fixes: advice.into_iter().map(Fix::new).collect(), ..Self::without_advice(defect) }
+        Self { fixes: Vec::from_iter(fix), ..Self::without_advice(defect) }
     }
 }
 
-fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> String {
+fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Fix {
     const MOVE_AWAY: &str = "move it elsewhere before starting the node";
     match detail {
         DefectSpecialCase::LogDroppedForSnapshot => {
@@ -22,52 +22,53 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> String {
             let inspect = last.map_or_else(String::new, |last| {
                 format!("inspect the records with --at {last}. Then, ")
             });
-            format!(
+            Fix::edit_files(format!(
                 "{inspect}unless the node has just fetched this snapshot from the leader, \
                  {MOVE_AWAY}"
-            )
+            ))
         }
-        DefectSpecialCase::RenamedSnapshot => {
-            format!(
-                "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
-            )
-        }
-        DefectSpecialCase::AffectsOnlyPastState => "choose a later time or offset. The files do \
-            not contain the full state at this point"
-            .to_owned(),
-        DefectSpecialCase::MayBeInDeletedSnapshot(name) => {
-            format!(
-                "copy the directory and remove .deleted from the name of {name}, which may \
-                 contain the missing state"
-            )
-        }
+        DefectSpecialCase::RenamedSnapshot => Fix::edit_files(format!(
+            "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
+        )),
+        DefectSpecialCase::AffectsOnlyPastState => Fix::new(
+            "choose a later time or offset. The files do not contain the full state at this point",
+        ),
+        DefectSpecialCase::MayBeInDeletedSnapshot(name) => Fix::new(format!(
+            "copy the directory and remove .deleted from the name of {name}, which may contain \
+             the missing state"
+        )),
         DefectSpecialCase::InUnusedSnapshot => {
-            "check the disk for errors. The state is not affected".to_owned()
+            Fix::new("check the disk for errors. The state is not affected")
         }
-        DefectSpecialCase::QuorumStateVotersDiffer => "compare controller.quorum.voters on all \
-            nodes. Two different lists can lead to two leaders"
-            .to_owned(),
-        DefectSpecialCase::ForeignLogDir => "correct log.dirs in server.properties. If that disk \
-            is meant for Kafka, use a new, empty subdirectory"
-            .to_owned(),
+        DefectSpecialCase::QuorumStateVotersDiffer => Fix::new(
+            "compare controller.quorum.voters on all nodes. Two different lists can lead to two \
+             leaders",
+        ),
+        DefectSpecialCase::ForeignLogDir => Fix::new(
+            "correct log.dirs in server.properties. If that disk is meant for Kafka, use a new, \
+             empty subdirectory",
+        ),
         DefectSpecialCase::SnapshotLacksController => {
-            "before the next upgrade, restart any of these controllers that still exist".to_owned()
+            Fix::new("before the next upgrade, restart any of these controllers that still exist")
         }
     }
 }
 
-fn advise_on_code(defect: &Defect) -> Option<&'static str> {
+fn advise_on_code(defect: &Defect) -> Option<Fix> {
     let is_meta_properties =
         defect.location.file.as_ref().is_some_and(|file| file.ends_with("meta.properties"));
-    Some(match defect.code {
+    if defect.code == Code::NoMetaProperties
+        || (defect.code == Code::BadSideFile && is_meta_properties)
+    {
+        return Some(Fix::edit_files(
+            "recreate meta.properties with version=1, this node's node.id, the cluster.id from \
+             another node, and the directory.id from its registration or the voter set",
+        ));
+    }
+
+    let advice = match defect.code {
         Code::NotPermitted => PermissionDenied::ADVICE,
         Code::BadArchive => "copy the files again. The originals may be complete",
-        Code::BadSideFile | Code::NoMetaProperties
-            if is_meta_properties || defect.code == Code::NoMetaProperties =>
-        {
-            "recreate meta.properties with version=1, this node's node.id, the cluster.id from \
-             another node, and the directory.id from its registration or the voter set"
-        }
         Code::ZeroTail if defect.severity == Severity::Error => {
             "look for an intact copy on another node or in a backup before starting this node"
         }
@@ -88,5 +89,6 @@ fn advise_on_code(defect: &Defect) -> Option<&'static str> {
              change the level without a running controller"
         }
         _ => return None,
-    })
+    };
+    Some(Fix::new(advice))
 }

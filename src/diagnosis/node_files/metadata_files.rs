@@ -2,7 +2,8 @@
 
 use crate::base::ids::Offset;
 use crate::base::problem::{
-    Code, DataLoss, Defect, Defects, Fix, Note, Problem, Problems, Severity, StartupEffect,
+    CausedBy, Code, DataLoss, Defect, Defects, Fix, Note, Problem, Problems, Severity,
+    StartupEffect,
 };
 use crate::base::sort::sort_by_key;
 use crate::base::text::to_sentence;
@@ -159,8 +160,7 @@ pub(crate) fn apply_startup_effects(
             problem.notes.push(Note::Remark(keep));
         }
         for other in all.iter_mut().filter(|other| is_symptom_of(other, &problem, event)) {
-            other.caused_by = Some((problem.location.clone(), problem.summary.clone()));
-            other.cause_code = Some(problem.code);
+            other.caused_by = Some(CausedBy::defect(&problem));
         }
         first.push(problem);
     }
@@ -172,8 +172,7 @@ pub(crate) fn apply_startup_effects(
         if let Some(damage) = damage
             && problem.code != Code::BadArchive
         {
-            problem.caused_by = Some((damage.location.clone(), damage.summary.clone()));
-            problem.cause_code = Some(damage.code);
+            problem.caused_by = Some(CausedBy::defect(damage));
         }
         downgrade_if_refetchable(problem, election, node);
         let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)

@@ -18,16 +18,19 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node) -> Problem {
                     .command(chmod),
             )
         }
-        (Code::BadSideFile, Some(_)) => problem.fix(Fix::new(
+        (Code::BadSideFile, Some(_)) => problem.fix(Fix::edit_files(
             "restore the file from another partition of the same topic. Without it, Kafka would \
              treat the partition as a stray",
         )),
-        (Code::BadSideFile, _) if path.ends_with("leader-epoch-checkpoint") => problem
-            .fix(Fix::new("move each malformed leader-epoch-checkpoint out of the log directory")),
+        (Code::BadSideFile, _) if path.ends_with("leader-epoch-checkpoint") => problem.fix(
+            Fix::edit_files("move each malformed leader-epoch-checkpoint out of the log directory"),
+        ),
         (Code::BadSideFile, _) if path.ends_with("meta.properties") => defect.clone().into(),
-        (Code::SideFileMismatch, _) if path.ends_with("quorum-state") => problem.fix(Fix::new(
-            "move quorum-state out of the log directory before starting this node again",
-        )),
+        (Code::SideFileMismatch, _) if path.ends_with("quorum-state") => {
+            problem.fix(Fix::edit_files(
+                "move quorum-state out of the log directory before starting this node again",
+            ))
+        }
         (Code::MissingReplica, _) => problem.fix(Fix::new(
             "mount the volume that the symlink points to. If this is a copy, include the \
              symlink's target",

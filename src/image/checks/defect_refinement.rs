@@ -3,7 +3,7 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Uuid};
-use crate::base::problem::{Code, DataLoss, Defect, Defects, Severity};
+use crate::base::problem::{CausedBy, Code, DataLoss, Defect, Defects, Severity};
 use crate::base::sort::sort_by_key;
 use crate::image::Image;
 use crate::image::decoded::{DecodedRecord, type_name};
@@ -310,8 +310,8 @@ fn link_conflicts_to_damage(defects: &mut Defects, log: &Log) {
                     .map(|range| (range.location.clone(), range.message.clone()))
             }
         };
-        if cause.is_some() {
-            defect.caused_by = cause;
+        if let Some((location, explanation)) = cause {
+            defect.caused_by = Some(CausedBy::new(location, explanation));
             defect.severity = defect.severity.min(Severity::Warning);
         }
     });

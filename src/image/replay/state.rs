@@ -106,9 +106,9 @@ impl State {
 
     /// The same state with the problems of a diagnosis in place of its defects, for views that list
     /// them.
-    pub(crate) fn with_defects_from(&self, problems: &Problems) -> Self {
+    pub(crate) fn with_defects_from(&self, problems: Problems) -> Self {
         let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
-        Self { defects, diagnosed_problems: problems.stored().into(), ..self.clone() }
+        Self { defects, diagnosed_problems: problems.into_stored(), ..self.clone() }
     }
 
     /// The state after records that no file has, and which so have no origin. `None` if one of them

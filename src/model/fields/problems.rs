@@ -42,10 +42,12 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("expected", "what should be there")
         .read_defect(|p, to| to.put(p.expected.as_deref())),
     Field::text("found", "what is there").read_defect(|p, to| to.put(p.found.as_deref())),
-    Field::new("against", T::Fields, "", "what it conflicts with, and where")
-        .read_defect(|p, to| to.put(p.conflict.as_ref().map(related_location_fields))),
-    Field::new("because", T::Fields, "", "the damage that caused it")
-        .read_defect(|p, to| to.put(p.caused_by.as_ref().map(related_location_fields))),
+    Field::new("against", T::Fields, "", "what it conflicts with, and where").read_defect(
+        |p, to| to.put(p.conflict.as_ref().map(|(at, what)| related_fields(at, what))),
+    ),
+    Field::new("because", T::Fields, "", "the damage that caused it").read_defect(|p, to| {
+        to.put(p.caused_by.as_ref().map(|it| related_fields(&it.location, &it.explanation)))
+    }),
     Field::number("lostRecords", "records", "records lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.record_count))),
     Field::number("lostFrom", "offset", "first offset lost by it")
@@ -113,8 +115,8 @@ fn location_fields(location: &Location) -> Fields {
     all.into_iter().filter(|field| !field.value.is_empty()).collect()
 }
 
-fn related_location_fields((location, what): &(Location, String)) -> Fields {
-    Fields::new().with("what", &**what).chain(location_fields(location))
+fn related_fields(location: &Location, what: &str) -> Fields {
+    Fields::new().with("what", what).chain(location_fields(location))
 }
 
 fn fix_fields(fix: &Fix) -> Fields {

@@ -30,11 +30,17 @@ impl Planner<'_> {
                     continue;
                 }
                 let comes_first = fix.when.is_none() && self.may_only_lack_a_disk(cause);
+                let is_mount = fix.is_mount() && !self.plan.has_only_advice_steps();
                 let Some(step) = self.fix_step(cause_index, fix) else { continue };
 
                 // The fixes of one problem keep their order.
                 is_after_start |= needs_running_cluster;
-                if is_after_start {
+                if is_mount {
+                    if !self.join_earlier_mount(&step) {
+                        self.plan.steps.insert(self.first_change_index().min(before_start), step);
+                        before_start += 1;
+                    }
+                } else if is_after_start {
                     self.plan.steps.push(step);
                 } else {
                     self.plan.steps.insert(if comes_first { 0 } else { before_start }, step);
@@ -42,6 +48,28 @@ impl Planner<'_> {
                 }
             }
         }
+    }
+
+    /// Adds the nodes of a step to an earlier one with the same fix. Returns false if there is none.
+    fn join_earlier_mount(&mut self, mount: &Step) -> bool {
+        let Action::Fix { fix: wanted, nodes: more, .. } = &mount.action else { return false };
+        for step in &mut self.plan.steps {
+            if let Action::Fix { fix, nodes, .. } = &mut step.action
+                && fix == wanted
+            {
+                nodes.extend(more);
+                nodes.sort_unstable();
+                nodes.dedup();
+                return true;
+            }
+        }
+        false
+    }
+
+    /// The index of the first step that follows those which keep nodes down.
+    fn first_change_index(&self) -> usize {
+        let steps = self.plan.steps.iter();
+        steps.take_while(|step| matches!(step.action, Action::Stop { .. })).count()
     }
 
     /// Every data disk of a healthy node lacks the metadata log, so nobody should stop that node
@@ -111,6 +139,7 @@ impl Planner<'_> {
                 self.present_nodes_where(|node| self.cluster.nodes[node].id() == node_to_format)
             }
             Scope::Files | Scope::Node => cause.nodes.clone(),
+            Scope::Quorum if fix.is_mount() => cause.nodes.clone(),
             Scope::Quorum | Scope::State => Vec::new(),
         };
         let is_repeated = self.plan.steps.iter().any(|step| match &step.action {
@@ -141,8 +170,24 @@ impl Planner<'_> {
     }
 
     fn remaining_fixes(&self, cause: &Cause) -> Vec<Fix> {
-        if !cause.needs_action()
-            || self.gets_new_identity(cause)
+        if !cause.needs_action() {
+            return Vec::new();
+        }
+        let mut fixes = self.fixes_not_in_steps(cause);
+
+        // The steps take a disk for lost. If it is only unmounted, they would write to the mount
+        // point, and give up what is on the disk.
+        let mut all = cause.problems().flat_map(|problem| &problem.fixes);
+        if !fixes.iter().any(Fix::is_mount)
+            && let Some(mount) = all.find(|fix| fix.is_mount())
+        {
+            fixes.insert(0, mount.clone());
+        }
+        fixes
+    }
+
+    fn fixes_not_in_steps(&self, cause: &Cause) -> Vec<Fix> {
+        if self.gets_new_identity(cause)
             || self.gets_its_messages(cause)
             || self.gets_its_replicas_replaced(cause)
             || self.gets_its_files_mended(cause)
@@ -156,7 +201,8 @@ impl Planner<'_> {
             && !self.is_covered_by_steps(cause)
             && let Some(help) = cause.problem.code.help()
         {
-            fixes.push(Fix::new(sentence_to_clause(help.advice)));
+            let advice = sentence_to_clause(help.advice);
+            fixes.push(if help.edits_files { Fix::edit_files(advice) } else { Fix::new(advice) });
         }
 
         // The blank disk in the place of a lost one also keeps its broker from starting.

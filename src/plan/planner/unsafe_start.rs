@@ -19,7 +19,7 @@ impl Planner<'_> {
         self.verdict = Some(judged.clone());
 
         match judged {
-            Verdict::Safe | Verdict::Unknown(_) => {}
+            Verdict::Safe | Verdict::Unknown(_) | Verdict::CannotStart(_) => {}
             Verdict::LosesMessages(brokers) => self.keep_down(brokers.into_iter().collect()),
             Verdict::LosesMetadata | Verdict::UnfinishedRecovery => {
                 self.keep_down(self.present_nodes.clone());

@@ -130,8 +130,10 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
         steps.retain(|step| step.action != Action::FindCopy);
     }
 
-    let precautions = steps.iter().take_while(|step| {
-        matches!(step.action, Action::Stop { .. } | Action::Backup { .. } | Action::FindCopy)
+    let precautions = steps.iter().take_while(|step| match &step.action {
+        Action::Stop { .. } | Action::Backup { .. } | Action::FindCopy => true,
+        Action::Fix { fix, .. } => fix.is_mount(),
+        _ => false,
     });
     let mut index = precautions.count();
 

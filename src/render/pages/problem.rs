@@ -12,6 +12,7 @@ use crate::diagnosis::{Cause, Impact, Scope, describe_consequence, describe_cons
 use crate::log::{FileKind, METADATA_DIR};
 use crate::plan::{Assessment, Safety};
 use crate::render::{Link, Page, Row, Tone};
+use itertools::Itertools as _;
 use std::path::Path;
 
 impl Page {
@@ -113,10 +114,13 @@ impl Assessment {
         if self.plan.safety != Safety::DoNotStart || self.describe_loss().is_empty() {
             return None;
         }
-        let mut on_disk =
-            self.diagnosis.causes.iter().enumerate().filter(|(_, cause)| cause.is_error_on_disk());
-        let (index, _) = on_disk.next()?;
-        on_disk.next().is_none().then_some(index)
+
+        let loses_only_messages = self.plan.loss.has_only_messages();
+        let mut culprits = self.diagnosis.causes.iter().positions(|cause| {
+            cause.is_error_on_disk() && (!loses_only_messages || cause.lost_messages().is_some())
+        });
+        let index = culprits.next()?;
+        culprits.next().is_none().then_some(index)
     }
 }
 
@@ -126,10 +130,7 @@ fn sentence_row(text: impl AsRef<str>) -> Row {
 
 /// Whether a cause and its subjects already say all that the list of losses would.
 fn repeats_loss_list(assessment: &Assessment, cause: &Cause) -> bool {
-    let loss = &assessment.plan.loss;
-    let loses_only_messages =
-        loss.offsets.is_empty() && loss.replicas.is_empty() && !loss.may_reuse_ids_or_epochs;
-    loses_only_messages && cause.lost_messages().is_some()
+    assessment.plan.loss.has_only_messages() && cause.lost_messages().is_some()
 }
 
 /// What Kafka would do, and the list of what that would cost.
@@ -213,6 +214,7 @@ fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
     // The same problem on another node is in the title.
     let is_new = |symptom: &&Problem| {
         !symptom.has_itemized_subjects()
+            && !cause.finding().is_some_and(|finding| finding.restates(symptom.code))
             && (symptom.summary != problem.summary || cause.nodes.len() < 2)
     };
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
@@ -265,11 +267,11 @@ fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> 
     for (label, value) in [("Expected", &problem.expected), ("Found", &problem.found)] {
         rows.extend(value.as_ref().map(|value| Row::new(label, value)));
     }
-    for (label, other) in [("Conflict", &problem.conflict), ("Cause", &problem.caused_by)] {
-        if let Some((location, what)) = other {
-            let place = format_relative_location(location, dir);
-            rows.push(Row::new(label, format!("{what} ({place})")));
-        }
+    if let Some((location, what)) = &problem.conflict {
+        rows.push(related_place_row("Conflict", what, location, dir));
+    }
+    if let Some(cause) = &problem.caused_by {
+        rows.push(related_place_row("Cause", &cause.explanation, &cause.location, dir));
     }
     // Records that were not given are not lost.
     if problem.code != Code::PartialLog {
@@ -292,6 +294,10 @@ fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> 
         rows.push(Row::note(rule.meaning));
     }
     rows
+}
+
+fn related_place_row(label: &str, what: &str, location: &Location, dir: Option<&Path>) -> Row {
+    Row::new(label, format!("{what} ({})", format_relative_location(location, dir)))
 }
 
 fn salvageable_batch_rows(problem: &Problem, max: usize) -> Vec<Row> {

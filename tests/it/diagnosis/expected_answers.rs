@@ -251,7 +251,7 @@ fn symptoms_are_counted_under_cause() {
     assert_eq!((cause.code.as_str(), out_of_sync.partition_count), ("under-min-isr", 2));
     let effect = find(&answer, "under-replicated-partition").unwrap();
     assert_eq!(effect.severity, Severity::Info);
-    assert_eq!(effect.caused_by.as_ref().unwrap().0, cause.location);
+    assert_eq!(effect.caused_by.as_ref().unwrap().location, cause.location);
 }
 
 /// Kafka loads the newer snapshot, which has 5 of the 16 topics in one case and all of them in the

@@ -2,8 +2,10 @@
 //! tests/configs.
 
 use super::server_log::read;
-use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
+use crate::assessed::{assess_path, finding};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::project;
+use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::kafka::configs::checks::{Certainty, Check, Settings};
 use kraftlens::internal::log::ServerProperties;
 use serde_json::{Value, json};
@@ -319,12 +321,12 @@ fn a_quorum_of_two_is_noted() {
 
 #[test]
 fn retention_is_stuck_behind_a_message_from_the_future() {
-    let blocked = only_cluster(&["audit", &path("future-message/blocked")]);
-    assert_eq!(codes(&blocked), ["stuck-retention"]);
-    let problem = problems(&blocked)[0].to_string();
-    for fact in ["events-1", "2027-01-01", " 8 ", "offset 4 "] {
-        assert!(problem.contains(fact), "{fact}: {problem}");
-    }
+    let blocked = assess_path(path("future-message/blocked").as_ref());
+    assert_eq!(crate::assessed::codes(&blocked), ["stuck-retention"]);
+    let stuck = finding!(blocked, StuckRetention);
+    assert!(stuck.path.ends_with("events-1"), "{stuck:?}");
+    assert!(Rfc3339(stuck.time).to_string().starts_with("2027-01-01"), "{stuck:?}");
+    assert_eq!((stuck.expired_count, stuck.end_offset.0), (8, 4));
     assert!(codes(&only_cluster(&["audit", &path("future-message/cleaned")])).is_empty());
 }
 

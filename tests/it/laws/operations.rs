@@ -4,6 +4,7 @@ use super::cluster::{Cluster, HIGH_WATERMARKS, IDENTITY, METADATA, RECOVERY_POIN
 use super::disaster::Disaster;
 use super::layouts::move_metadata_to_new_disk;
 use super::operator::{Answer, Site, text};
+use crate::assessed::{assess_paths, finding};
 use crate::cli::items;
 use crate::support::copy_dir;
 use rustix::fs::{FlockOperation, fcntl_lock};
@@ -369,13 +370,16 @@ fn loss_is_not_claimed_for_a_copy_that_was_not_searched() {
         fs::remove_file(site.root.join(segment)).unwrap();
     }
 
-    let claims_all = |paths: &[&str]| {
+    let has_unsearched_copies = |paths: &[&str]| {
         let answer = site.check("audit", paths).unwrap();
         assert_eq!(answer.gone("orders-0"), (0..74).collect());
-        answer.list("/problems").any(|cause| cause.to_string().contains("all of these"))
+
+        let paths: Vec<_> = paths.iter().map(|path| site.root.join(path)).collect();
+        let assessment = assess_paths(&paths);
+        finding!(assessment, IncompleteReplicas).has_unsearched_copies
     };
-    assert!(claims_all(&["."]));
-    assert!(!claims_all(&[".", "../broker-6.bak"]));
+    assert!(!has_unsearched_copies(&["."]));
+    assert!(has_unsearched_copies(&[".", "../broker-6.bak"]));
 }
 
 #[test]

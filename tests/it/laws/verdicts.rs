@@ -123,6 +123,12 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
             }
         }
 
+        if start["verdict"] == "cannot-start" {
+            require!(answer["severity"] == "error", "no error: {headline}");
+        }
+        if start["verdict"] == "safe" && answer["severity"] == "error" {
+            require!(start["quorum"]["hasMajority"] != false, "safe without a leader: {headline}");
+        }
         if start["verdict"] == "do-not-start" {
             require!(answer["severity"] == "error", "no error: {headline}");
             require!(output.status != 0, "the status is 0: {headline}");

@@ -1,6 +1,7 @@
 //! `apply` changes exactly what the plan says, whatever interrupts it.
 
 use super::*;
+use crate::assessed::{assess_path, finding};
 use crate::cli::{arg, kraftlens};
 use crate::support::sweep;
 use kraftlens::internal::recover::apply::Step;
@@ -342,7 +343,8 @@ fn audit_advises_no_start_until_every_node_has_the_plan() {
     };
     take_steps(&plan, &drill.nodes()[3], false, usize::MAX);
     assert_eq!(verdicts(), [("do-not-start".into(), true), ("do-not-start".into(), true)]);
-    assert!(kraftlens(["audit", arg(drill.root())]).out.contains(&plan.id()));
+    let answer = assess_path(drill.root());
+    assert_eq!(finding!(answer, PartlyAppliedPlan).plan, plan.id());
     drill.apply(&plan);
     assert_eq!(verdicts(), [("safe".into(), false), ("safe".into(), false)]);
 }
@@ -408,8 +410,11 @@ fn audit_advises_only_apply_after_any_interruption() {
             let cluster = crate::cli::only_cluster(&["audit", arg(drill.root())]);
             assert_eq!(crate::cli::codes(&cluster)[0], "partly-applied-plan", "{name} {step:?}");
             assert_eq!(cluster["plan"]["safety"], "do-not-start");
+            let answer = assess_path(drill.root());
+            let interrupted = &finding!(answer, InterruptedApply).path;
+            assert!(dirs.iter().any(|dir| interrupted.starts_with(dir)), "{interrupted:?}");
             assert!(cluster["plan"].to_string().contains("kraftlens apply"));
-            assert!(!cluster.to_string().contains("recreate"), "{name} {step:?}");
+            assert!(!answer.diagnosis.has_code(Code::NoMetaProperties), "{name} {step:?}");
             assert_eq!(drill.refusal(&none()), Reason::Inconsistent);
             has_checked = true;
         }

@@ -77,6 +77,11 @@ impl Drill {
         Self::new("hosts-renamed")
     }
 
+    /// The same nodes after a crash, with a server.properties that matches their addresses.
+    pub(crate) fn startable() -> Self {
+        Self::new("topic-deleted")
+    }
+
     pub(crate) fn root(&self) -> &Path {
         self.0.path()
     }

@@ -1,13 +1,14 @@
 //! `--max-age`: a node or a backup job that has stopped is an error.
 
 use super::{ALL_NODES, FakeKafka, HOUR_MS, LOG_END, open_cluster};
-use crate::assessed::{alarms, find};
+use crate::assessed::{alarms, find, finding};
 use crate::cli::{arg, kraftlens, only_cluster, problems};
 use crate::recover::Drill;
 use crate::support::builder::batch_bytes;
 use crate::support::copy_dir;
 use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::base::text::Rfc3339;
+use kraftlens::internal::diagnosis::findings::Silence;
 use kraftlens::internal::record::record;
 use kraftlens::{Log, LogOptions, Timestamp};
 use std::fs;
@@ -97,5 +98,8 @@ fn voters_that_do_not_run_are_started_if_the_quorum_needs_them() {
         let fixes = &find(&answer, "old-last-record").unwrap().fixes;
         let to_start: Vec<i32> = fixes[0].nodes_to_start().iter().map(|id| id.0).collect();
         assert_eq!(to_start, expected);
+
+        let silence = &finding!(answer, OldLastRecord).silence;
+        assert_eq!(matches!(silence, Silence::StoppedMajority(_)), !expected.is_empty());
     }
 }

@@ -116,7 +116,7 @@ fn run(path: &Path, args: &[&str]) -> RunResult {
 /// Longer than any run takes, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The memory limit of a run of the release build, including its code.
+/// The memory limit of a run, including its code.
 pub(crate) const MAX_MEMORY_KIB: u64 = 64 << 10;
 
 /// What one run may take.
@@ -212,13 +212,9 @@ pub(crate) fn check_all(limits: Limits) -> Vec<String> {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "measures memory through /proc")]
 fn no_1_mib_file_exceeds_the_memory_limit() {
-    // The profile `checked` has overflow checks and no LTO, which enlarge the program's code.
-    // benches/hostile.rs holds the release build to the limit itself.
-    const LARGER_CODE_KIB: u64 = 4 << 10;
-
     // benches/hostile.rs checks the target of two seconds. A busy machine can take several times as
     // long, so this limit only catches unbounded growth.
     let cpu_time = Duration::from_secs(20);
-    let failures = check_all(Limits { cpu_time, memory_kib: MAX_MEMORY_KIB + LARGER_CODE_KIB });
+    let failures = check_all(Limits { cpu_time, memory_kib: MAX_MEMORY_KIB });
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }

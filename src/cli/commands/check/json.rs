@@ -12,7 +12,7 @@ use crate::evidence::series::Receipt;
 use crate::evidence::{Assumed, CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
 use crate::predict::{Loss, StartupEvent};
-use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition};
+use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition, Verdict};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::roles;
@@ -82,9 +82,10 @@ struct ClusterEntry<'a> {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct StartEntry<'a> {
     /// Whether it is safe to start them as they are. `plan.safety` is for a start after the steps.
-    verdict: Safety,
+    verdict: StartVerdict,
     /// Null if it is safe. Why not to start: `loses-metadata`, `loses-messages` or
-    /// `unfinished-recovery`. Why it is unknown: a code such as `absent-voters` or `backups`.
+    /// `unfinished-recovery`. Why it cannot start: `no-majority`, `fatal-config` or `node-fails`.
+    /// Why it is unknown: a code such as `absent-voters` or `backups`.
     reason: Option<&'static str>,
     quorum: &'a QuorumOutcome,
     /// The partitions with an incomplete replica.
@@ -93,6 +94,34 @@ struct StartEntry<'a> {
     loss: &'a Loss,
     /// The harmless explanations that were chosen where files do not match.
     assumptions: &'a [Assumed],
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+enum StartVerdict {
+    /// The nodes would start, and lose nothing that is on these disks apart from the replicas in
+    /// `loss`.
+    Safe,
+    /// It depends on what the files do not show, such as voters that are not here.
+    Unknown,
+    /// The cluster, or one of its nodes, would fail to start.
+    CannotStart,
+    /// A start would lose data.
+    DoNotStart,
+}
+
+impl From<&Verdict> for StartVerdict {
+    fn from(verdict: &Verdict) -> Self {
+        match verdict {
+            Verdict::Safe => Self::Safe,
+            Verdict::Unknown(_) => Self::Unknown,
+            Verdict::CannotStart(_) => Self::CannotStart,
+            Verdict::LosesMessages(_) | Verdict::LosesMetadata | Verdict::UnfinishedRecovery => {
+                Self::DoNotStart
+            }
+        }
+    }
 }
 
 #[derive(Serialize)]
@@ -192,7 +221,7 @@ impl<'a> ClusterEntry<'a> {
             problems: causes.collect(),
             disproved: &diagnosis.disproved,
             start: StartEntry {
-                verdict: diagnosis.verdict.safety(),
+                verdict: StartVerdict::from(&diagnosis.verdict),
                 reason: diagnosis.verdict.reason(),
                 quorum: &diagnosis.outcome.quorum,
                 partitions: &diagnosis.outcome.partitions,

@@ -458,16 +458,20 @@ pub(crate) fn read_diagnosed_state(
     if let Some(error) = read_errors.into_iter().next() {
         return Err(error.into());
     }
-    let causes = clusters.iter().flat_map(|assessment| &assessment.diagnosis.causes);
     let state = clusters
         .first()
         .ok_or_else(|| usage_error("there is no metadata here"))?
         .cluster
         .best_node()
-        .state();
-    global.warnings.warn_if_incomplete(state);
-    let problems = causes.clone().flat_map(Cause::problems).cloned().collect();
-    Ok((state.with_defects_from(&problems), causes.map(|cause| cause.omitted_count).sum()))
+        .state()
+        .clone();
+    global.warnings.warn_if_incomplete(&state);
+
+    // A hostile file has megabytes of problems, so they are moved rather than cloned.
+    let causes: Vec<Cause> = clusters.into_iter().flat_map(|it| it.diagnosis.causes).collect();
+    let omitted_count = causes.iter().map(|cause| cause.omitted_count).sum();
+    let problems = causes.into_iter().flat_map(Cause::into_problems).collect();
+    Ok((state.with_defects_from(problems), omitted_count))
 }
 
 /// The replicas on all disks at `path`, with the state of the first cluster there.

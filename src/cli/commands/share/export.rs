@@ -181,7 +181,7 @@ fn export_cluster(
     };
 
     let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
-    let state = node.state().with_defects_from(&problems);
+    let state = node.state().with_defects_from(problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
     let replicas = assessment.cluster.list_replicas();
     for kind in Kind::tables() {

@@ -67,7 +67,10 @@ impl ForkSides {
 
     /// A problem of the other side, with the evidence and the changes of each side.
     pub(super) fn problem(&self, code: Code, cluster: &Cluster, summary: String) -> Problem {
-        let mut problem = problem_of_nodes(code, cluster, &self.other, summary);
+        let topics = self.other_changes.iter().filter_map(|object| object.strip_prefix("topic:"));
+        let topics = topics.map(str::to_owned).collect();
+        let mut problem =
+            problem_of_nodes(code, cluster, &self.other, summary).about_topics(&topics);
         for reason in &self.reasons {
             problem = problem.note(to_sentence(reason));
         }

@@ -27,7 +27,8 @@ impl Report for ReformattedVoter {
              partitions to *-stray.",
             "Stop all nodes, and copy the newest metadata log from a broker to the \
              controllers. Use persistent volumes.",
-        ),
+        )
+        .editing_files(),
     )];
 
     fn nodes(&self) -> Vec<NodeIndex> {

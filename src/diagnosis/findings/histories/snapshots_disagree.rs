@@ -41,7 +41,8 @@ impl Report for SnapshotsDisagree {
              permanently.",
             "Run `kraftlens diff` on the two files, and move the wrong one elsewhere before \
              starting its node.",
-        ),
+        )
+        .editing_files(),
     )];
 
     fn nodes(&self) -> Vec<NodeIndex> {

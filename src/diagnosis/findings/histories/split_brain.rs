@@ -53,12 +53,12 @@ impl Report for SplitBrain {
         let other = cluster.node_names(&self.sides.other);
         let how = match (self.sides.last_common, self.time) {
             (Some(last), Some(time)) => {
-                format!("diverged after offset {last} ({})", HumanTime(time))
+                format!("{other} diverged from {kept} after offset {last} ({})", HumanTime(time))
             }
-            (Some(last), None) => format!("diverged after offset {last}"),
-            (None, _) => "began separate logs for the same quorum".to_owned(),
+            (Some(last), None) => format!("{other} diverged from {kept} after offset {last}"),
+            (None, _) => format!("{other} began a separate log from {kept}, for the same quorum"),
         };
-        let summary = format!("split brain: {kept} and {other} {how}");
+        let summary = format!("split brain: {how}");
 
         let source = cluster.nodes[self.sides.other[0]].path().to_string_lossy();
         let keep_other = Fix::from(FixAction::Recover(format!(

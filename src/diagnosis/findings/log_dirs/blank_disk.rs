@@ -1,4 +1,4 @@
-use crate::base::problem::{Command, Defect};
+use crate::base::problem::{Command, Defect, MissingVolume};
 use crate::diagnosis::findings::framework::*;
 use crate::kafka::admin_commands::format_storage_command;
 use crate::log::STATIC_VOTERS_KEY;
@@ -63,8 +63,7 @@ impl Report for BlankDisk {
 
     fn describe(&self, cluster: &Cluster) -> Problem {
         let node = &cluster.nodes[self.node];
-        let mount = Fix::new("mount it, and do not format the empty mount point")
-            .when("if its volume is not mounted");
+        let mount = Fix::mount(MissingVolume::EmptyMountPoint);
         let audit_first = Fix::new(
             "audit it together with the other nodes before formatting it. Empty voters can elect \
              a leader with an empty log",

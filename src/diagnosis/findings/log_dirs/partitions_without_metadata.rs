@@ -38,8 +38,9 @@ impl Report for PartitionsWithoutMetadata {
             "look for __cluster_metadata-0 in metadata.log.dir and the other log.dirs, and pass \
              that directory too",
         );
-        let restore =
-            Fix::new("restore its old meta.properties, and switch it back to ZooKeeper mode");
+        let restore = Fix::edit_files(
+            "restore its old meta.properties, and switch it back to ZooKeeper mode",
+        );
         problem.fix(find).fix(restore.when("if it used ZooKeeper"))
     }
 }

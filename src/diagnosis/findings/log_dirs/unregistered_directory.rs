@@ -88,7 +88,7 @@ impl Report for UnregisteredDirectory {
                 format!("the directory that broker {id} is not using is {}", self.path.display());
             let mut problem = Problem::new(Code::UnregisteredDirectory, location, summary);
             problem.caused_by =
-                Some((assignment.clone(), "replicas are still assigned to it".to_owned()));
+                Some(CausedBy::new(assignment.clone(), "replicas are still assigned to it"));
             return problem.severity(Severity::Info);
         }
 

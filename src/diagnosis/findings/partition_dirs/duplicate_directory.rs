@@ -62,7 +62,8 @@ impl Report for DuplicateDirectory {
             "A replica was being moved between log directories, or was copied manually.",
             "Kafka refuses to start if a partition has two directories.",
             "Keep the one that has all offsets, and move the other out of the log directories.",
-        ),
+        )
+        .editing_files(),
     )];
 
     fn nodes(&self) -> Vec<NodeIndex> {
@@ -82,6 +83,7 @@ impl Report for DuplicateDirectory {
             ),
         };
         let rest = "Move the rest out of the log directories, but do not delete anything";
-        Problem::without_advice(self.obstacle.clone()).fix(Fix::new(format!("{choice}. {rest}")))
+        Problem::without_advice(self.obstacle.clone())
+            .fix(Fix::edit_files(format!("{choice}. {rest}")))
     }
 }

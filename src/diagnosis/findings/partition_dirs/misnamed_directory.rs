@@ -35,7 +35,8 @@ impl Report for MisnamedDirectory {
             "The broker loads it under the directory's name, so its real topic cannot find it.",
             "Restore the directory's original name before starting the broker. If that name \
              is taken, move it out of the log directory instead.",
-        ),
+        )
+        .editing_files(),
     )];
 
     fn nodes(&self) -> Vec<NodeIndex> {

@@ -44,7 +44,7 @@ impl Report for NoTopicId {
         let mut fixes = Vec::new();
         if let Some(id) = self.likely_id {
             summary += &format!(" (its topic ID is probably {id})");
-            fixes.push(Fix::new(format!(
+            fixes.push(Fix::edit_files(format!(
                 "to keep its data, copy partition.metadata from another replica of this topic (ID \
                  {id}) before starting the broker"
             )));

@@ -143,7 +143,7 @@ impl Report for OrphanDirectory {
                 .kafka_behavior(STRAY_BEHAVIOR);
         if let Some(missing) = &self.missing_records {
             let reason = "its metadata records may be missing";
-            problem.caused_by = Some((missing.clone(), reason.to_owned()));
+            problem.caused_by = Some(CausedBy::new(missing.clone(), reason));
         }
 
         match &self.reason {

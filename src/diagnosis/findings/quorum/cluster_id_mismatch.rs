@@ -70,16 +70,16 @@ impl Report for ClusterIdMismatch {
         };
 
         let fix = if is_misspelled {
-            Fix::new(
+            Fix::edit_files(
                 "spell the cluster.id in every meta.properties exactly as the running nodes do",
             )
         } else if self.is_cluster_new {
-            Fix::new(format!(
+            Fix::edit_files(format!(
                 "write cluster.id={expected} into every meta.properties. There are no records \
                  yet, so nothing will be lost"
             ))
         } else {
-            Fix::new(
+            Fix::edit_files(
                 "mount the correct volumes. If these are the correct ones, write the running \
                  nodes' cluster.id into every meta.properties",
             )

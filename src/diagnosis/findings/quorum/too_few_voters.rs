@@ -117,4 +117,9 @@ impl Report for TooFewVoters {
     fn explains(&self, symptom: &Symptom<'_>) -> bool {
         self.is_error() && symptom.is_local(&[Code::NoMetaProperties])
     }
+
+    fn restates(&self, symptom: Code) -> bool {
+        symptom == Code::NoMetaProperties
+            && matches!(self.lost_vote, Some(LostVote::EmptyDisk | LostVote::NoIdentity))
+    }
 }

@@ -45,7 +45,8 @@ impl Report for TwoMetadataLogs {
             REFUSES_TO_START,
             "Keep the newer one in metadata.log.dir. Move only the other __cluster_metadata-0 \
              elsewhere.",
-        ),
+        )
+        .editing_files(),
     )];
 
     fn nodes(&self) -> Vec<NodeIndex> {

@@ -39,7 +39,8 @@ impl Report for VoterListsDiffer {
              a list that differs from quorum-state.",
             "Stop all controllers, configure the same list on each, and delete quorum-state \
              wherever it has a different list.",
-        ),
+        )
+        .editing_files(),
     )];
 
     fn nodes(&self) -> Vec<NodeIndex> {

@@ -51,7 +51,7 @@ impl Report for VoterWithoutIdentity {
         let label = cluster.path_label(self.node);
         let summary = format!("{label} has no meta.properties, so its node cannot start");
         let lines = MetaProperties::lines_for(cluster.id(), Some(self.voter), self.directory_id);
-        let fix = Fix::new(format!(
+        let fix = Fix::edit_files(format!(
             "if this log directory belongs to voter {}, recreate the file with {}",
             self.voter,
             join_and(lines)

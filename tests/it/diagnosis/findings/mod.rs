@@ -1,5 +1,13 @@
 //! The facts that findings hold, their subjects, and the fixes and steps that follow from them.
 
+mod histories;
+#[cfg(feature = "cli")]
+mod log_dirs;
+#[cfg(feature = "cli")]
+mod partition_dirs;
+#[cfg(feature = "cli")]
+mod quorum;
+
 use crate::assessed::{assess_changed, assess_path, assess_paths, describe, find, finding, ids};
 use crate::support::case;
 use kraftlens::internal::base::ids::{NodeId, Offset};

@@ -5,7 +5,7 @@ use super::inputs::{MetadataDir, assert_codes, level, topic};
 use super::{Report, describe, report, serious_problems};
 use crate::support::{has_facts, project};
 use kraftlens::internal::base::ids::{Offset, Uuid};
-use kraftlens::internal::base::problem::{Code, Defect, Severity, StartupEffect};
+use kraftlens::internal::base::problem::{CausedBy, Code, Defect, Severity, StartupEffect};
 use kraftlens::internal::record::record;
 
 const ERROR: Severity = Severity::Error;
@@ -54,7 +54,7 @@ fn symptoms_of_skipped_batch_point_to_it() {
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::CrcMismatch), (WARNING, Code::UnknownTopic)]);
     let symptom = find_problem(&report, Code::UnknownTopic);
-    let (location, why) = symptom.caused_by.as_ref().unwrap();
+    let CausedBy { location, explanation: why, .. } = symptom.caused_by.as_ref().unwrap();
     assert_eq!(location.position.map(|p| p.0), Some(bad as u64));
     assert_eq!(location.offset, Some(Offset(2)));
     assert!(why.contains("TopicRecord"), "{why}");
@@ -78,7 +78,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     dir.data(1, &[partition(7)]);
     let report = dir.report();
     assert_codes(&report, &[(ERROR, Code::OffsetGap), (WARNING, Code::UnknownTopic)]);
-    let (_, why) = find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap();
+    let why = &find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap().explanation;
     assert!(why.contains("at offset 2"), "{why}");
 
     // The TopicRecord has an unknown version.
@@ -88,7 +88,7 @@ fn symptoms_of_gap_or_unknown_record_point_to_it() {
     dir.data(1, &[level(), later, partition(7)]);
     let report = dir.report();
     assert_codes(&report, &[(WARNING, Code::UnknownRecordVersion), (WARNING, Code::UnknownTopic)]);
-    let (location, _) = find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap();
+    let location = &find_problem(&report, Code::UnknownTopic).caused_by.as_ref().unwrap().location;
     assert_eq!(location.offset, Some(Offset(2)));
 
     // An unknown version of another record type does not explain the missing topic.

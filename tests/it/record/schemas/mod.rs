@@ -435,7 +435,7 @@ fn supplied_version_of_known_record_is_applied_by_name() {
         assert!(state.image().topics().by_name("orders").is_none());
         assert_eq!(codes(&state), [Code::UnknownRecordVersion, Code::UnknownTopic]);
         let consequence = &state.defects().stored()[1];
-        let (cause, _) = consequence.caused_by.as_ref().unwrap();
+        let cause = &consequence.caused_by.as_ref().unwrap().location;
         assert_eq!(cause.offset.map(|o| o.0), Some(1));
     }
 }
