@@ -83,6 +83,12 @@ fn delete_dropped_keys_fix(context: &Context<'_>, id: &Id) -> Option<(String, Ad
     let dropped = keys.filter(|key| !survives_kafka_replay(kind, key));
     change.delete = dropped.map(|key| key.to_string()).collect();
 
+    // Other software may depend on a key that Apache Kafka never had.
+    let was_known = |key: &String| exact_definition(Scope::Topic, key).is_some();
+    if kind == ConfigResourceType::TOPIC && !change.delete.iter().all(was_known) {
+        return None;
+    }
+
     // The command for the first key covers the others.
     let (first, others) = change.delete.split_first()?;
     if **first != **key {

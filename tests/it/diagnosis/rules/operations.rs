@@ -228,6 +228,13 @@ fn unknown_topic_configs_are_deleted_in_one_command() {
     assert!(argv.ends_with(&["--delete-config".to_owned(), keys.join(",")]), "{argv:?}");
 }
 
+#[test]
+fn config_of_other_software_gets_no_command_that_deletes_it() {
+    let audit = audit_with(&[config(2, "t", "diskless.enable", Some("true"))], &[]);
+    let fixes = &problem(&audit, "dropped-config").fixes;
+    assert!(fixes.iter().all(|fix| fix.command_to_run().is_none()), "{fixes:?}");
+}
+
 /// Kafka 4.0 supports levels up to 25, and 4.2 up to 29.
 #[test]
 fn registrations_show_whether_a_removed_config_freezes_its_topic() {
