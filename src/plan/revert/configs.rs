@@ -5,7 +5,6 @@ use super::{
     Difference, RevertCommand, RevertPhase, RevertPlanner, RevertStep, TEMP_FILE_VARIABLE,
 };
 use crate::base::sort::sort_by;
-use crate::base::text::JavaDouble;
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
@@ -129,7 +128,7 @@ impl RevertPlanner<'_> {
         match difference.field("value").map(|field| &field.before) {
             Some(None) => self.add_config_edit(Quotas, target, key, None),
             Some(Some(Value::Real(value))) if value.is_finite() => {
-                self.add_config_edit(Quotas, target, key, Some(JavaDouble(*value).to_string()));
+                self.add_config_edit(Quotas, target, key, Some(value.to_string()));
             }
             Some(Some(_)) => {
                 self.add_note(Quotas, difference, "Kafka's tools accept only finite numbers")

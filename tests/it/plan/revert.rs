@@ -183,7 +183,7 @@ fn each_change_is_undone_by_right_tool() {
                 call(
                     "kafka-configs.sh",
                     "@ --alter --entity-type users --entity-name alice --add-config \
-                     producer_byte_rate=1000.0",
+                     producer_byte_rate=1000",
                 ),
             ],
         ),
