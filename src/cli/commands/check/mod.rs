@@ -227,8 +227,11 @@ fn assess_paths_once(
     let mut args: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
     args.sort();
     let args: Vec<&str> = ["recover"].into_iter().chain(args.iter().map(AsRef::as_ref)).collect();
-    for assessment in &mut clusters {
-        assessment.set_recover_command(&global.suggested_command(&args));
+    // Stdin cannot be read again, and a piped copy usually lacks the partitions.
+    if !args.contains(&"-") {
+        for assessment in &mut clusters {
+            assessment.set_recover_command(&global.suggested_command(&args));
+        }
     }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
 }
