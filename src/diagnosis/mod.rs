@@ -138,7 +138,7 @@ pub fn diagnose(
     let outcome = Outcome::new(&election, &scenario);
 
     // What is wrong with the cluster, and with each node.
-    let mut of_cluster = check_cluster(&election, &outcome);
+    let mut of_cluster = check_cluster(&election, &outcome, &audit.operations);
     let mut of_nodes =
         check_nodes(&election, &outcome, &audit, replayed.as_ref(), too_new.as_ref(), options);
     let situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
@@ -189,7 +189,11 @@ fn to_causes(
 }
 
 /// The problems that only all nodes together show.
-fn check_cluster(election: &QuorumElection<'_>, outcome: &Outcome) -> Vec<Cause> {
+fn check_cluster(
+    election: &QuorumElection<'_>,
+    outcome: &Outcome,
+    operations: &Operations,
+) -> Vec<Cause> {
     let cluster = election.cluster;
     let facts = ClusterFacts { cluster, voters: &election.voters, election, outcome };
 
@@ -197,7 +201,7 @@ fn check_cluster(election: &QuorumElection<'_>, outcome: &Outcome) -> Vec<Cause>
     causes.extend(to_causes(findings::check_quorum(&facts), cluster));
     causes.extend(to_causes(NoSegments::find(&facts), cluster));
     causes.extend(to_causes(StrayedTopics::find(cluster), cluster));
-    causes.extend(cause::group_by_fault(IncompleteReplicas::find(&facts), cluster));
+    causes.extend(cause::group_by_fault(IncompleteReplicas::find(&facts, operations), cluster));
     causes
 }
 

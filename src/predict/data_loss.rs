@@ -235,6 +235,14 @@ fn find_fate(
         return None;
     }
 
+    // A new follower creates the directory first, and writes the topic ID a moment later.
+    let topic = metadata.state.image().topics().by_name(dir.topic());
+    let partition = topic.and_then(|topic| topic.partition(dir.partition));
+    let is_replicated = partition.is_some_and(|partition| partition.replica_count() > 1);
+    if classification.class == DirClass::NoTopicId && is_replicated && !dir.may_have_messages() {
+        return None;
+    }
+
     let has_moved = matches!(classification.class, DirClass::NotAReplica | DirClass::Future)
         && !is_metadata_stale;
     let was_deleted = id.is_some_and(|id| metadata.deleted_topics.contains_key(&id));

@@ -6,6 +6,7 @@ use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{MissingVolume, Note, Subjects};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::findings::framework::*;
+use crate::diagnosis::rule_runner::operations::Operations;
 use crate::evidence::Assumption;
 use crate::predict::{IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery};
 use std::cmp::Reverse;
@@ -30,11 +31,16 @@ pub struct IncompleteReplicas {
     pub lost_messages: Option<u64>,
     /// Whether there are other copies of a node, which were not searched for messages.
     pub has_unsearched_copies: bool,
+    /// Whether they are harmless, and all on new disks that their brokers are still filling.
+    pub are_being_refilled: bool,
 }
 
 impl IncompleteReplicas {
     /// By fault, and within a fault the worst harm first.
-    pub(in crate::diagnosis) fn find(facts: &ClusterFacts<'_>) -> Vec<Self> {
+    pub(in crate::diagnosis) fn find(
+        facts: &ClusterFacts<'_>,
+        operations: &Operations,
+    ) -> Vec<Self> {
         let mut groups: BTreeMap<(ReplicaFault, Harm), Vec<PartitionOutcome>> = BTreeMap::new();
         for partition in &facts.outcome.partitions {
             let kind = |replica: &IncompleteReplica| (replica.fault, Harm::new(replica));
@@ -51,7 +57,17 @@ impl IncompleteReplicas {
             let counts = partitions.iter().map(PartitionOutcome::lost_count);
             let lost_messages = (harm == Harm::Loss).then(|| counts.fold(0, u64::saturating_add));
             let has_unsearched_copies = facts.cluster.has_unsearched_copies();
-            all.push(Self { fault, harm, partitions, lost_messages, has_unsearched_copies });
+            let mut replicas = partitions.iter().flat_map(|partition| &partition.replicas);
+            let are_being_refilled = harm == Harm::None
+                && replicas.all(|replica| operations.refill(replica.broker).is_some());
+            all.push(Self {
+                fault,
+                harm,
+                partitions,
+                lost_messages,
+                has_unsearched_copies,
+                are_being_refilled,
+            });
         }
         all
     }
@@ -202,7 +218,11 @@ impl Report for IncompleteReplicas {
     fn describe(&self, _: &Cluster) -> Problem {
         let location = self.partitions[0].location();
         let behavior = format!("{} {}", self.describe_harm(), self.kafka_behavior());
-        let severity = if self.harm == Harm::Loss { Severity::Error } else { Severity::Warning };
+        let severity = match self.harm {
+            Harm::Loss => Severity::Error,
+            Harm::None if self.are_being_refilled => Severity::Info,
+            Harm::None | Harm::PossibleLoss(_) => Severity::Warning,
+        };
         let mut problem = Problem::new(code_of(self.fault), location, self.describe_fault())
             .severity(severity)
             .kafka_behavior(behavior);
@@ -509,6 +529,7 @@ impl IncompleteReplicas {
         }
 
         let fix = match self.harm {
+            Harm::None if self.are_being_refilled => return Vec::new(),
             Harm::None => {
                 Fix::new("find out how the files were lost. Kafka will recover on its own")
             }

@@ -72,7 +72,7 @@ fn real_operations_are_listed_and_raise_no_alarm() {
         ("seed-8/33-remove-controller-removed", json!([["controller-leaving", [1], false]])),
         ("seed-8/39-remove-broker-5-is-down", json!([["broker-leaving", [5], false]])),
         (
-            "seed-9/18-replace-disk-8-starts/node-2",
+            "seed-9/18-replace-disk-8-starts",
             json!([["broker-starting", [8], false], ["refill", [8], false]]),
         ),
     ] {
