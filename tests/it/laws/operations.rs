@@ -473,6 +473,7 @@ fn pasted_steps_mend_a_cut_identity_and_foreign_directories() {
     fs::create_dir(site.root.join("node-1/data/lost+found")).unwrap();
     fs::create_dir(site.root.join("node-2/data/backup")).unwrap();
 
+    paste(&site, "rmdir ");
     paste(&site, "mv ");
     paste(&site, "printf ");
     assert_eq!(codes(&site.audit().unwrap()), [""; 0]);
