@@ -52,6 +52,12 @@ fn main() {
     println!("a node that was killed:");
     report(program, "audit", &disk, &baseline);
 
+    let marker = disk.join(".kafka_cleanshutdown");
+    fs::write(&marker, "").unwrap();
+    println!("a node that was shut down cleanly:");
+    report(program, "audit", &disk, &baseline);
+    fs::remove_file(marker).unwrap();
+
     fcntl_lock(&lock, FlockOperation::NonBlockingLockExclusive).unwrap();
     println!("a running node:");
     for command in ["info", "audit", "verify"] {
