@@ -50,12 +50,13 @@ impl Planner<'_> {
         }
     }
 
-    /// Adds the nodes of a step to an earlier one with the same fix. Returns false if there is none.
+    /// Adds the nodes of a step to an earlier one with the same fix, or with the same nodes. Returns
+    /// false if there is none.
     fn join_earlier_mount(&mut self, mount: &Step) -> bool {
         let Action::Fix { fix: wanted, nodes: more, .. } = &mount.action else { return false };
         for step in &mut self.plan.steps {
             if let Action::Fix { fix, nodes, .. } = &mut step.action
-                && fix == wanted
+                && (fix == wanted || (fix.is_mount() && nodes == more))
             {
                 nodes.extend(more);
                 nodes.sort_unstable();

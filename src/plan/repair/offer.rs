@@ -131,7 +131,8 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
     }
 
     let precautions = steps.iter().take_while(|step| match &step.action {
-        Action::Stop { .. } | Action::Backup { .. } | Action::FindCopy => true,
+        Action::Stop { .. } => step.only_if.is_none(),
+        Action::Backup { .. } | Action::FindCopy => true,
         Action::Fix { fix, .. } => fix.is_mount(),
         _ => false,
     });

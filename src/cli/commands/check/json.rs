@@ -100,8 +100,8 @@ struct StartEntry<'a> {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 enum StartVerdict {
-    /// The nodes would start, and lose nothing that is on these disks apart from the replicas in
-    /// `loss`.
+    /// No obstacle to a start was found, and nothing that is on these disks would be lost, apart
+    /// from the replicas in `loss`.
     Safe,
     /// It depends on what the files do not show, such as voters that are not here.
     Unknown,
