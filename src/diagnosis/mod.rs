@@ -273,7 +273,7 @@ fn node_causes(
     file_problems: &Problems,
     dir_problems: &BoundedProblemList<Cause>,
 ) -> Vec<Cause> {
-    let mut all = Vec::new();
+    let mut all = Vec::with_capacity(file_problems.stored().len() + dir_problems.stored().len());
     for problem in metadata_files::apply_startup_effects(file_problems, election, node) {
         all.push(Cause::new(problem, Scope::Files, [node]).with_subjects(election.cluster));
     }

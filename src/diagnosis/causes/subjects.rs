@@ -99,6 +99,9 @@ pub(in crate::diagnosis) fn add_nodes_and_file(
     if problem.subjects.count == 0 {
         problem.subjects.add(Subject { event, lost_count, ..Subject::new(SubjectId::Cluster) });
     }
+
+    // A damaged log has thousands of problems, most of them with a single subject.
+    problem.subjects.listed.shrink_to_fit();
 }
 
 fn owns(node: &Node, path: &Path) -> bool {

@@ -21,7 +21,7 @@ use super::rules::framework::{
 };
 use super::rules::{Property, static_configs};
 use crate::base::ids::{NodeId, Timestamp, Uuid};
-use crate::base::problem::{Code, ConsequenceKind, Problem, Problems, Severity};
+use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
@@ -40,8 +40,6 @@ pub struct Audit {
     /// The cluster-wide shutdown at the end of the log, and the state without its records, on which
     /// the rules run.
     pub shutdown_and_prior_state: Option<(Shutdown, State)>,
-    /// Problems found while reading: damage, and records that cannot be decoded or applied.
-    pub read_problems: Problems,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
     /// The changes that have begun and not ended.
@@ -268,11 +266,9 @@ fn replay_and_run_rules(
     if let Some((shutdown, _)) = &shutdown {
         results.operations.add_shutdown(shutdown);
     }
-    let read_problems = state.defects().clone().into_problems();
     Some(Audit {
         state,
         shutdown_and_prior_state: shutdown,
-        read_problems,
         rule_problems: results.problems,
         operations: results.operations,
         baselined_count: results.baselined_count,

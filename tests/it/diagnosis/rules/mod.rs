@@ -88,8 +88,10 @@ fn audit_case(name: &str) -> Audit {
 }
 
 /// All problems, worst first. Within a severity, read problems come first.
-fn problems(audit: &Audit) -> Vec<&Problem> {
-    let mut all: Vec<_> = audit.read_problems.stored().iter().chain(&audit.rule_problems).collect();
+fn problems(audit: &Audit) -> Vec<Problem> {
+    let defects = audit.state.defects().stored().iter().cloned();
+    let mut all: Vec<Problem> = defects.map(Problem::from).collect();
+    all.extend_from_slice(&audit.rule_problems);
     all.sort_by_key(|problem| std::cmp::Reverse(problem.severity));
     all
 }
@@ -108,8 +110,9 @@ fn assert_alarms(cases: &[(&str, &[(Severity, &str)])]) {
 }
 
 fn problem<'a>(audit: &'a Audit, code: &str) -> &'a Problem {
-    problems(audit)
-        .into_iter()
+    audit
+        .rule_problems
+        .iter()
         .find(|problem| problem.code.as_str() == code)
         .unwrap_or_else(|| panic!("no {code}"))
 }

@@ -255,11 +255,15 @@ fn offsets_topic_on_single_broker_is_warning() {
 fn features_of_confluent_server_are_no_problem() {
     assert_eq!(
         audit_after(&[(1, feature("confluent.metadata.version", 120))])
-            .read_problems
+            .state
+            .defects()
             .count(Warning),
         0
     );
-    assert_eq!(audit_after(&[(1, feature("vendor.version", 120))]).read_problems.count(Warning), 1);
+    assert_eq!(
+        audit_after(&[(1, feature("vendor.version", 120))]).state.defects().count(Warning),
+        1
+    );
 }
 
 #[test]
