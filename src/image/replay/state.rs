@@ -23,7 +23,8 @@ use std::sync::Arc;
 pub struct State {
     image: Image,
     transactions: Vec<Transaction>,
-    defects: Defects,
+    /// Shared, because they can take megabytes, and every prediction clones the state.
+    defects: Arc<Defects>,
     lost_records: Vec<Defect>,
     diagnosed_problems: Vec<Problem>,
     snapshot_tally: Tally,
@@ -101,13 +102,14 @@ impl State {
 
     /// Adds the defects from another pass over the same files.
     pub(crate) fn add_defects(&mut self, defects: Defects) {
-        self.defects.extend(defects);
+        Arc::make_mut(&mut self.defects).extend(defects);
     }
 
     /// The same state with the problems of a diagnosis in place of its defects, for views that list
     /// them.
     pub(crate) fn with_defects_from(&self, problems: Problems) -> Self {
-        let defects = problems.stored().iter().map(|problem| problem.defect.clone()).collect();
+        let defects = problems.stored().iter().map(|problem| problem.defect.clone());
+        let defects = Arc::new(defects.collect());
         Self { defects, diagnosed_problems: problems.into_stored(), ..self.clone() }
     }
 
@@ -321,7 +323,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         let state = State {
             image,
             transactions,
-            defects,
+            defects: Arc::new(defects),
             lost_records,
             diagnosed_problems: Vec::new(),
             snapshot_tally,

@@ -1,7 +1,7 @@
 //! Cases in which the usual advice is wrong, or in which a setting breaks the next start.
 
 use super::{
-    alarms, assert_alarms, audit_case, audit_records, fixes, open, problem, reported,
+    alarms, assert_alarms, audit_case, audit_records, fixes, open, problem, problems, reported,
     reported_objects,
 };
 use crate::cli::{arg, kraftlens};
@@ -203,8 +203,10 @@ fn fixes_match_what_kafka_accepts() {
 fn zero_segment_is_a_loss_only_if_another_file_shows_it() {
     let copy = tempfile::tempdir().unwrap();
     copy_dir(&case("segments/fatal-or-harmless-damage/zeros-after-a-roll"), copy.path());
-    let severity =
-        || problem(&audit(&open(copy.path()), &AuditOptions::default()), "zero-tail").severity;
+    let severity = || {
+        let all = problems(&audit(&open(copy.path()), &AuditOptions::default()));
+        all.iter().find(|problem| problem.code.as_str() == "zero-tail").unwrap().severity
+    };
     assert_eq!(severity(), Info);
     std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000033.log"), [0; 50_000])
         .unwrap();
