@@ -203,19 +203,18 @@ fn fixes_match_what_kafka_accepts() {
 fn zero_segment_is_a_loss_only_if_another_file_shows_it() {
     let copy = tempfile::tempdir().unwrap();
     copy_dir(&case("segments/fatal-or-harmless-damage/zeros-after-a-roll"), copy.path());
-    let severity = || {
+    let severity = |code: &str| {
         let all = problems(&audit(&open(copy.path()), &AuditOptions::default()));
-        all.iter().find(|problem| problem.code.as_str() == "zero-tail").unwrap().severity
+        all.iter().find(|problem| problem.code.as_str() == code).unwrap().severity
     };
-    assert_eq!(severity(), Info);
+    assert_eq!(severity("zero-tail"), Info);
     std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000033.log"), [0; 50_000])
         .unwrap();
-    assert_eq!(severity(), Info);
+    assert_eq!(severity("zero-tail"), Info);
 
     std::fs::write(copy.path().join("__cluster_metadata-0/00000000000000000090.snapshot"), "")
         .unwrap();
-    let audited = audit(&open(copy.path()), &AuditOptions::default());
-    assert_eq!(problem(&audited, "missing-end").severity, Error);
+    assert_eq!(severity("missing-end"), Error);
 }
 
 #[test]
