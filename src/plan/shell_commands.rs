@@ -87,11 +87,11 @@ impl Preparation {
 
 fn move_away_line(paths: &[PathBuf]) -> String {
     let quoted = paths.iter().map(|path| quote(path)).join(" ");
-    let moved = format!("mv {quoted} {NEW_DIR}");
     match paths {
-        // It belongs to root, so Kafka's user cannot move it. It is nearly always empty, though.
-        [path] if path.ends_with("lost+found") => format!("rmdir {quoted} || {moved}"),
-        _ => moved,
+        // It belongs to root, so Kafka's user cannot move it. If it is not empty, this fails, and
+        // somebody should look at what fsck has put there.
+        [path] if path.ends_with("lost+found") => format!("rmdir {quoted}"),
+        _ => format!("mv {quoted} {NEW_DIR}"),
     }
 }
 
