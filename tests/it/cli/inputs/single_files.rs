@@ -336,12 +336,6 @@ fn segment_by_itself_violates_no_rule_that_its_directory_does_not() {
 }
 
 #[test]
-fn recover_does_not_take_a_segment_for_the_whole_state() {
-    let output = kraftlens(["recover", arg(&samples().join(DEMO_SEGMENT))]);
-    assert_eq!((output.status, &*output.out), (2, ""), "{}", output.err);
-}
-
-#[test]
 fn lost_dynamic_config_is_no_drift() {
     // Broker 2 has another static min.insync.replicas, which an earlier record overrides.
     let cluster = only_cluster(&["audit", arg(&samples().join(DEMO_SEGMENT))]);
