@@ -203,6 +203,9 @@ impl FileEdit {
     fn summary(&self) -> String {
         match self {
             Self::MoveAway { paths } => match paths.as_slice() {
+                [path] if path.ends_with("lost+found") => {
+                    "remove lost+found if it is empty".to_owned()
+                }
                 [path] => format!("move {} out of the log directory", file_name(path)),
                 _ => format!("move {} files out of the log directory", paths.len()),
             },

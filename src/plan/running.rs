@@ -194,6 +194,7 @@ fn plan_rolling_repair(whatif: &WhatIf<'_>, steps: &[Step]) -> Option<Vec<Step>>
     let mut fixes = Vec::new();
     for step in steps {
         match &step.action {
+            Action::Fix { fix, .. } if fix.is_mount() => rolling.push(step.clone()),
             Action::Fix { .. } => fixes.push(step.clone()),
             _ if step.only_if.is_some() => return None,
             Action::Backup { .. } => rolling.push(step.clone()),

@@ -272,7 +272,7 @@ impl FixAction {
             | Self::Start { instruction: text, .. }
             | Self::ChangeStaticVoters(text)
             | Self::Recover(text) => text.clone(),
-            Self::EditFiles(text) => format!("{text}. Change these files as the Kafka user"),
+            Self::EditFiles(text) => format!("{text}. Make these changes as the Kafka user"),
             Self::Mount(volume) => volume.describe_mount("it"),
             Self::Retire { verb, node, .. } => format!("{verb} {node}"),
             Self::Format { disk, command, needs_second_audit, .. } => {

@@ -176,8 +176,8 @@ impl Planner<'_> {
         }
         let mut fixes = self.fixes_not_in_steps(cause);
 
-        // The steps take a disk for lost. If it is only unmounted, they would write to the mount
-        // point, and give up what is on the disk.
+        // The steps assume that the disk is lost. If it is only unmounted, they would write to the
+        // mount point, and give up what is on the disk.
         let mut all = cause.problems().flat_map(|problem| &problem.fixes);
         if !fixes.iter().any(Fix::is_mount)
             && let Some(mount) = all.find(|fix| fix.is_mount())

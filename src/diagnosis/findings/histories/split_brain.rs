@@ -56,7 +56,7 @@ impl Report for SplitBrain {
                 format!("{other} diverged from {kept} after offset {last} ({})", HumanTime(time))
             }
             (Some(last), None) => format!("{other} diverged from {kept} after offset {last}"),
-            (None, _) => format!("{other} began a separate log from {kept}, for the same quorum"),
+            (None, _) => format!("{other} began a second log for the quorum of {kept}"),
         };
         let summary = format!("split brain: {how}");
 

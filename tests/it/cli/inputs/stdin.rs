@@ -137,3 +137,14 @@ fn non_metadata_input_is_refused() {
     let truncated: serde_json::Value = serde_json::from_str(&truncated.out).unwrap();
     assert_eq!(crate::cli::codes(&truncated["clusters"][0])[0], "bad-archive", "{truncated}");
 }
+
+#[test]
+fn recover_is_not_told_to_read_stdin_again() {
+    let stream = tar(&samples().join("broken/node-1/data"));
+    let output = run_with_stdin(&["audit", "-", "-o", "json"], stream.as_slice());
+    let answer: serde_json::Value = serde_json::from_str(&output.out).unwrap();
+
+    let steps = crate::cli::items(&answer["clusters"][0]["plan"]["steps"]);
+    let recover = steps.iter().find(|step| step["action"]["kind"] == "recover").unwrap();
+    assert_eq!(recover["action"]["command"], "kraftlens recover PATH...");
+}

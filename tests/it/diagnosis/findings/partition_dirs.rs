@@ -58,6 +58,15 @@ fn emptied_replica_endangers_its_messages_but_not_its_topic() {
 }
 
 #[test]
+fn replica_without_topic_id_counts_its_messages_once() {
+    let drill = Drill::startable();
+    drill.remove("broker-4/data/payments-0/partition.metadata");
+
+    let answer = assess_path(drill.root());
+    insta::assert_snapshot!(answer.headline(), @"Do not start nodes 4 and 5 yet. Broker 4 has no partition.metadata for payments-0. You could lose up to 54 messages that brokers 5 and 6 still have.");
+}
+
+#[test]
 fn deleted_topic_is_still_on_disk() {
     let drill = Drill::new("topic-deleted");
     let answer = assess_path(drill.root());
