@@ -2,7 +2,7 @@
 
 use super::{Action, FileEdit, Preparation};
 use crate::base::text::shell_quote;
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, Node};
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
@@ -22,7 +22,13 @@ impl Action {
                 let paths = paths.iter().map(|path| quote(path)).join(" ");
                 Some(format!("tar -cSf {NEW_FILE} {paths}"))
             }
-            Self::Edit { edit, .. } => Some(edit.shell_line()),
+            Self::Edit { node, edit } => {
+                let line = edit.shell_line();
+                match edit.absent_log_dir(&cluster.nodes[*node]) {
+                    Some(dir) => Some(format!("mkdir -p {} && {line}", quote(dir))),
+                    None => Some(line),
+                }
+            }
             _ => None,
         }
     }
@@ -52,6 +58,13 @@ impl Action {
 }
 
 impl FileEdit {
+    /// The log directory that has to be created before a file can be written into it.
+    fn absent_log_dir<'a>(&self, node: &'a Node) -> Option<&'a Path> {
+        let Self::WriteMetaProperties { path, .. } = self else { return None };
+        let disk = node.log_dirs.iter().find(|disk| path.parent() == Some(&disk.path))?;
+        if disk.exists { None } else { Some(&disk.path) }
+    }
+
     fn shell_line(&self) -> String {
         match self {
             Self::MoveAway { paths } => move_away_line(paths),

@@ -100,8 +100,7 @@ impl Planner<'_> {
         let Some(id) = node.id() else { return };
         let Some(cluster_id) = self.cluster.id() else { return };
         let is_right = node.cluster_id() == Some(cluster_id) && node.directory_id() == directory;
-        // A directory that does not exist is most likely a disk that is not mounted.
-        if is_right || !disk.exists || node.uses_zookeeper() {
+        if is_right || node.uses_zookeeper() {
             return;
         }
 

@@ -9,6 +9,7 @@ use kraftlens::internal::diagnosis::findings::LostVote;
 use kraftlens::internal::plan::Action;
 use kraftlens::internal::predict::{StartFailure, Verdict};
 use std::fs;
+use std::process::Command;
 
 #[test]
 fn verdict_says_why_a_start_would_fail() {
@@ -38,6 +39,22 @@ fn empty_voters_are_asked_for_their_volumes_before_anything_is_written() {
     };
     assert!(fix.is_mount());
     assert_eq!(ids(&answer.cluster, nodes), [1, 2, 3]);
+}
+
+#[test]
+fn voters_whose_directories_are_gone_can_start_after_the_steps() {
+    let drill = Drill::startable();
+    drill.remove("controller-1/data");
+    drill.remove("controller-2/data");
+
+    let answer = assess_path(drill.root());
+    let saved = tempfile::tempdir().unwrap();
+    let steps = answer.plan.steps.iter();
+    for line in steps.filter_map(|step| step.action.shell_line(&answer.cluster)) {
+        let output = Command::new("sh").args(["-c", &line]).env("SAVE_DIR", saved.path()).output();
+        assert!(output.unwrap().status.success(), "{line}");
+    }
+    assert_eq!(assess_path(drill.root()).diagnosis.verdict, Verdict::Safe);
 }
 
 #[test]
