@@ -3,6 +3,7 @@
 mod answers;
 mod arguments;
 pub(crate) mod commands;
+mod disasters;
 mod exit_status;
 mod follow;
 pub(crate) mod generated_docs;

@@ -26,9 +26,6 @@ fn no_numbered_step_follows_recover_or_accepts_a_loss() {
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_blank_disk_gets_a_command_for_its_node_once_the_loss_is_accepted() {
     let drill = Drill::new("several-disks");
-    let short = kraftlens(["audit", arg(drill.root())]).out;
-    assert!(!short.contains("kafka-storage.sh"), "{short}");
-
     let long = kraftlens(["audit", "-v", arg(drill.root())]).out;
     for node in ["broker-4", "broker-5"] {
         let config = format!("--config={}", arg(&drill.path(node).join("server.properties")));

@@ -159,7 +159,7 @@ fn diagnosis_reports_the_same_lost_segments_and_none_after_the_repair() {
 
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
-fn checks_point_to_recover_only_where_it_helps() {
+fn info_points_to_recover_only_where_it_helps() {
     for (name, helps) in [
         ("backup-only", true),
         ("config-lockout", true),
@@ -167,14 +167,8 @@ fn checks_point_to_recover_only_where_it_helps() {
         ("old-backup", false),
     ] {
         let drill = Drill::new(name);
-        for command in ["info", "audit"] {
-            let hint = format!("kraftlens recover {}", arg(drill.root()));
-            assert_eq!(
-                kraftlens([command, arg(drill.root())]).out.contains(&hint),
-                helps,
-                "{command} {name}"
-            );
-        }
+        let hint = format!("kraftlens recover {}", arg(drill.root()));
+        assert_eq!(kraftlens(["info", arg(drill.root())]).out.contains(&hint), helps, "{name}");
     }
 }
 

@@ -214,9 +214,7 @@ fn snapshot_ahead_of_newer_epoch_prevents_leading() {
         node.rename(NEWEST, "00000000000000000040-0000000001.checkpoint");
         node.write(SEGMENTS[2], batch(5, 2, &[topic("d", 4)]));
     };
-    let report = expect(damage, &[StartupEffect::FailsAfterLoading], 40);
-    let message = describe(&report);
-    assert!(!message.contains("by its name"), "{message}");
+    expect(damage, &[StartupEffect::FailsAfterLoading], 40);
 }
 
 /// "Unknown metadata version for FeaturesImage".

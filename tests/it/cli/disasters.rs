@@ -1,0 +1,102 @@
+//! The complete answers of `audit` to disasters, so that a change to a problem or a step shows up
+//! in review.
+
+use super::command;
+use crate::support::{case, project, subdirs, unpack};
+use std::path::Path;
+
+/// For each code about quorums and log directories, a case that has it. The other codes head the
+/// answer to a drill, are in [`PACKED`], or need damage that only their own tests make.
+const CASES: [(&str, &str); 28] = [
+    ("cluster-id-mismatch", "quorum/voter-only-in-quorum-state"),
+    ("contradiction", "copies/missing-end-beside-a-trifle"),
+    ("duplicate-directory", "disks/foreign-dir-beside-log-dir"),
+    ("empty-voter", "quorum/empty-disk-beside-a-lagging-one"),
+    ("foreign-metadata", "snapshots/older-than-every-topic"),
+    ("harmless-fork", "disks/strays-of-one-node/one-node"),
+    ("identity-mismatch", "disks/identity-mismatch"),
+    ("log-ends-inside-batch", "copies/same-records-other-batches"),
+    ("log-reset", "copies/node-reformatted"),
+    ("missing-replica", "disks/copy-of-a-running-broker"),
+    ("never-elected", "elections/started-but-never-elected/no-leader"),
+    ("no-directory-id", "migration/kraft-on-zookeeper-disk"),
+    ("no-identity", "disks/nested-log-dirs/no-identity"),
+    ("no-segments", "disks/only-node-without-log-files/topics"),
+    ("no-topic-id", "disks/partition-without-topic-id"),
+    ("node-reset", "copies/node-reset-to-old-image"),
+    ("orphan-directory", "disks/partitions-differ-from-metadata"),
+    ("outdated-disk", "disks/epochs-without-messages/restored"),
+    ("snapshots-disagree", "snapshots/older-than-every-topic"),
+    ("two-metadata-logs", "disks/two-metadata-dirs"),
+    ("uncommitted-tail", "elections/last-election-on-one-node"),
+    ("unconnected-logs", "records/broker-epoch-mismatch"),
+    ("unexpected-directory", "disks/wrong-file-given"),
+    ("unregistered-directory", "disks/new-data-disk-beside-the-metadata/one-node"),
+    ("unregistered-node", "quorum/one-voter-left-of-three"),
+    ("unsafe-start", "brokers/healthy-restarts"),
+    ("voter-lists-differ", "quorum/static-quorum-scaled-out"),
+    ("zookeeper-directory", "migration/kraft-on-zookeeper-disk/as-zookeeper-left-it"),
+];
+
+/// Like [`CASES`], with an archive below `tests` and a directory in it.
+const PACKED: [(&str, &str, &str); 4] = [
+    ("copied-while-running", "running/moments.tar.zst", "copied-node-by-node"),
+    ("corrupt-replica", "drills/clusters.tar.zst", "backup-started-once"),
+    ("deleted-topic-data", "drills/clusters.tar.zst", "topic-deleted"),
+    ("diverged-replica", "chaos/incident-moments.tar.zst", "busy/unclean"),
+];
+
+/// What `audit` prints for a directory. It runs in the parent, so that paths are the same on every
+/// machine.
+fn audit(dir: &Path, options: &[&str]) -> String {
+    let name = dir.file_name().unwrap().to_str().unwrap();
+    let args = [&["audit", name], options].concat();
+    let output = command().current_dir(dir.parent().unwrap()).args(&args).output().unwrap();
+
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    format!("$ kraftlens {}\n{text}\n[{}]\n", args.join(" "), output.status)
+}
+
+/// The shortest answer that shows the code. Notes and symptoms need `-v`.
+fn audit_showing(code: &str, dir: &Path) -> String {
+    let label = format!("[{code}]");
+    let brief = audit(dir, &[]);
+    if brief.contains(&label) {
+        return brief;
+    }
+
+    let verbose = audit(dir, &["-v"]);
+    assert!(verbose.contains(&label), "{} no longer has {code}:\n{verbose}", dir.display());
+    verbose
+}
+
+fn assert_reviewed(name: &str, text: &str) {
+    let mut settings = insta::Settings::clone_current();
+    settings.set_snapshot_path("snapshots/disasters");
+    settings.set_prepend_module_to_snapshot(false);
+    settings.set_omit_expression(true);
+    settings.bind(|| insta::assert_snapshot!(name, text));
+}
+
+#[test]
+fn drills_read_as_reviewed() {
+    let temp = tempfile::tempdir().unwrap();
+    let drills = unpack(&project().join("tests/drills/clusters.tar.zst"), "", temp.path());
+    for drill in subdirs(&drills) {
+        let name = drill.file_name().unwrap().to_str().unwrap().replace('.', "_");
+        assert_reviewed(&format!("drill_{name}"), &audit(&drill, &[]));
+    }
+}
+
+#[test]
+fn codes_about_quorums_and_log_directories_read_as_reviewed() {
+    for (code, name) in CASES {
+        assert_reviewed(code, &audit_showing(code, &case(name)));
+    }
+
+    for (code, archive, name) in PACKED {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = unpack(&project().join("tests").join(archive), name, temp.path());
+        assert_reviewed(code, &audit_showing(code, &dir));
+    }
+}
