@@ -19,7 +19,6 @@ pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use describe::{
     describe_as_sentence, describe_setting_change, format_ids, format_setting_value,
 };
-pub(crate) use record_losses::damage_defects;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub(crate) use server_properties::server_properties_differences;

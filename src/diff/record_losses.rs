@@ -1,28 +1,8 @@
 //! Separates real differences from those that unreadable records would explain.
 
 use super::Difference;
-use crate::base::problem::{Defect, Layer, Severity};
+use crate::base::problem::{Defect, Layer};
 use crate::image::State;
-
-/// The defects that make a state unfit for comparison: damaged files, and records that are missing
-/// or not understood. A half-written last batch is not among them, since every copy of a running
-/// node may end in one.
-pub(crate) fn damage_defects(state: &State) -> impl Iterator<Item = &Defect> {
-    let is_error =
-        |defect: &Defect| defect.severity == Severity::Error && defect.code.is_data_damage();
-    let errors = state.defects().stored().iter().filter(move |defect| is_error(defect));
-    errors.chain(state.lost_records().iter().filter(move |defect| !is_error(defect)))
-}
-
-impl State {
-    /// The [defects](State::defects) that can make the image wrong: damaged files, and records that
-    /// are missing or not understood. Check that there are none before you rely on it.
-    ///
-    /// A half-written last batch does not count, since any copy of a running node may end in one.
-    pub fn damage(&self) -> impl Iterator<Item = &Defect> {
-        damage_defects(self)
-    }
-}
 
 /// What the records that one state lacks can do to a comparison, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

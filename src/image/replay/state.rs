@@ -89,8 +89,17 @@ impl State {
         &self.defects
     }
 
-    /// The defects that keep records out of this state: damage, records that are missing or in
-    /// files that were not given, and those of a newer Kafka.
+    /// The [defects](State::defects) that can make the image wrong: errors in the records that it
+    /// was built from, and records that are missing or not understood. Check that there are none
+    /// before you rely on it.
+    ///
+    /// A half-written last batch does not count, since any copy of a running node may end in one.
+    /// Neither does an error in the part of the log that the snapshot replaces.
+    pub fn damage(&self) -> impl Iterator<Item = &Defect> {
+        self.lost_records.iter()
+    }
+
+    /// [`State::damage`] as a slice.
     pub(crate) fn lost_records(&self) -> &[Defect] {
         &self.lost_records
     }

@@ -5,7 +5,7 @@ use super::list_view::{ListRow, ListView, Listing};
 use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, truncate_start};
-use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, damage_defects};
+use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow};
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::time_axis::short_time;
 use crate::render::{self, Page, Tone, action_mark, field_rows};
@@ -127,7 +127,7 @@ impl DiffSource {
         } else {
             comparison.summary(reveal, &|| progress.advance(0))?
         };
-        let is_damaged = damage_defects(&before).chain(damage_defects(&after)).next().is_some();
+        let is_damaged = before.damage().chain(after.damage()).next().is_some();
         let notes = [
             (lines.len() >= MAX_LISTED_CHANGES, ", not all listed,"),
             (is_damaged, ", incomplete because of damage,"),

@@ -7,7 +7,7 @@ use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::MomentSpec;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{Selection, are_different_clusters, damage_defects};
+use crate::diff::{Selection, are_different_clusters};
 use crate::evidence::snapshots_and_epochs::check_snapshot_content;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
@@ -51,11 +51,11 @@ impl<'a> DiffInput<'a> {
     }
 
     pub(super) fn is_damaged(&self) -> bool {
-        damage_defects(&self.state).next().is_some()
+        self.state.damage().next().is_some()
     }
 
     fn list_damage(&self, side: &'static str) -> Vec<Damage> {
-        let mut all: Vec<_> = damage_defects(&self.state).map(Damage::new).collect();
+        let mut all = Damage::of_state(&self.state);
         for damage in &mut all {
             damage.state = Some(side);
         }
@@ -102,7 +102,7 @@ impl fmt::Display for DiffInput<'_> {
 /// from the record that set it, which a newer snapshot does not show.
 fn with_earliest_origins(state: State) -> State {
     let log = state.image().log();
-    let is_damaged = |state: &State| damage_defects(state).next().is_some();
+    let is_damaged = |state: &State| state.damage().next().is_some();
     if !log.may_have_unread_history() || log.is_in_series() || is_damaged(&state) {
         return state;
     }

@@ -190,6 +190,37 @@ fn harmless_damage_gives_status_0() {
         assert_eq!(damage_codes(&run_json(&args)), [""; 0], "{args:?}");
     }
     assert_eq!(kraftlens(["list", arg(&broken), "topics", "--at", "148"]).status, 1);
+    assert_eq!(kraftlens(["diff", arg(&covered), arg(&covered)]).status, 0);
+}
+
+#[test]
+fn queries_and_diff_agree_on_a_repeated_batch() {
+    let intact = samples().join("demo/controller-3001");
+    let bytes = fs::read(samples().join(DEMO_SEGMENT)).unwrap();
+    let mut batches = Vec::new();
+    let mut rest = &bytes[..];
+    while !rest.is_empty() {
+        let length = u32::from_be_bytes(rest[8..12].try_into().unwrap());
+        batches.push(rest.split_off(..12 + length as usize).unwrap());
+    }
+
+    // The newest snapshot replaces the third batch, but not the last one.
+    for (repeated, is_damage) in [(2, false), (batches.len() - 1, true)] {
+        let temp = tempfile::tempdir().unwrap();
+        let node = temp.path().join("node");
+        copy_dir(&intact, &node);
+        let segment = [&batches[..=repeated], &batches[repeated..]].concat().concat();
+        fs::write(node.join("__cluster_metadata-0/00000000000000482185.log"), segment).unwrap();
+
+        let list = ["list", arg(&node), "topics"];
+        let diff = ["diff", arg(&intact), arg(&node)];
+        let expected: &[&str] = if is_damage { &["offset-overlap"] } else { &[] };
+        assert_eq!(damage_codes(&run_json(&list)), expected);
+        assert_eq!(damage_codes(&run_json(&diff)), expected);
+        assert_eq!(kraftlens(list).status, if is_damage { 1 } else { 0 });
+        assert_eq!(kraftlens(diff).status, if is_damage { 2 } else { 0 });
+        assert_eq!(kraftlens([&list[..], &["--strict"]].concat()).status, 2);
+    }
 }
 
 #[test]
