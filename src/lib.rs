@@ -259,10 +259,10 @@ pub mod unstable {
         };
         pub use crate::predict::upgrade::{ClusterOverrides, VoterSource};
         pub use crate::predict::{
-            ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss, NodeStart, Obstacle,
-            Outcome, PartitionOutcome, QuorumOutcome, ReplicaFate, ReplicaFault, ReplicaLoss,
-            ReplicaRecovery, StartCondition, StartFailure, StartupEvent, StartupPrediction,
-            Unknown, UnknownNumber, Verdict,
+            AdminObject, ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss,
+            NodeStart, Obstacle, Outcome, PartitionOutcome, QuorumOutcome, ReplicaFate,
+            ReplicaFault, ReplicaLoss, ReplicaRecovery, StartCondition, StartFailure, StartupEvent,
+            StartupPrediction, Unknown, UnknownNumber, Verdict,
         };
     }
 
@@ -294,7 +294,8 @@ pub mod unstable {
     /// planning, as the commands do.
     pub mod plan {
         pub use crate::plan::{
-            Action, Assessment, Condition, FileEdit, Plan, Preparation, Safety, Step, assess, plan,
+            Action, Assessment, Condition, FileEdit, Plan, Preparation, RecoverArgument, Safety,
+            Step, assess, plan,
         };
     }
 

@@ -2,7 +2,9 @@
 
 use crate::base::problem::{Consequence, ConsequenceKind, Problem};
 use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
+use crate::predict::AdminObject;
 use itertools::Itertools as _;
+use std::mem::discriminant;
 
 /// `1 partition is offline (audit-0) and 112 are under-replicated.` Leaves out the counts that are
 /// particular to one rule. `total_offline_partitions` replaces a smaller count of offline ones.
@@ -69,26 +71,32 @@ fn example(consequence: &Consequence, count: u64) -> Option<String> {
     Some(if count == 1 { name.clone() } else { format!("including {name}") })
 }
 
-/// Names the topics and users among objects such as `topic:orders`, and counts the rest, whose
-/// IDs mean nothing to a reader. The objects must be sorted.
-pub(crate) fn describe_objects(objects: &[String]) -> String {
+/// Names the topics and users, and counts the rest, whose IDs mean nothing to a reader. Objects of
+/// one kind must be next to each other.
+pub(crate) fn describe_objects(objects: &[AdminObject]) -> String {
     let mut phrases = Vec::new();
-    let split: Vec<_> = objects.iter().filter_map(|object| object.split_once(':')).collect();
-    for group in split.chunk_by(|(kind, _), (other, _)| kind == other) {
-        let names: Vec<&str> = group.iter().map(|(_, name)| *name).collect();
-        phrases.push(match group[0].0 {
-            "topic" => join_with_noun("topic", &names),
-            "user" => join_with_noun("user", &names),
-            "scram" => {
-                let users =
-                    names.iter().map(|name| name.rsplit_once('/').map_or(*name, |(user, _)| user));
-                let users: Vec<&str> = users.dedup().collect();
-                let noun = if names.len() == 1 { "credential" } else { "credentials" };
-                format!("the SCRAM {noun} of {}", join_with_noun("user", &users))
+    for group in objects.chunk_by(|object, next| discriminant(object) == discriminant(next)) {
+        phrases.push(match group[0] {
+            AdminObject::Acl(_) => counted(group.len(), "ACL", "ACLs"),
+            AdminObject::Config(..) => counted(group.len(), "config", "configs"),
+            AdminObject::Quota(..) => counted(group.len(), "quota", "quotas"),
+            AdminObject::Scram { .. } => describe_credentials(group),
+            AdminObject::Topic(_) => {
+                let names: Vec<&str> = group.iter().filter_map(AdminObject::as_topic).collect();
+                join_with_noun("topic", &names)
             }
-            "acl" => counted(names.len(), "ACL", "ACLs"),
-            kind => counted(names.len(), kind, &format!("{kind}s")),
         });
     }
     join_and(phrases)
+}
+
+fn describe_credentials(credentials: &[AdminObject]) -> String {
+    let users = credentials.iter().filter_map(|credential| match credential {
+        AdminObject::Scram { user, .. } => Some(&**user),
+        _ => None,
+    });
+    let users: Vec<&str> = users.dedup().collect();
+
+    let noun = if credentials.len() == 1 { "credential" } else { "credentials" };
+    format!("the SCRAM {noun} of {}", join_with_noun("user", &users))
 }

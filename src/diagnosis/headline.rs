@@ -8,7 +8,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 use crate::evidence::Cluster;
 use crate::kafka::releases::NEWEST_RELEASE;
-use crate::predict::{Loss, MessageLoss, Outcome, ReplicaFate};
+use crate::predict::{AdminObject, Loss, MessageLoss, Outcome, ReplicaFate};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 use std::path::PathBuf;
@@ -274,7 +274,7 @@ fn describe_lost_topics(cluster: &Cluster, outcome: &Outcome) -> Option<String> 
     let topics: HashSet<&str> = others.map(|replica| &*replica.topic).collect();
     counts.retain(|topic, _| topics.contains(topic));
 
-    for topic in loss.objects.iter().filter_map(|object| object.strip_prefix("topic:")) {
+    for topic in loss.objects.iter().filter_map(AdminObject::as_topic) {
         counts.entry(topic).or_default();
     }
 

@@ -1,6 +1,8 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
-use super::{Action, Assessment, Condition, FileEdit, Plan, Preparation, Safety, Step};
+use super::{
+    Action, Assessment, Condition, FileEdit, Plan, Preparation, RecoverArgument, Safety, Step,
+};
 use crate::base::problem::{Code, Command, Fix, FixAction};
 use crate::base::text::{
     Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause, shell_quote,
@@ -133,7 +135,7 @@ impl Action {
     /// Whether it is a repair that brings deleted topics back.
     pub(super) fn undeletes(&self) -> bool {
         let Self::Recover { options, .. } = self else { return false };
-        options.iter().any(|option| option.starts_with("--undelete"))
+        options.iter().any(|option| matches!(option, RecoverArgument::Undelete(_)))
     }
 
     /// The command that carries out the step, or shows when it is done.
@@ -146,7 +148,11 @@ impl Action {
     }
 }
 
-fn describe_recover(cluster: &Cluster, preparations: &[Preparation], options: &[String]) -> String {
+fn describe_recover(
+    cluster: &Cluster,
+    preparations: &[Preparation],
+    options: &[RecoverArgument],
+) -> String {
     let mut text = "with all nodes stopped, ".to_owned();
     if !preparations.is_empty() {
         text += &format!("as {KAFKA_USER}, ");
@@ -158,7 +164,7 @@ fn describe_recover(cluster: &Cluster, preparations: &[Preparation], options: &[
         text += " from bundles made with --reveal";
     }
 
-    if options.iter().any(|option| option.ends_with("=VERSION")) {
+    if options.contains(&RecoverArgument::Release) {
         text += " (VERSION is your Kafka release)";
     }
     text

@@ -13,6 +13,7 @@ pub(crate) struct Instruction {
     pub(crate) text: String,
     /// The lines to paste.
     pub(crate) commands: Vec<String>,
+    uses_save_dir: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -85,9 +86,9 @@ impl Assessment {
 /// it only counts for the rest of that alternative.
 fn introduce_save_dir(instructions: &mut [Instruction]) {
     let mut set_in = None;
-    for Instruction { alternative, text, commands } in instructions {
+    for Instruction { alternative, text, uses_save_dir, .. } in instructions {
         let is_set = set_in.is_some() && set_in == *alternative;
-        if is_set || !commands.iter().any(|command| command.contains("${SAVE_DIR")) {
+        if is_set || !*uses_save_dir {
             continue;
         }
 
@@ -164,12 +165,7 @@ fn to_instructions(
         let mut instruction = if is_pasted(step) {
             with_shell_lines(group, cluster)
         } else {
-            let mut commands = Vec::new();
-            if options.has_shell_lines {
-                commands = step.action.preparation_lines(cluster);
-            }
-            commands.extend(step.action.tool_line());
-            Instruction { alternative: None, text: step.action.describe(cluster), commands }
+            with_tool_line(step, cluster, options)
         };
 
         let condition = step.describe_condition();
@@ -186,6 +182,18 @@ fn to_instructions(
     instructions
 }
 
+/// A step whose text has the paths.
+fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_>) -> Instruction {
+    let mut commands = Vec::new();
+    if options.has_shell_lines {
+        commands = step.action.preparation_lines(cluster);
+    }
+    commands.extend(step.action.tool_line());
+
+    let uses_save_dir = options.has_shell_lines && step.action.uses_save_dir(cluster);
+    Instruction { alternative: None, text: step.action.describe(cluster), commands, uses_save_dir }
+}
+
 /// A backup, or the same edit on some nodes. The lines have the paths, so the text does not.
 fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
     let edits: Vec<_> = steps.iter().filter_map(|step| step.edit_summary()).collect();
@@ -196,7 +204,8 @@ fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
     };
 
     let commands = steps.iter().filter_map(|step| step.action.shell_line(cluster)).collect();
-    Instruction { alternative: None, text, commands }
+    let uses_save_dir = steps.iter().any(|step| step.action.uses_save_dir(cluster));
+    Instruction { alternative: None, text, commands, uses_save_dir }
 }
 
 impl FileEdit {

@@ -12,6 +12,7 @@ mod instructions;
 mod node_repair;
 mod planner;
 mod premises;
+mod recover_argument;
 pub(crate) mod repair;
 mod replica_repair;
 pub mod revert;
@@ -25,6 +26,7 @@ pub(crate) use describe::with_condition;
 pub(crate) use instructions::{Instruction, InstructionOptions};
 pub use planner::plan;
 pub(crate) use premises::Premises;
+pub use recover_argument::RecoverArgument;
 pub use repair::Preparation;
 pub use running::assess_until_confirmed;
 pub(crate) use simulation::Simulation;
@@ -115,7 +117,8 @@ pub enum Action {
         /// The command line, up to its paths.
         command: String,
         /// The options to add. The operator has to fill in a `VERSION`.
-        options: Vec<String>,
+        #[cfg_attr(test, schemars(with = "Vec<String>"))]
+        options: Vec<RecoverArgument>,
         /// Whether the repair expects to lose nothing.
         is_lossless: bool,
     },

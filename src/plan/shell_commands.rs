@@ -43,6 +43,21 @@ impl Action {
         }
     }
 
+    /// Whether its [`Self::shell_line`] or its [`Self::preparation_lines`] write into SAVE_DIR.
+    pub(super) fn uses_save_dir(&self, cluster: &Cluster) -> bool {
+        if has_archive(cluster) {
+            return false;
+        }
+        match self {
+            Self::Backup { .. } => true,
+            Self::Edit { edit, .. } => edit.uses_save_dir(),
+            Self::Recover { preparations, .. } => {
+                preparations.iter().any(Preparation::uses_save_dir)
+            }
+            _ => false,
+        }
+    }
+
     /// The line that runs a tool of Kafka's or of ours.
     pub(super) fn tool_line(&self) -> Option<String> {
         let Self::Recover { command, options, .. } = self else {
@@ -51,7 +66,7 @@ impl Action {
 
         let mut line = command.clone();
         for option in options {
-            line += &format!(" {}", shell_quote(option));
+            line += &format!(" {}", shell_quote(&option.to_string()));
         }
         Some(line + " --out recovery.plan")
     }
@@ -63,6 +78,16 @@ impl FileEdit {
         let Self::WriteMetaProperties { path, .. } = self else { return None };
         let disk = node.log_dirs.iter().find(|disk| path.parent() == Some(&disk.path))?;
         if disk.exists { None } else { Some(&disk.path) }
+    }
+
+    fn uses_save_dir(&self) -> bool {
+        match self {
+            Self::MoveAway { paths } => !is_only_lost_and_found(paths),
+            Self::CopyLog { .. } | Self::RestoreLogDir { .. } => true,
+            Self::Rename { .. } | Self::WriteMetaProperties { .. } | Self::ChangeOwner { .. } => {
+                false
+            }
+        }
     }
 
     fn shell_line(&self) -> String {
@@ -90,6 +115,13 @@ impl FileEdit {
 }
 
 impl Preparation {
+    fn uses_save_dir(&self) -> bool {
+        match self {
+            Self::CreateLogDir { .. } => false,
+            Self::MoveAway { path, .. } => !is_only_lost_and_found(std::slice::from_ref(path)),
+        }
+    }
+
     fn shell_line(&self) -> String {
         match self {
             Self::CreateLogDir { path, .. } => format!("mkdir -p {}", quote(path)),
@@ -100,12 +132,16 @@ impl Preparation {
 
 fn move_away_line(paths: &[PathBuf]) -> String {
     let quoted = paths.iter().map(|path| quote(path)).join(" ");
-    match paths {
+    if is_only_lost_and_found(paths) {
         // It belongs to root, so Kafka's user cannot move it. If it is not empty, this fails, and
         // somebody should look at what fsck has put there.
-        [path] if path.ends_with("lost+found") => format!("rmdir {quoted}"),
-        _ => format!("mv {quoted} {NEW_DIR}"),
+        return format!("rmdir {quoted}");
     }
+    format!("mv {quoted} {NEW_DIR}")
+}
+
+fn is_only_lost_and_found(paths: &[PathBuf]) -> bool {
+    matches!(paths, [path] if path.ends_with("lost+found"))
 }
 
 fn has_archive(cluster: &Cluster) -> bool {

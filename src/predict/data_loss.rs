@@ -13,6 +13,7 @@ use crate::history::shutdown::Shutdown;
 use crate::image::{DecodedRecord, State};
 use crate::kafka::codes::NO_LEADER_CHANGE;
 use crate::model::{Id, TopicNames};
+use crate::predict::AdminObject;
 use crate::predict::partition_dirs::{
     DirClass, DirClassification, DirClassifications, DirStartupAction,
 };
@@ -34,7 +35,8 @@ pub struct Loss {
     pub offsets: Vec<(Offset, Offset)>,
     /// The topics, configs, ACLs, users and quotas that the readable ones of those records set, as
     /// `topic:orders`.
-    pub objects: Vec<String>,
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub objects: Vec<AdminObject>,
     /// Partition directories.
     pub replicas: Vec<ReplicaLoss>,
     /// The partitions that lack committed messages, or may after a start. In `__consumer_offsets`
@@ -161,7 +163,7 @@ impl Loss {
                 objects.extend(
                     lost_topics
                         .take(MAX_LISTED_OBJECTS)
-                        .map(|topic| format!("topic:{}", topic.name())),
+                        .map(|topic| AdminObject::Topic(topic.name().to_string())),
                 );
             }
             self.may_reuse_ids_or_epochs |= !unread.is_empty();
@@ -176,7 +178,7 @@ impl Loss {
             touches
         });
         self.objects = objects.into_iter().collect();
-        sort_by_key(&mut self.objects, |object| !object.starts_with("topic:"));
+        sort_by_key(&mut self.objects, |object| object.as_topic().is_none());
     }
 
     /// Compares the partition directories of the current nodes with `surviving`.
@@ -305,13 +307,13 @@ fn unreadable_offset_ranges(
     defects.filter_map(|defect| defect.lost_offsets()).chain(unapplied)
 }
 
-/// What administrators set in a node's records from offset `from` on, as `topic:orders`, sorted.
-/// Topics that `other` has too are left out.
+/// What administrators set in a node's records from offset `from` on. Topics that `other` has too
+/// are left out.
 pub(crate) fn admin_changes_since(
     node: &Node,
     from: Offset,
     other: Option<&State>,
-) -> BTreeSet<String> {
+) -> BTreeSet<AdminObject> {
     let names = TopicNames::from_image(node.state().image());
     let other_names = other.map(|state| TopicNames::from_image(state.image()));
     let mut objects = BTreeSet::new();
@@ -329,12 +331,7 @@ pub(crate) fn admin_changes_since(
         // The node may have deleted the topic.
         subject.topic =
             subject.topic.or_else(|| other_names.as_ref()?.name(subject.id.as_ref()?.topic()?));
-        if matches!(
-            subject.id,
-            Some(Id::Topic(_) | Id::Config(..) | Id::Acl(_) | Id::Scram(..) | Id::Quota(..))
-        ) {
-            objects.insert(subject.selector_text());
-        }
+        objects.extend(AdminObject::from_subject(&subject));
         if objects.len() >= MAX_LISTED_OBJECTS {
             break;
         }

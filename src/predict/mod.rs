@@ -3,6 +3,7 @@
 //!
 //! Predictions contain no advice, and are tested against real nodes (`tests/cases/starts.jsonl`).
 
+mod admin_object;
 mod data_ahead;
 mod data_loss;
 mod no_segments;
@@ -18,6 +19,7 @@ pub mod upgrade;
 mod verdict;
 mod worst_copies;
 
+pub use admin_object::AdminObject;
 pub(crate) use data_ahead::find_later_message;
 pub use data_ahead::{DataAhead, UnknownNumber};
 pub(crate) use data_loss::admin_changes_since;

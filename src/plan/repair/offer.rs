@@ -7,7 +7,7 @@ use crate::base::problem::{Code, FixAction, Severity, SubjectId};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, ForkKind, NodeIndex};
 use crate::kafka::levels;
-use crate::plan::{Action, Assessment, Condition, Safety, Step};
+use crate::plan::{Action, Assessment, Condition, RecoverArgument, Safety, Step};
 use crate::predict::ReplicaFate;
 use itertools::Itertools as _;
 use serde::Serialize;
@@ -153,19 +153,19 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
     index
 }
 
-fn to_arguments(options: &RecoverOptions) -> Vec<String> {
+fn to_arguments(options: &RecoverOptions) -> Vec<RecoverArgument> {
     let mut args = Vec::new();
     if let Some(path) = &options.source_copy {
-        args.push(format!("--source={}", path.display()));
+        args.push(RecoverArgument::Source(path.clone()));
     }
     for key in &options.drop_configs {
-        args.push(format!("--drop-config={key}"));
+        args.push(RecoverArgument::DropConfig(key.clone()));
     }
     for topic in &options.topics_to_undelete {
-        args.push(format!("--undelete={topic}"));
+        args.push(RecoverArgument::Undelete(topic.clone()));
     }
     if options.fallback_release.is_some() {
-        args.push("--release=VERSION".to_owned());
+        args.push(RecoverArgument::Release);
     }
     args
 }

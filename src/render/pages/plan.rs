@@ -28,7 +28,7 @@ pub(crate) fn step_rows(assessment: &Assessment, options: InstructionOptions<'_>
     let mut rows = Vec::new();
     let mut number = 0;
     let mut last_alternative = None;
-    for Instruction { alternative, text, commands } in assessment.instructions(options) {
+    for Instruction { alternative, text, commands, .. } in assessment.instructions(options) {
         let mut marker = "help:".to_owned();
         let text = match &alternative {
             None => {

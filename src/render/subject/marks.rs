@@ -6,7 +6,7 @@ use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::{Cause, Situation};
 use crate::evidence::Cluster;
 use crate::plan::Assessment;
-use crate::predict::Loss;
+use crate::predict::{AdminObject, Loss};
 use crate::render::{Link, Page, Row, Tone};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,11 +100,8 @@ impl ProblemMarks {
 
     fn add_losses(&mut self, loss: &Loss) {
         let mut losses = BTreeMap::<&str, BTreeSet<&str>>::new();
-        for object in &loss.objects {
-            let config = object.strip_prefix("config:TOPIC:").and_then(|it| it.split_once('/'));
-            if let Some(topic) = object.strip_prefix("topic:").or(config.map(|(topic, _)| topic)) {
-                losses.entry(topic).or_default().insert("metadata");
-            }
+        for topic in loss.objects.iter().filter_map(AdminObject::affected_topic) {
+            losses.entry(topic).or_default().insert("metadata");
         }
         for replica in &loss.replicas {
             losses.entry(&replica.topic).or_default().insert("replicas");

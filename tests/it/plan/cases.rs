@@ -13,6 +13,7 @@ use kraftlens::internal::evidence::collect;
 use kraftlens::internal::log::writer::{SnapshotWriter, snapshot_name};
 use kraftlens::internal::log::{LogOptions, ServerProperties};
 use kraftlens::internal::plan::{Action, Assessment, Condition, FileEdit, Safety, assess};
+use kraftlens::internal::predict::AdminObject;
 use std::collections::BTreeSet;
 use std::fs;
 
@@ -269,7 +270,7 @@ fn config_is_not_checked_against_log_that_plan_moves_away() {
 fn only_what_one_side_lacks_is_lost() {
     assert_eq!(
         assess_dir(&case("quorum/one-voter-grown-to-three/first-epoch-differs")).plan.loss.objects,
-        ["topic:drafts"]
+        [AdminObject::Topic("drafts".into())]
     );
     assert!(
         assess_dir(&case("migration/controller-with-broker-id/disk-of-broker-2"))
@@ -312,7 +313,10 @@ fn split_brain_names_a_deleted_topic() {
     let sides = &crate::assessed::finding!(answer, SplitBrain).sides;
     assert_eq!(crate::assessed::ids(&answer.cluster, &sides.kept), [2]);
     assert!(sides.kept_changes.iter().any(|object| object == "topic:shared"), "{sides:?}");
-    assert!(sides.other_changes.iter().all(|object| object != "topic:shared"), "{sides:?}");
+    assert!(
+        sides.other_changes.iter().all(|object| object.as_topic() != Some("shared")),
+        "{sides:?}"
+    );
 }
 
 /// The controllers and one disk each of brokers 4 and 5 are blank.

@@ -47,7 +47,8 @@ fn promised_topics(scenario: Scenario, root: &Path, assessment: &Assessment) -> 
     let all = (1..=scenario.voters).flat_map(|id| batches(&root.join(id.to_string())));
     let readable: Vec<u8> =
         all.filter(|(_, is_valid)| *is_valid).flat_map(|(bytes, _)| bytes).collect();
-    let is_announced = |name: &str| assessment.plan.loss.objects.contains(&format!("topic:{name}"));
+    let lost = &assessment.plan.loss.objects;
+    let is_announced = |name: &str| lost.iter().any(|object| object.as_topic() == Some(name));
     TOPICS
         .into_iter()
         .filter(|name| contains(&readable, name.as_bytes()) && !is_announced(name))

@@ -8,6 +8,7 @@ use crate::predict::outcome::paste_steps;
 use crate::support::copy_dir;
 use kraftlens::Timestamp;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
+use kraftlens::internal::plan::RecoverArgument;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
 use kraftlens::internal::predict::{Unknown, Verdict, first_topic_to_expire, verdict};
 use kraftlens::internal::recover::Certainty;
@@ -323,8 +324,10 @@ fn either_side_of_a_split_brain_can_be_pasted() {
     let drill = Drill::new("split-brain");
     let mut sources = Vec::new();
     for step in assess_path(drill.root()).plan.steps {
-        if let Action::Recover { options, .. } = step.action {
-            sources.push(PathBuf::from(options[0].strip_prefix("--source=").unwrap()));
+        if let Action::Recover { options, .. } = step.action
+            && let [RecoverArgument::Source(path), ..] = &options[..]
+        {
+            sources.push(path.clone());
         }
     }
     assert_eq!(sources.len(), 2);

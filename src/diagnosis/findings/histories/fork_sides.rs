@@ -4,7 +4,7 @@ use crate::base::text::to_sentence;
 use crate::diagnosis::describe_objects;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::{Fork, ForkKind};
-use crate::predict::admin_changes_since;
+use crate::predict::{AdminObject, admin_changes_since};
 
 /// Two groups of nodes with different records at the same offsets.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,10 +17,10 @@ pub struct ForkSides {
     pub kept: Vec<NodeIndex>,
     /// The nodes with the other log.
     pub other: Vec<NodeIndex>,
-    /// The objects that only `kept` has changed, as `topic:orders`.
-    pub kept_changes: Vec<String>,
+    /// The objects that only `kept` has changed.
+    pub kept_changes: Vec<AdminObject>,
     /// The objects that only `other` has changed.
-    pub other_changes: Vec<String>,
+    pub other_changes: Vec<AdminObject>,
     reasons: Vec<String>,
 }
 
@@ -67,7 +67,7 @@ impl ForkSides {
 
     /// A problem of the other side, with the evidence and the changes of each side.
     pub(super) fn problem(&self, code: Code, cluster: &Cluster, summary: String) -> Problem {
-        let topics = self.other_changes.iter().filter_map(|object| object.strip_prefix("topic:"));
+        let topics = self.other_changes.iter().filter_map(AdminObject::as_topic);
         let topics = topics.map(str::to_owned).collect();
         let mut problem =
             problem_of_nodes(code, cluster, &self.other, summary).about_topics(&topics);

@@ -3,7 +3,7 @@ use crate::base::problem::{DataLoss, Note};
 use crate::diagnosis::describe_objects;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::{ForkKind, RunState};
-use crate::predict::admin_changes_since;
+use crate::predict::{AdminObject, admin_changes_since};
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
 #[derive(Clone, Debug, PartialEq)]
@@ -16,8 +16,8 @@ pub struct RecordsAtRisk {
     pub first: Offset,
     /// The last one.
     pub last: Offset,
-    /// What those records change, as `topic:orders`.
-    pub objects: Vec<String>,
+    /// What those records change.
+    pub objects: Vec<AdminObject>,
     /// Whether all of `nodes` look like copies of running nodes.
     pub may_be_earlier_copies: bool,
 }

@@ -14,7 +14,10 @@ fn reset_node_keeps_the_later_copy_and_loses_its_changes() {
     let sides = &finding!(answer, NodeReset).sides;
     assert_eq!(sides.last_common, Some(Offset(39)));
     assert!(answer.cluster.nodes[sides.kept[0]].path().starts_with(dir.join("friday")));
-    assert!(sides.other_changes.iter().any(|object| object == "topic:returns"), "{sides:?}");
+    assert!(
+        sides.other_changes.iter().any(|object| object.as_topic() == Some("returns")),
+        "{sides:?}"
+    );
 
     let mut subjects = answer.diagnosis.causes[0].subject_ids();
     assert!(subjects.any(|id| id.topic() == Some("returns")));

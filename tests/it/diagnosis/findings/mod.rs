@@ -24,7 +24,7 @@ fn records_at_risk_have_their_offsets_holders_and_objects() {
     assert_eq!((risk.first, risk.last), (Offset(640), Offset(899)));
     assert_eq!(ids(&answer.cluster, &risk.nodes), [3, 2]);
     assert_eq!(ids(&answer.cluster, &risk.holders), [1]);
-    assert!(risk.objects.iter().any(|object| object == "topic:payments"), "{risk:?}");
+    assert!(risk.objects.iter().any(|object| object.as_topic() == Some("payments")), "{risk:?}");
     assert_eq!(answer.diagnosis.causes[0].node_ids(&answer.cluster), [NodeId(2), NodeId(3)]);
 
     // The files as they are, and after the steps, are two questions.

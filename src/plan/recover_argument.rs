@@ -1,0 +1,36 @@
+//! The options that a step passes to `kraftlens recover`.
+
+use serde::{Serialize, Serializer};
+use std::fmt;
+use std::path::PathBuf;
+
+/// One option of `kraftlens recover`. It is displayed and serialized as on the command line, without
+/// quotes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RecoverArgument {
+    /// Start from this copy of the metadata.
+    Source(PathBuf),
+    /// Leave out the dynamic configs with this key.
+    DropConfig(String),
+    /// Bring back this deleted topic.
+    Undelete(String),
+    /// The Kafka release, which the operator has to fill in.
+    Release,
+}
+
+impl fmt::Display for RecoverArgument {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Source(path) => write!(f, "--source={}", path.display()),
+            Self::DropConfig(key) => write!(f, "--drop-config={key}"),
+            Self::Undelete(topic) => write!(f, "--undelete={topic}"),
+            Self::Release => f.write_str("--release=VERSION"),
+        }
+    }
+}
+
+impl Serialize for RecoverArgument {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
