@@ -31,5 +31,5 @@ pub(super) fn explain_failed_starts(mut problem: Problem, cluster: &Cluster) -> 
         "move the directories of topic {} out of the log directory of each stopped node",
         dir.topic()
     );
-    problem.fix(Fix::new(action).when("if the error is about renaming a directory"))
+    problem.fix(Fix::edit_files(action).when("if the error is about renaming a directory"))
 }
