@@ -8,7 +8,7 @@
 //!     cargo bench --bench commands -- --count      # instructions, against instructions.txt
 //!     cargo bench --bench commands -- --access     # only the commands about ACLs
 //!     cargo bench --bench commands -- --series     # only a year of nightly bundles
-//!     cargo bench --bench commands -- --whatif     # only `whatif` and `preflight`
+//!     cargo bench --bench commands -- --whatif     # `whatif`, `preflight` and lost disks
 //!
 //! Output is read from a pipe and dropped.
 
@@ -21,6 +21,7 @@
 
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
+use large::Disks;
 use std::fs;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -53,6 +54,9 @@ const COMMANDS: &[&[&str]] = &[
     &["diff", "PATH", "PATH"],
 ];
 
+const PREFLIGHT: &[&str] = &["preflight", "PATH", "metadata.version=25"];
+const INFO: &[&str] = &["info", "PATH"];
+
 /// For the busy cluster, whose cost is in its log.
 const BUSY_COMMANDS: &[&[&str]] = &[
     &["info", "PATH"],
@@ -69,7 +73,7 @@ fn main() -> ExitCode {
     let dir = tempfile::tempdir().unwrap();
     let arguments: Vec<String> = std::env::args().skip(1).filter(|arg| arg != "--bench").collect();
     if arguments.iter().any(|arg| arg == "--count") {
-        return count(&large::write_snapshot(dir.path(), FEW_TOPICS, PARTITIONS));
+        return count(dir.path());
     }
     if arguments.iter().any(|arg| arg == "--access") {
         return measure_access(dir.path());
@@ -236,22 +240,45 @@ fn measure_access(directory: &Path) -> ExitCode {
     status
 }
 
-/// A question about a step should take at most 3 times as long as `audit`.
+/// A question about a step should take at most 3 times as long as `audit`. A cluster with an error
+/// in every partition is shown beside the healthy one.
 fn measure_predictions(directory: &Path) -> ExitCode {
     const MAX_AUDITS: f64 = 3.0;
-    large::write_snapshot(directory, TOPICS, PARTITIONS);
-    large::write_brokers(directory);
+    let healthy = write_cluster(&directory.join("healthy"), TOPICS, Disks::Intact);
+    let broken = write_cluster(&directory.join("lost-disks"), TOPICS, Disks::Lost);
+    let runs: [(&Path, &[&str]); 5] = [
+        (&healthy, INFO),
+        (&broken, INFO),
+        (&healthy, &["whatif", "PATH"]),
+        (&healthy, &["whatif", "PATH", "rack:a"]),
+        (&healthy, PREFLIGHT),
+    ];
 
     let mut status = ExitCode::SUCCESS;
-    for line in ["whatif PATH", "whatif PATH rack:a", "preflight PATH metadata.version=25"] {
-        let seconds = median_time(KRAFTLENS, directory, &Vec::from_iter(line.split(' ')));
-        let audits = seconds / median_time(KRAFTLENS, directory, &["audit", "PATH"]);
-        println!("2,000,000 partitions: {line:40} {seconds:.2} s, {audits:.1} times `audit`");
+    for (path, command) in runs {
+        let seconds = median_time(KRAFTLENS, path, command);
+        let reads = seconds / median_time(KRAFTLENS, path, READ);
+        let audits = seconds / median_time(KRAFTLENS, &healthy, &["audit", "PATH"]);
+        let name = describe_run(path, command);
+        println!("{name:44} {seconds:.2} s, {reads:.1} reads, {audits:.1} times `audit`");
         if audits > MAX_AUDITS {
             status = ExitCode::FAILURE;
         }
     }
     status
+}
+
+/// A snapshot and the registrations of its brokers, in a new directory.
+fn write_cluster(directory: &Path, topics: u32, disks: Disks) -> PathBuf {
+    fs::create_dir(directory).unwrap();
+    large::write_snapshot(directory, topics, PARTITIONS);
+    large::write_brokers(directory, disks);
+    directory.to_owned()
+}
+
+/// A command on a directory of [`write_cluster`]: `lost-disks: info PATH`.
+fn describe_run(directory: &Path, command: &[&str]) -> String {
+    format!("{}: {}", directory.file_name().unwrap().display(), command.join(" "))
 }
 
 /// Parquet should take at most 10 times as long as `READ`, and at most 200 MiB more.
@@ -393,7 +420,15 @@ fn with_path(mut program: Command, path: &Path, command: &[&str]) -> Command {
 /// Counts each command's instructions on one core, since time depends on the machine. A regression
 /// fails only with the compiler that produced the recorded counts; with another one, the counts are
 /// just printed.
-fn count(snapshot: &Path) -> ExitCode {
+fn count(directory: &Path) -> ExitCode {
+    let snapshot = large::write_snapshot(directory, FEW_TOPICS, PARTITIONS);
+    let healthy = write_cluster(&directory.join("healthy"), FEW_TOPICS, Disks::Intact);
+    let broken = write_cluster(&directory.join("lost-disks"), FEW_TOPICS, Disks::Lost);
+    let mut runs: Vec<_> = COMMANDS.iter().map(|&it| (it.join(" "), &snapshot, it)).collect();
+    for (path, command) in [(&healthy, INFO), (&healthy, PREFLIGHT), (&broken, INFO)] {
+        runs.push((describe_run(path, command), path, command));
+    }
+
     let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("benches/instructions.txt");
     let known = fs::read_to_string(&file).unwrap_or_default();
     let compiler = Command::new("rustc").arg("--version").output().unwrap().stdout;
@@ -401,8 +436,7 @@ fn count(snapshot: &Path) -> ExitCode {
     let is_same_compiler = known.lines().next() == Some(&compiler);
     let mut counted = vec![compiler];
     let mut has_regressed = false;
-    for command in COMMANDS {
-        let name = command.join(" ");
+    for (name, path, command) in runs {
         let mut valgrind = Command::new("taskset");
         valgrind.args([
             "-c",
@@ -412,16 +446,16 @@ fn count(snapshot: &Path) -> ExitCode {
             "--callgrind-out-file=/dev/null",
             KRAFTLENS,
         ]);
-        let output = with_path(valgrind, snapshot, command).stdout(Stdio::null()).output().unwrap();
+        let output = with_path(valgrind, path, command).stdout(Stdio::null()).output().unwrap();
         let stderr = String::from_utf8_lossy(&output.stderr).into_owned();
         let (_, number) = stderr.rsplit_once("Collected : ").unwrap_or_else(|| panic!("{stderr}"));
         let now: f64 = number.split_whitespace().next().unwrap().parse().unwrap();
         let before =
             known.lines().find_map(|line| line.strip_prefix(&name)?.trim().parse::<f64>().ok());
         let ratio = now / before.unwrap_or(now);
-        println!("{name:40} {now:14} instructions, {ratio:.3} times what is known");
+        println!("{name:44} {now:14} instructions, {ratio:.3} times what is known");
         has_regressed |= ratio > MAX_RATIO;
-        counted.push(format!("{name:40} {now}"));
+        counted.push(format!("{name:44} {now}"));
     }
     if std::env::var_os("KRAFTLENS_REWRITE").is_some() {
         fs::write(file, counted.join("\n") + "\n").unwrap();

@@ -33,6 +33,8 @@ pub struct AuditOptions {
     pub max_listed_objects: usize,
     /// Whether to list the partitions of each consequence, at the cost of a pass for each.
     pub lists_counted_partitions: bool,
+    /// Whether to leave out the pass over the partitions, so that the rules see none.
+    pub skips_partitions: bool,
 }
 
 impl Default for AuditOptions {
@@ -48,6 +50,7 @@ impl Default for AuditOptions {
             baseline: Baseline::default(),
             max_listed_objects: 100,
             lists_counted_partitions: false,
+            skips_partitions: false,
         }
     }
 }

@@ -22,6 +22,11 @@ pub(super) fn scan<'a>(context: &Context<'a>, options: &'a AuditOptions) -> Part
     /// Each chunk lists its own first violations of every rule.
     const CHUNKS_PER_THREAD: usize = 8;
     const MIN_CHUNK_PARTITIONS: usize = 64;
+
+    if options.skips_partitions {
+        return PartitionScan::default();
+    }
+
     let topics: Vec<&'a Arc<Topic>> = context.image().topics().sorted_by_name().collect();
     let max_chunks = context.image().topics().partition_count() / MIN_CHUNK_PARTITIONS + 1;
     let chunk_size = topics

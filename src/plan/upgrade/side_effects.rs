@@ -12,7 +12,9 @@ use crate::kafka::features::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, first_production_release};
 use crate::kafka::releases::Release;
 use crate::model::availability::MIN_ISR_KEY;
-use crate::predict::upgrade::{ClusterOverrides, MinIsrRewrite, Retirement, RetirementOutcome};
+use crate::predict::upgrade::{
+    ClusterOverrides, MinIsrRewrite, Retirement, RetirementOutcome, UpgradeType,
+};
 use crate::record::{ControllerEndpoint, Fields, RecordBuilder, fields, record};
 
 /// The problems that are new or worse after a request.
@@ -32,6 +34,12 @@ pub(super) fn find_side_effects(
     // The steps say what to change in server.properties afterwards.
     let overrides = ClusterOverrides { static_voters: None, ..overrides.clone() };
     let mut options = AuditOptions { overrides, ..AuditOptions::default() };
+
+    // No request changes a partition. Only a downgrade can make one wrong, by turning off a feature
+    // that it uses, such as the ELR.
+    let mut changes = preflight.request.changes.iter();
+    options.skips_partitions = changes.all(|change| change.kind == UpgradeType::Upgrade);
+
     let releases = releases_before_and_after(preflight);
     if let Some((_, after)) = releases {
         options.overrides.active_controller_release = Some(after);

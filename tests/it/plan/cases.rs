@@ -312,7 +312,10 @@ fn split_brain_names_a_deleted_topic() {
     let answer = assess_paths(&nodes);
     let sides = &crate::assessed::finding!(answer, SplitBrain).sides;
     assert_eq!(crate::assessed::ids(&answer.cluster, &sides.kept), [2]);
-    assert!(sides.kept_changes.iter().any(|object| object == "topic:shared"), "{sides:?}");
+    assert!(
+        sides.kept_changes.iter().any(|object| object.as_topic() == Some("shared")),
+        "{sides:?}"
+    );
     assert!(
         sides.other_changes.iter().all(|object| object.as_topic() != Some("shared")),
         "{sides:?}"

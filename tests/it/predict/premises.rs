@@ -92,6 +92,19 @@ fn topic_config_that_the_target_release_lacks_is_a_side_effect() {
     }
 }
 
+/// Brokers 5 and 6 are down, and Kafka has put them into the ELR.
+#[test]
+fn partitions_that_a_downgrade_makes_wrong_are_a_side_effect() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = crate::support::project().join("tests/chaos/incident-moments.tar.zst");
+    let node = crate::support::unpack(&archive, "busy/elr/controller-1", temp.path());
+
+    let request = "eligible.leader.replicas.version=0";
+    let answer = run_json(&["preflight", arg(&node), request, "--downgrade"]);
+    assert_eq!(answer["accepted"], true);
+    assert_eq!(items(&answer["breaks"]).len(), 1, "{answer}");
+}
+
 /// Controllers 1 to 3 and brokers 4 to 6 with all replicas in sync, and nothing wrong.
 pub(crate) fn sound_cluster() -> Drill {
     let drill = Drill::healthy();

@@ -128,9 +128,23 @@ pub(crate) fn write_partition_changes(dir: &Path, topics: &[Uuid], partitions: u
     std::fs::write(dir.join(segment_name(END)), log).unwrap();
 }
 
+/// Which log directory each broker registers.
+#[allow(dead_code, reason = "only a benchmark uses it")]
+#[derive(Clone, Copy)]
+pub(crate) enum Disks {
+    /// The one that has its replicas.
+    Intact,
+    /// A new one, so that every partition has an error.
+    Lost,
+}
+
 /// Writes a log after the snapshot that registers its 100 brokers, in three racks.
 #[allow(dead_code, reason = "only a benchmark uses it")]
-pub(crate) fn write_brokers(dir: &Path) {
+pub(crate) fn write_brokers(dir: &Path, disks: Disks) {
+    let first_disk = match disks {
+        Disks::Intact => 1000,
+        Disks::Lost => 2000,
+    };
     let range = kraftlens::internal::record::fields()
         .set("Name", "metadata.version")
         .set("MinSupportedVersion", 7)
@@ -142,7 +156,7 @@ pub(crate) fn write_brokers(dir: &Path) {
             .set("Rack", ["a", "b", "c"][id as usize % 3])
             .set("Fenced", false)
             .set("Features", vec![range.clone()])
-            .set("LogDirs", vec![uuid(0xd12, id as u64 + 1000)]);
+            .set("LogDirs", vec![uuid(0xd12, id as u64 + first_disk)]);
         batch = batch.record(None, Some(&broker.to_bytes().unwrap()));
     }
 

@@ -125,7 +125,7 @@ fn find_unregistered_directories(context: &Context<'_>) -> BTreeMap<i32, RecordR
         }
         for (id, status) in context.brokers.dir_statuses(&image.partition_view(partition)) {
             let broker = image.cluster().brokers().get(&id);
-            if status == DirectoryStatus::Removed
+            if matches!(status, DirectoryStatus::Failed | DirectoryStatus::Removed)
                 && broker.is_some_and(|broker| broker.fenced && broker.last_record < record)
                 && context.cluster_uptime_ms_since(record) < MAX_RESTART_MS
             {

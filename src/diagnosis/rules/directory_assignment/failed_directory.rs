@@ -20,31 +20,17 @@ pub(crate) const RULE: Rule = rule!("failed-directory", Severity::Error, CHECK, 
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
         partition.has_dir_status(DirectoryStatus::Lost)
-            || (partition.has_dir_status(DirectoryStatus::Removed)
-                && !failed_replicas(partition).is_empty())
+            || partition.has_dir_status(DirectoryStatus::Failed)
     },
     describe: |partition| {
-        let on = partition.context.brokers.describe_ids(failed_replicas(partition));
+        let failed = partition.replicas_with_dir_status(DirectoryStatus::Failed);
+        let lost = partition.replicas_with_dir_status(DirectoryStatus::Lost);
+        let on = partition.context.brokers.describe_ids(failed.chain(lost));
         (partition.state.last_record(), format!("its log directory has failed on broker {on}"))
     },
     consequences: &[(ConsequenceKind::Offline, |partition| partition.state.is_offline())],
     add_fixes: Some(add_fixes),
 };
-
-// Kafka: ReplicationControlManager.handleDirectoriesOffline is the only writer of a change to the
-// directories of a registration.
-fn has_reported_failure(broker: &Broker) -> bool {
-    broker.log_dirs_record != broker.registration
-}
-
-/// The brokers whose replica is in a directory that they have reported as failed.
-pub(super) fn failed_replicas(partition: &PartitionContext<'_>) -> Vec<i32> {
-    let brokers = partition.context.image().cluster().brokers();
-    let mut ids: Vec<i32> = partition.replicas_with_dir_status(DirectoryStatus::Removed).collect();
-    ids.retain(|id| brokers.get(id).is_some_and(|broker| has_reported_failure(broker)));
-    ids.extend(partition.replicas_with_dir_status(DirectoryStatus::Lost));
-    ids
-}
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let failed: Vec<_> =

@@ -1,4 +1,3 @@
-use super::failed_directory::failed_replicas;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK, {
@@ -19,12 +18,9 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
 });
 
 const CHECK: Check = Check::Partitions {
-    is_violated: |partition| {
-        partition.has_dir_status(DirectoryStatus::Removed)
-            && !removed_replicas(partition).is_empty()
-    },
+    is_violated: |partition| partition.has_dir_status(DirectoryStatus::Removed),
     describe: |partition| {
-        let ids = removed_replicas(partition);
+        let ids: Vec<i32> = partition.replicas_with_dir_status(DirectoryStatus::Removed).collect();
         let on = partition.context.brokers.describe_ids(ids.iter().copied());
         let detail = match ids.len() {
             1 => format!("on broker {on}, in a log directory that it no longer uses"),
@@ -51,11 +47,4 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX);
-}
-
-/// The brokers that started without the directory of their replica.
-fn removed_replicas(partition: &PartitionContext<'_>) -> Vec<i32> {
-    let failed = failed_replicas(partition);
-    let removed = partition.replicas_with_dir_status(DirectoryStatus::Removed);
-    removed.filter(|id| !failed.contains(id)).collect()
 }

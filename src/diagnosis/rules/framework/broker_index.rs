@@ -2,7 +2,7 @@
 
 use crate::base::broker_map::BrokerMap;
 use crate::base::ids::Uuid;
-use crate::image::{BrokerState, Image, PartitionView};
+use crate::image::{Broker, BrokerState, Image, PartitionView};
 use itertools::Itertools as _;
 use std::collections::HashMap;
 
@@ -16,7 +16,9 @@ pub(crate) enum DirectoryStatus {
 
     /// LOST: it was in a directory that failed.
     Lost,
-    /// Not among the broker's current directories.
+    /// Not among the directories of a broker that has reported a failure since it registered.
+    Failed,
+    /// Not among the directories that the broker registered with.
     Removed,
     /// Belongs to another broker.
     OnOtherBroker,
@@ -26,6 +28,7 @@ pub(crate) enum DirectoryStatus {
 struct BrokerInfo {
     state: BrokerState,
     directories: Vec<Uuid>,
+    has_reported_failure: bool,
     /// Whether its clients may reach another broker instead.
     shares_address: bool,
 }
@@ -62,8 +65,12 @@ impl BrokerIndex {
             let directories: Vec<Uuid> =
                 view.map_or_else(Vec::new, |view| view.log_dirs.iter().collect());
             all.directory_owners.extend(directories.iter().map(|id| (*id, broker.id)));
-            *all.by_id.entry(broker.id) =
-                BrokerInfo { state: broker.state(), directories, shares_address };
+            *all.by_id.entry(broker.id) = BrokerInfo {
+                state: broker.state(),
+                directories,
+                has_reported_failure: has_reported_failure(broker),
+                shares_address,
+            };
         }
         // Lookups are faster in a table that is mostly empty.
         all.directory_owners.reserve(all.directory_owners.len());
@@ -115,15 +122,29 @@ impl BrokerIndex {
             Uuid::LOST => return DirectoryStatus::Lost,
             _ => {}
         }
-        let registered = || self.by_id.get(broker).map_or(&[][..], |info| &info.directories);
-        match self.directory_owners.get(&id) {
-            Some(owner) if *owner == broker || registered().contains(&id) => {
-                DirectoryStatus::Online
-            }
-            // Kafka: if a broker registers no directories, any directory counts as online.
-            _ if registered().is_empty() => DirectoryStatus::Online,
+        let owner = self.directory_owners.get(&id);
+        if owner == Some(&broker) {
+            return DirectoryStatus::Online;
+        }
+
+        // Kafka: if a broker registers no directories, any directory counts as online.
+        let Some(info) = self.by_id.get(broker) else { return DirectoryStatus::Online };
+        if info.directories.is_empty() {
+            return DirectoryStatus::Online;
+        }
+
+        match owner {
+            Some(_) if info.directories.contains(&id) => DirectoryStatus::Online,
             Some(_) => DirectoryStatus::OnOtherBroker,
+            None if info.has_reported_failure => DirectoryStatus::Failed,
             None => DirectoryStatus::Removed,
         }
     }
+}
+
+/// Whether a log directory has failed since the broker registered.
+// Kafka: ReplicationControlManager.handleDirectoriesOffline is the only writer of a change to the
+// directories of a registration.
+pub(crate) fn has_reported_failure(broker: &Broker) -> bool {
+    broker.log_dirs_record != broker.registration
 }

@@ -11,7 +11,7 @@ mod rack_index;
 mod rule;
 mod violations;
 
-pub(crate) use broker_index::DirectoryStatus;
+pub(crate) use broker_index::{DirectoryStatus, has_reported_failure};
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{

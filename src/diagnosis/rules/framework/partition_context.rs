@@ -189,8 +189,8 @@ impl<'a> PartitionContext<'a> {
     /// The replicas that could become leader.
     // Kafka: ReplicationControlManager's LeaderAcceptor also checks the directory.
     pub(crate) fn leader_candidates(&self) -> LeaderCandidates {
-        use DirectoryStatus::{Lost, OnOtherBroker, Removed};
-        let gone = [Lost, Removed, OnOtherBroker]
+        use DirectoryStatus::{Failed, Lost, OnOtherBroker, Removed};
+        let gone = [Lost, Failed, Removed, OnOtherBroker]
             .into_iter()
             .filter(|status| self.has_dir_status(*status));
         let without_disk: BTreeSet<i32> =
