@@ -3,10 +3,11 @@
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
-use crate::image::{Broker, ConfigResource, Image};
+use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION, NodeRelease};
-use crate::model::availability::{OfflineCause, describe_absence};
+use crate::model::availability::{ElectionLoss, OfflineCause, describe_absence};
+use crate::model::nodes::BrokerPhase;
 use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, quota_entity_name};
 use itertools::Itertools as _;
 
@@ -286,10 +287,10 @@ impl Describer<'_> {
         if !adding.is_empty() {
             events.push((&[], format!("being copied to {}", format_brokers(&adding))));
         }
-        if difference.old_and_new("leaderRecoveryState")[1].and_then(Value::as_text)
-            == Some("RECOVERING")
+        if difference.field("leaderRecoveryState").is_some()
+            && let Some(loss) = self.election_loss(&difference.id)
         {
-            events.push((&[R::UncleanElection], "unclean election: records are lost".to_owned()));
+            events.push((&[R::UncleanElection], loss.describe().to_owned()));
         }
         events
     }
@@ -302,6 +303,13 @@ impl Describer<'_> {
             Some(image.partition_view(partition).target_replicas().len())
         };
         factor(self.before).zip(factor(self.after)).filter(|(old, new)| old != new)
+    }
+
+    /// What the election has cost from which a partition is recovering in the second image.
+    fn election_loss(self, id: &Id) -> Option<ElectionLoss> {
+        let Id::Partition(topic, number) = id else { return None };
+        let partition = self.after.topics().by_id(*topic)?.partition(*number)?;
+        ElectionLoss::of(partition, self.after.records())
     }
 
     /// Why a broker no longer leads, if the second image shows that.
@@ -409,14 +417,12 @@ impl Describer<'_> {
         let mut parts = Vec::new();
         if let Id::Broker(id) = difference.id
             && difference.field("fenced").or(difference.field("inControlledShutdown")).is_some()
+            && let Some(broker) = self.after.cluster().brokers().get(&id)
         {
-            parts.extend(
-                self.after
-                    .cluster()
-                    .brokers()
-                    .get(&id)
-                    .map(|broker| describe_new_status(broker).to_owned()),
-            );
+            parts.push(match BrokerPhase::of(broker, self.after.records()) {
+                BrokerPhase::Up => "up again".to_owned(),
+                phase => phase.label().to_owned(),
+            });
         }
         // The patch rewrites the feature ranges as part of its mark.
         let is_mark_changed = difference.field("decommissioned").is_some();
@@ -553,19 +559,6 @@ pub(super) fn object_name(difference: &Difference) -> String {
         Id::Quota(..) | Id::ProducerIds => String::new(),
         Id::Acl(_) if matches!(difference.action, Action::Added | Action::Removed) => String::new(),
         id => id.name(difference.topic_name.as_deref()),
-    }
-}
-
-/// The status that a broker has changed to.
-fn describe_new_status(broker: &Broker) -> &'static str {
-    if broker.fenced && broker.in_controlled_shutdown {
-        "shut down"
-    } else if broker.fenced {
-        "down"
-    } else if broker.in_controlled_shutdown {
-        "shutting down"
-    } else {
-        "up again"
     }
 }
 

@@ -4,11 +4,9 @@ use super::events::effects::MAX_KEPT_NAMES;
 use super::{ClusterEvent, Coverage, Elapsed, HistoryBounds, PointInTime};
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::problem::Severity;
-use crate::base::text::named;
 use crate::diff::Selection;
-use crate::image::Broker;
 use crate::log::ServerProperties;
-use crate::model::nodes::EventTime;
+use crate::model::nodes::{BrokerPhase, EventTime};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -127,36 +125,6 @@ impl AffectedPartitions {
         self.topics.insert(Arc::clone(topic));
         if self.first_names.len() < MAX_KEPT_NAMES {
             self.first_names.push(format!("{topic}-{partition}"));
-        }
-    }
-}
-
-named! {
-    /// What a broker is doing.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-    pub enum BrokerPhase {
-        /// Registered and unfenced.
-        Up = "broker-up" => "up",
-        /// In a controlled shutdown, and not fenced yet.
-        ShuttingDown = "broker-shutting-down" => "shutting down",
-        /// Fenced after a controlled shutdown.
-        StoppedCleanly = "broker-stopped" => "shut down",
-        /// Fenced without a controlled shutdown.
-        Down = "broker-down" => "down",
-        /// Registered, and not unfenced yet.
-        Starting = "broker-starting" => "starting",
-    }
-}
-
-impl BrokerPhase {
-    /// `is_starting` says whether the broker has been fenced ever since it registered.
-    pub(crate) fn new(broker: &Broker, is_starting: bool) -> Self {
-        match (broker.fenced, broker.in_controlled_shutdown) {
-            (true, true) => Self::StoppedCleanly,
-            (false, true) => Self::ShuttingDown,
-            (false, false) => Self::Up,
-            (true, false) if is_starting => Self::Starting,
-            (true, false) => Self::Down,
         }
     }
 }

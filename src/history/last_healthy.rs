@@ -1,6 +1,7 @@
 //! When the problems at the end of the log began, and so which offset `--at last-healthy` means.
 
-use super::cluster::{BrokerPhase, ClusterHistory, HistoryOptions, Interval, IntervalKind};
+use super::BrokerPhase;
+use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
 use crate::base::ids::Offset;
 use crate::image::Progress;

@@ -17,10 +17,9 @@ mod object;
 mod object_event;
 pub mod shutdown;
 
+pub use crate::model::nodes::BrokerPhase;
 pub(crate) use cluster::Interval;
-pub use cluster::{
-    AffectedPartitions, BrokerPhase, ClusterHistory, HistoryOptions, IntervalKind, Reassignment,
-};
+pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use events::HistoryRecorder;

@@ -114,6 +114,11 @@ impl<'a> RecordResolver<'a> {
         self.0.batch_of_record(handle).is_some_and(|batch| batch.is_inferred())
     }
 
+    /// Whether the record is in a snapshot, which does not show how its object came to be that way.
+    pub(crate) fn is_in_snapshot(self, handle: RecordRef) -> bool {
+        self.0.batch_of_record(handle).is_some_and(|batch| batch.in_snapshot())
+    }
+
     /// Whether the record's batch has a valid CRC. Other records are only applied on request. Their
     /// names may be corrupt, so none of their values is safe to show.
     pub(crate) fn has_valid_crc(self, handle: RecordRef) -> bool {

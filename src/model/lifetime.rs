@@ -231,7 +231,7 @@ impl<'a> DerivedState<'a> {
     pub(crate) fn time_of_record(
         &self,
         object: &Object<'a>,
-        pick: fn(&Object<'_>) -> Option<RecordRef>,
+        pick: impl Fn(&Object<'_>) -> Option<RecordRef>,
     ) -> Option<EventTime> {
         let time = record_time(object, pick(object)?)?;
         if time.is_exact || !self.is_full_replay_enabled() {

@@ -7,7 +7,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{definition, inheriting_topic_configs};
 use crate::log::ServerProperties;
 use crate::model::DerivedState;
-use crate::model::availability::MIN_ISR_KEY;
+use crate::model::availability::{MIN_ISR_KEY, refuses_writes};
 use crate::model::effective_configs::{EffectiveConfigs, Setting};
 use std::collections::BTreeSet;
 
@@ -94,14 +94,13 @@ impl RiskAssessor<'_> {
             for partition in topic.partitions().iter().filter(|it| !it.is_offline()) {
                 let (old, _) = self.derived_before.min_isr().for_partition(old_topic, partition);
                 let (new, _) = self.derived_after.min_isr().for_partition(topic, partition);
-                let raised = old..new;
-                let replicas = self.after.partition_view(partition).replicas.iter().count();
-                let [in_sync, replicas] = [partition.isr_count(), replicas]
-                    .map(|count| i32::try_from(count).unwrap_or(i32::MAX));
-
-                // Kafka: since 3.7, Partition.effectiveMinIsr is at most the number of replicas.
-                refusing_count += u64::from(raised.contains(&in_sync) && in_sync < replicas);
-                too_small_count += u64::from(raised.contains(&replicas));
+                if refuses_writes(partition, new, self.after)
+                    && !refuses_writes(partition, old, self.after)
+                {
+                    refusing_count += 1;
+                }
+                let replicas = i32::try_from(partition.replica_count()).unwrap_or(i32::MAX);
+                too_small_count += u64::from((old..new).contains(&replicas));
             }
         }
         for (code, count) in

@@ -4,7 +4,7 @@ use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::ids::Uuid;
 use crate::image::{Image, Partition, Topic};
 use crate::model::Id;
-use crate::model::availability::MinIsrResolver;
+use crate::model::availability::{ElectionLoss, MinIsrResolver, refuses_writes};
 use std::collections::BTreeSet;
 
 /// A partition in one of the two states.
@@ -24,10 +24,10 @@ impl<'a> PartitionState<'a> {
         self.image.partition_view(self.partition).target_replicas()
     }
 
-    /// Its min.insync.replicas, if it has a leader but fewer in-sync replicas than that.
-    fn unmet_min_isr(&self, min_isr: &MinIsrResolver<'_>) -> Option<usize> {
-        let min = usize::try_from(min_isr.for_partition(self.topic, self.partition).0).ok()?;
-        (self.partition.isr_count() < min && !self.partition.is_offline()).then_some(min)
+    /// Its min.insync.replicas, if it refuses writes because of that.
+    fn unmet_min_isr(&self, min_isr: &MinIsrResolver<'_>) -> Option<i32> {
+        let (min, _) = min_isr.for_partition(self.topic, self.partition);
+        refuses_writes(self.partition, min, self.image).then_some(min)
     }
 }
 
@@ -70,7 +70,8 @@ impl RiskAssessor<'_> {
         let differs = |name: &str| difference.field(name).is_some();
         found.add_if(differs("leader") && new.partition.is_offline(), R::PartitionOffline);
         found.add_if(
-            differs("leaderRecoveryState") && new.partition.is_recovering(),
+            differs("leaderRecoveryState")
+                && ElectionLoss::cannot_be_ruled_out(new.partition, self.after.records()),
             R::UncleanElection,
         );
         if differs("isr") {

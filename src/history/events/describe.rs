@@ -348,7 +348,7 @@ impl PartitionEffects {
             return None;
         }
         let (partitions, _) = self.describe_partitions(Effect::UncleanElection);
-        Some(format!("unclean election in {partitions}, so records may be lost"))
+        Some(format!("unclean election in {partitions}, so messages may be lost"))
     }
 }
 

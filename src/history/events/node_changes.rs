@@ -35,10 +35,7 @@ impl BrokerLife {
             old_state == Some(BrokerPhase::Starting) && incarnation(before) == incarnation(after);
         let has_started = process(before) != process(after) && !is_same_start;
 
-        // A broker registers fenced, so being fenced does not mean that a new process is down.
-        let is_starting =
-            !is_initial_state && (has_started || old_state == Some(BrokerPhase::Starting));
-        let state = after.map(|broker| BrokerPhase::new(broker, is_starting));
+        let state = after.map(|broker| BrokerPhase::of(broker, records));
 
         // A clean shutdown may be among the records that no copy has.
         let is_inferred = after.is_some_and(|broker| records.is_inferred(broker.registration));

@@ -15,6 +15,7 @@ use crate::history::{
     TopicChange,
 };
 use crate::image::{Change, Partition, Topic};
+use crate::model::availability::ElectionLoss;
 use crate::model::{Id, Kind, RecordSubject};
 use crate::record::Text;
 use crate::source::RecordRef;
@@ -282,7 +283,9 @@ impl HistoryRecorder {
         let change = PartitionTransition {
             old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
-            is_unclean: selected.leader && after.is_recovering() && !before.is_recovering(),
+            is_unclean: selected.leader
+                && !before.is_recovering()
+                && ElectionLoss::cannot_be_ruled_out(after, self.empty_image.records()),
             has_isr_shrunk: selected.isr
                 && keeps_replicas
                 && after.isr_count() < before.isr_count(),

@@ -9,7 +9,7 @@ use crate::history::{AffectedPartitions, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
-use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
+use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, refuses_writes, topic_min_isr};
 use crate::model::effective_configs::EffectiveConfigs;
 use crate::source::RecordRef;
 use foldhash::HashMap;
@@ -85,10 +85,9 @@ impl RefusalTracker {
         self.highest_min_isr = self.highest_min_isr.max(number.unwrap_or(0));
     }
 
-    // Kafka: Partition.effectiveMinIsr caps the minimum at the number of replicas.
+    /// A quick test, which needs no configs.
     fn may_refuse(&self, partition: &Partition) -> bool {
-        !partition.is_offline()
-            && partition.isr_count() < self.highest_min_isr.min(partition.replica_count())
+        !partition.is_offline() && partition.isr_count() < self.highest_min_isr
     }
 
     fn refuses(&mut self, topic: &Topic, partition: &Partition, image: &Image) -> bool {
@@ -102,7 +101,7 @@ impl RefusalTracker {
             inherited_min_isr(&configs, leader).0
         });
         let min_isr = topic_min_isr(image, topic).unwrap_or(*inherited);
-        usize::try_from(min_isr).is_ok_and(|min_isr| partition.isr_count() < min_isr)
+        refuses_writes(partition, min_isr, image)
     }
 
     /// Turns the changed configs into the partitions that they apply to.

@@ -40,6 +40,8 @@ pub struct Broker {
     pub fenced_change_record: RecordRef,
     /// The record that last changed `in_controlled_shutdown`.
     pub shutdown_change_record: RecordRef,
+    /// The registration of its process, as long as that has not been unfenced.
+    pub(crate) start_record: Option<RecordRef>,
     /// The record that named its log directories.
     pub(crate) log_dirs_record: RecordRef,
     cordoned_dirs_record: RecordRef,
@@ -47,7 +49,7 @@ pub struct Broker {
 }
 
 named! {
-    /// A broker's registration state.
+    /// A broker's registration state, on which elections depend. Answers show its `BrokerPhase`.
     // Kafka: BrokerRegistrationState.
     #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
     pub(crate) enum BrokerState {
@@ -76,6 +78,7 @@ impl Broker {
         if self.fenced != fenced {
             self.fenced = fenced;
             self.fenced_change_record = handle;
+            self.start_record = None;
         }
     }
 }
@@ -186,6 +189,16 @@ impl Cluster {
         let fenced = old.filter(|old| old.fenced == record.fenced);
         let in_controlled_shutdown = record.in_controlled_shutdown.value();
         let shutdown = old.filter(|old| old.in_controlled_shutdown == in_controlled_shutdown);
+        // Kafka: ClusterControlManager.registerBroker lets a process amend its registration.
+        let start_record = match old {
+            _ if !record.fenced => None,
+            Some(old)
+                if old.incarnation == record.incarnation_id && old.epoch == record.broker_epoch =>
+            {
+                old.start_record
+            }
+            _ => Some(handle),
+        };
         let broker = Broker {
             id: record.broker_id,
             epoch: record.broker_epoch,
@@ -196,6 +209,7 @@ impl Cluster {
             last_record: handle,
             fenced_change_record: fenced.map_or(handle, |old| old.fenced_change_record),
             shutdown_change_record: shutdown.map_or(handle, |old| old.shutdown_change_record),
+            start_record,
             log_dirs_record: handle,
             cordoned_dirs_record: handle,
             static_configs: StaticConfigIndex::default(),

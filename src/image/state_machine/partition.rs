@@ -79,6 +79,7 @@ const HAS_PREFERRED_LEADER: u16 = 8;
 const HAS_ELR_OR_LAST_KNOWN: u16 = 16;
 const UNDER_REPLICATED: u16 = 32;
 const ISR_CHANGED_LAST: u16 = 64;
+const LAST_LEADER_REELECTED: u16 = 128;
 /// The flag bits from this one up store the high part of [`BrokerBloomFilter`].
 const BROKER_FILTER_SHIFT: u32 = 8;
 const _: () = assert!(BROKER_FILTER_SHIFT + BrokerBloomFilter::BITS <= 2 * u16::BITS);
@@ -114,6 +115,12 @@ impl Partition {
     /// Whether the leader of an unclean election has not finished recovering.
     pub(crate) fn is_recovering(&self) -> bool {
         self.flags & RECOVERING != 0
+    }
+
+    /// Whether it is recovering because its last known leader was elected again (KIP-966). A
+    /// snapshot does not show that.
+    pub(crate) fn has_reelected_last_leader(&self) -> bool {
+        self.flags & LAST_LEADER_REELECTED != 0
     }
 
     /// Whether replicas are being added or removed.
@@ -346,6 +353,7 @@ impl Partition {
             },
             broker_filter: filter.with_lists([isr, removing, adding, elr, last_known_elr]),
         };
+        let has_reelected = summary.recovering && self.stays_with_last_leader(leader, records);
         if record.leader.value() != NO_LEADER_CHANGE {
             if leader != self.leader {
                 origins.leader = handle;
@@ -357,8 +365,29 @@ impl Partition {
             self.leader_epoch = epoch;
         }
         self.store_list_summary(&summary);
+        if has_reelected {
+            self.flags |= LAST_LEADER_REELECTED;
+        }
         self.finish_change(handle, origins);
         Ok(())
+    }
+
+    /// Whether, after a change to `leader`, only the last known leader has led since the recovery
+    /// began.
+    // Kafka: PartitionChangeBuilder.canElectLastKnownLeader.
+    #[cold]
+    fn stays_with_last_leader(&self, leader: i32, records: RecordResolver<'_>) -> bool {
+        if self.is_recovering() && !self.has_reelected_last_leader() {
+            return false;
+        }
+        if leader == self.leader || leader == NO_LEADER {
+            return self.has_reelected_last_leader();
+        }
+
+        let elr = read_list(self, BrokerList::Elr, records);
+        self.isr_count == 0
+            && read_list(self, BrokerList::LastKnownElr, records).iter().eq([leader])
+            && (elr.is_empty() || elr.iter().any(|id| id == leader))
     }
 
     /// Returns a list after the change. If the change sets the list, points `origins` at the
@@ -591,6 +620,13 @@ impl<'a> RecordResolver<'a> {
             };
         }
         PartitionView::read_lists_separately(partition, self)
+    }
+
+    /// The number of replicas, without those that a reassignment is adding.
+    // Kafka: TopicCommand.getReplicationFactor.
+    pub(crate) fn replication_factor(self, partition: &Partition) -> usize {
+        let adding = read_list(partition, BrokerList::Adding, self);
+        partition.replica_count().saturating_sub(adding.len())
     }
 
     /// Whether a broker is in one of a partition's lists. Over millions of partitions, this is

@@ -3,6 +3,7 @@
 
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, topic_config_override};
 use rayon::prelude::*;
@@ -87,6 +88,45 @@ impl<'a> MinIsrResolver<'a> {
     pub fn for_partition(&self, topic: &Topic, partition: &Partition) -> (i32, ConfigSource) {
         self.resolve(self.topic_override(topic), partition.leader().0)
     }
+}
+
+/// Whether a partition has a leader that rejects producers with acks=all. `min_isr` is its
+/// effective min.insync.replicas.
+#[inline]
+pub(crate) fn refuses_writes(partition: &Partition, min_isr: i32, image: &Image) -> bool {
+    let leader = partition.leader().0;
+    !partition.is_offline()
+        && partition.isr_count()
+            < required_isr_count(min_isr, partition.replica_count(), leader, image)
+}
+
+/// How many in-sync replicas `leader` requires for a write with acks=all.
+// Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the number of replicas.
+#[inline]
+pub(crate) fn required_isr_count(
+    min_isr: i32,
+    replica_count: usize,
+    leader: i32,
+    image: &Image,
+) -> usize {
+    let min_isr = usize::try_from(min_isr).unwrap_or(0);
+    if min_isr > replica_count && runs_kafka_3_7_or_later(leader, image) {
+        return replica_count;
+    }
+    min_isr
+}
+
+fn runs_kafka_3_7_or_later(broker: i32, image: &Image) -> bool {
+    // Every broker supports the finalized level, so most clusters need no registration decoded.
+    let finalized = image.features().metadata_version();
+    if finalized.is_some_and(|(level, _)| level >= CONTROLLER_REGISTRATION) {
+        return true;
+    }
+
+    let Some(broker) = image.cluster().brokers().get(&broker) else { return false };
+    let Some(record) = image.records().broker_record(broker.registration) else { return false };
+    let range = record.features.iter().filter(|it| it.name == *METADATA_VERSION).last();
+    range.is_some_and(|range| range.max_supported_version >= CONTROLLER_REGISTRATION)
 }
 
 /// The value on a leader for the topics that set none, and its source.

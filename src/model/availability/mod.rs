@@ -1,14 +1,20 @@
 //! Whether a partition takes writes, and which replica may become its leader.
 
 mod election;
+mod election_loss;
 mod min_isr;
 mod offline_cause;
+mod reassignment;
 mod replica_set;
 mod unclean_election;
 
 pub(crate) use election::{LeaderCandidates, Standing, Standings, elect};
+pub(crate) use election_loss::ElectionLoss;
 pub use min_isr::{AvailabilityCounts, MinIsrResolver};
-pub(crate) use min_isr::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
+pub(crate) use min_isr::{
+    MIN_ISR_KEY, inherited_min_isr, refuses_writes, required_isr_count, topic_min_isr,
+};
 pub(crate) use offline_cause::{OfflineCause, describe_absence};
+pub(crate) use reassignment::brokers_awaited_by_reassignment;
 pub(crate) use replica_set::{ReplicaSet, has_duplicates};
 pub(crate) use unclean_election::UncleanElectionPolicy;

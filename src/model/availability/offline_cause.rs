@@ -5,6 +5,7 @@ use crate::base::ids::Uuid;
 use crate::base::text::join_and;
 use crate::image::{Image, Partition};
 use crate::kafka::features::ELR_VERSION;
+use crate::model::nodes::BrokerPhase;
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -57,12 +58,15 @@ impl OfflineCause {
 
 /// Why a broker cannot lead anything, as the rest of a sentence. `None` if it can.
 pub(crate) fn describe_absence(broker: i32, image: &Image) -> Option<&'static str> {
-    match image.cluster().brokers().get(&broker) {
-        Some(broker) if broker.fenced && broker.in_controlled_shutdown => Some("has shut down"),
-        Some(broker) if broker.fenced => Some("is down"),
-        Some(broker) if broker.in_controlled_shutdown => Some("is shutting down"),
-        Some(_) => None,
-        None => Some("is no longer registered"),
+    let Some(broker) = image.cluster().brokers().get(&broker) else {
+        return Some("is no longer registered");
+    };
+    match BrokerPhase::of(broker, image.records()) {
+        BrokerPhase::Up => None,
+        BrokerPhase::ShuttingDown => Some("is shutting down"),
+        BrokerPhase::StoppedCleanly => Some("has shut down"),
+        BrokerPhase::Down => Some("is down"),
+        BrokerPhase::Starting => Some("is starting"),
     }
 }
 

@@ -2,8 +2,8 @@
 //! titles of the browser. JSON and CSV never have them.
 
 use super::Field;
-use crate::image::BrokerState;
 use crate::model::Kind;
+use crate::model::nodes::BrokerPhase;
 
 impl Kind {
     /// Pairs of an alias and the name of its field.
@@ -27,12 +27,20 @@ impl Field {
     // Kafka: BrokerRegistrationState.
     pub(crate) fn value_for_kafka_term(&self, term: &str) -> Option<&'static str> {
         let state = match term.to_ascii_lowercase().as_str() {
-            "active" | "unfenced" => BrokerState::Active,
-            "fenced" => BrokerState::Fenced,
-            "in controlled shutdown" => BrokerState::ShuttingDown,
+            "active" | "unfenced" => BrokerPhase::Up,
+            "fenced" => BrokerPhase::Down,
+            "in controlled shutdown" => BrokerPhase::ShuttingDown,
             _ => return None,
         };
-        self.allowed_values().into_iter().find(|value| *value == state.name())
+        self.allowed_values().into_iter().find(|value| *value == state.label())
+    }
+
+    /// The values of this field that `value` stands for in a filter, if it stands for several:
+    /// `down` means every fenced broker.
+    pub(crate) fn values_covered_by(&self, value: &str) -> Option<[&'static str; 3]> {
+        let fenced = BrokerPhase::FENCED.map(BrokerPhase::label);
+        let is_down = value == BrokerPhase::Down.label() && self.allowed_values().contains(&value);
+        is_down.then_some(fenced)
     }
 }
 

@@ -3,10 +3,12 @@
 use super::{Field, FieldType as T};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::ByteSize;
-use crate::image::{Broker, BrokerState, Controller, METADATA_VERSION};
+use crate::image::{Broker, Controller, METADATA_VERSION};
 use crate::kafka::decommission_marker::{DECOMMISSIONED_FEATURE, MARKER_VERSION_RANGE};
 use crate::kafka::levels::NodeRelease;
-use crate::model::nodes::{ControllerLifecycle, ControllerState, EventTime, FeatureRangeRewrite};
+use crate::model::nodes::{
+    BrokerPhase, ControllerLifecycle, ControllerState, EventTime, FeatureRangeRewrite,
+};
 use crate::model::value::DirectoryId;
 use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};
@@ -48,11 +50,10 @@ pub(super) static BROKER: &[Field] = &[
         .default_column()
         .identity()
         .read(|o, to| to.put(broker(o).map(|b| b.id))),
-    // Kafka: BrokerRegistrationState: fenced takes precedence over controlled shutdown.
-    Field::text("state", "up, down (fenced), or shutting down (in controlled shutdown)")
-        .one_of(|| vec!["up", "down", "shutting down"])
+    Field::text("state", "up, shutting down, shut down, down or starting; in filters, down also matches the other fenced ones")
+        .one_of(|| BrokerPhase::ALL.map(BrokerPhase::label).into())
         .default_column()
-        .derive(|o, to| to.put(broker(o).map(|b| b.state().name()))),
+        .derive(|o, to| to.put(broker(o).map(|b| BrokerPhase::of(b, o.records()).label()))),
     Field::time("since", "when it entered that state; null in JSON if only a snapshot shows it")
         .derive_from_state(|o, d, to| to.put(d.broker_state_since(o))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
@@ -228,13 +229,8 @@ pub(super) static CONTROLLER: &[Field] = &[
 impl<'a> DerivedState<'a> {
     /// When a broker entered its state. `None` for any other object.
     pub(crate) fn broker_state_since(&self, object: &Object<'a>) -> Option<EventTime> {
-        self.time_of_record(object, |object| {
-            let broker = broker(object)?;
-            Some(match broker.state() {
-                BrokerState::ShuttingDown => broker.shutdown_change_record,
-                _ => broker.fenced_change_record,
-            })
-        })
+        let phase = BrokerPhase::of(broker(object)?, object.records());
+        self.time_of_record(object, |object| Some(phase.first_record(broker(object)?)))
     }
 }
 

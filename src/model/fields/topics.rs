@@ -29,7 +29,8 @@ pub(super) static TOPIC: &[Field] = &[
     )
     .default_column()
     .derive(|o, to| {
-        to.put(o.topic().and_then(|t| t.partitions().first()).map(Partition::replica_count))
+        let first = o.topic().and_then(|t| t.partitions().first());
+        to.put(first.map(|first| o.records().replication_factor(first)))
     }),
     Field::number("replicaCount", "replicas", "replicas of all its partitions together").derive(
         |o, to| {

@@ -1,11 +1,13 @@
 //! The lifecycle of brokers and controllers, and where they can be reached.
 
 mod admin_endpoints;
+mod broker_phase;
 mod config_route;
 mod controllers;
 mod node_history;
 
 pub(crate) use admin_endpoints::{admin_endpoints, voter_address};
+pub use broker_phase::BrokerPhase;
 pub(crate) use config_route::ConfigRoute;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
 pub use node_history::EventTime;

@@ -9,7 +9,7 @@ use crate::image::{BrokerState, Image, Partition, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::log::ServerProperties;
 use crate::model::availability::{
-    MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect,
+    MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect, required_isr_count,
 };
 use crate::model::effective_configs::ConfigSource;
 use std::sync::Arc;
@@ -193,12 +193,12 @@ impl<'c> Placement<'c> {
     pub(super) fn service(&self) -> Service {
         let leader = self.leader();
         let leader_id = leader.map(|leader| leader.broker);
-        let min_isr =
-            self.cluster.min_isr.resolve(self.topic_min_isr, leader_id.unwrap_or(self.leader));
+        let deciding_broker = leader_id.unwrap_or(self.leader);
+        let min_isr = self.cluster.min_isr.resolve(self.topic_min_isr, deciding_broker);
 
-        // Kafka: Partition.effectiveMinIsr asks for no more replicas than there are. A leader from
-        // outside the ISR becomes its only member.
-        let needed = usize::try_from(min_isr.0).unwrap_or(1).min(self.replicas.len());
+        // A leader from outside the ISR becomes its only member.
+        let needed =
+            required_isr_count(min_isr.0, self.replicas.len(), deciding_broker, self.cluster.image);
         let takes_writes = leader.is_some() && (needed < 2 || self.in_sync().count() >= needed);
 
         let mut complete = self.replicas.iter().filter(|it| it.is_complete() && !it.is_away);

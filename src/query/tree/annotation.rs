@@ -5,9 +5,10 @@ use super::{Node, TopicsBy, Tree};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Thousands, counted};
 use crate::image::{
-    BrokerState, Controller, KRAFT_VERSION, METADATA_VERSION, Partition, QuorumKind, TransactionEnd,
+    Controller, KRAFT_VERSION, METADATA_VERSION, Partition, QuorumKind, TransactionEnd,
 };
 use crate::kafka::levels;
+use crate::model::nodes::BrokerPhase;
 use crate::model::{Id, Kind, Object, ObjectData, Value};
 use itertools::Itertools;
 use std::borrow::Cow;
@@ -194,9 +195,9 @@ impl Tree<'_> {
             }
             ObjectData::Controller(_) | ObjectData::Voter(..) => Annotation::default(),
             ObjectData::Broker(broker) if matches!(object.id(), Id::Broker(_)) => {
-                match broker.state() {
-                    BrokerState::Active => Annotation::default(),
-                    state => StatusMark::Warning.with_text(state),
+                match BrokerPhase::of(broker, image.records()) {
+                    BrokerPhase::Up => Annotation::default(),
+                    phase => StatusMark::Warning.with_text(phase.label()),
                 }
             }
             ObjectData::Problem(problem, _) => Annotation {

@@ -512,34 +512,28 @@ fn describe_voters(image: &Image, audited: &Image) -> String {
     text
 }
 
-/// Whether the cluster is shut down and its earlier state is unknown.
-fn is_stopped_and_all_fenced(image: &Image, situation: &Situation) -> bool {
-    matches!(situation, Situation::Stopped { .. })
-        && image.cluster().brokers().values().all(|broker| broker.fenced)
-}
-
+/// `2 up, 1 down`.
 fn describe_brokers(image: &Image, diagnosis: &Diagnosis) -> String {
-    let situation = &diagnosis.situation;
     let brokers = image.cluster().brokers();
-    let down = brokers.values().filter(|broker| broker.fenced).count();
-    let is_starting =
-        |id: &&i32| diagnosis.operations.broker_in_phase(**id, BrokerPhase::Starting).is_some();
-    let starting = brokers.keys().filter(is_starting).count();
-    let until = match situation {
+    if brokers.is_empty() {
+        return if image.is_incomplete() { "unknown" } else { "none registered" }.to_owned();
+    }
+    let until = match diagnosis.situation {
         Situation::Stopped { .. } => " until the shutdown",
         Situation::Starting { .. } => " before the restart",
         _ => "",
     };
-    match (brokers.len(), brokers.len() - down) {
-        (0, _) if image.is_incomplete() => "unknown".to_owned(),
-        (0, _) => "none registered".to_owned(),
-        (all, _) if is_stopped_and_all_fenced(image, situation) => format!("{all} stopped"),
-        (all, 0) if starting == all => format!("{all} starting"),
-        (all, 0) => format!("{all} down"),
-        (all, _) if down == 0 => format!("{all} up{until}"),
-        (_, up) if starting == down => format!("{up} up{until}, {starting} starting"),
-        (_, up) => format!("{up} up{until}, {down} down"),
+
+    let mut parts = Vec::new();
+    for phase in BrokerPhase::ALL {
+        let in_phase = brokers.values().filter(|it| BrokerPhase::of(it, image.records()) == phase);
+        match in_phase.count() {
+            0 => {}
+            count if phase == BrokerPhase::Up => parts.push(format!("{count} up{until}")),
+            count => parts.push(format!("{count} {}", phase.label())),
+        }
     }
+    parts.join(", ")
 }
 
 fn describe_topics(image: &Image) -> String {

@@ -13,6 +13,7 @@ use crate::image::{
 };
 use crate::log::{BaseSnapshot, Batch, Log, file_name};
 use crate::model::availability::AvailabilityCounts;
+use crate::model::nodes::BrokerPhase;
 use crate::model::{reserved_directory_name, static_config_ids};
 use crate::plan::Assessment;
 use crate::query::tree::{metadata_version_name, quote};
@@ -323,10 +324,15 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
             .map(|b| b.id)
             .collect::<Vec<_>>()
     };
+    let in_phase = |phase: BrokerPhase| {
+        (ids(&|broker| BrokerPhase::of(broker, image.records()) == phase), phase.label())
+    };
     let reporting = ids(&|broker| !static_config_ids(image, broker.id).is_empty());
     for (ids, status) in [
-        (ids(&|broker| broker.fenced), "down"),
-        (ids(&|broker| !broker.fenced && broker.in_controlled_shutdown), "shutting down"),
+        in_phase(BrokerPhase::Down),
+        in_phase(BrokerPhase::StoppedCleanly),
+        in_phase(BrokerPhase::Starting),
+        in_phase(BrokerPhase::ShuttingDown),
         (
             ids(&|broker| !reporting.is_empty() && !reporting.contains(&broker.id)),
             "reported no static configs",

@@ -166,14 +166,13 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut page = Page::default();
         let since = self.since(self.derived.broker_state_since(&object));
-        let (symbol, state, tone) = match (broker.state(), history.as_ref().and_then(last_phase)) {
-            (BrokerState::Active, _) => ("●", "up", Tone::Added),
-            (BrokerState::ShuttingDown, _) => ("!", "shutting down", Tone::Warning),
-            (_, Some(BrokerPhase::Starting)) => ("!", "starting", Tone::Warning),
-            (_, Some(BrokerPhase::StoppedCleanly)) => ("!", "shut down", Tone::Warning),
-            _ => ("✗", "down", Tone::Error),
+        let phase = BrokerPhase::of(broker, self.image().records());
+        let (symbol, tone) = match phase {
+            BrokerPhase::Up => ("●", Tone::Added),
+            BrokerPhase::Down => ("✗", Tone::Error),
+            _ => ("!", Tone::Warning),
         };
-        self.add_state(symbol, &format!("{state}{since}"), tone, &mut page);
+        self.add_state(symbol, &format!("{}{since}", phase.label()), tone, &mut page);
         self.add_stopped_cluster_note(&mut page);
 
         let differences = self.config_difference_rows(id);
@@ -318,13 +317,6 @@ fn describe_share(count: u64, median: u64, max: u64) -> String {
     let filled = (count * BAR_WIDTH).div_ceil(max.max(1)).min(BAR_WIDTH);
     let bar = "■".repeat(filled as usize) + &"·".repeat((BAR_WIDTH - filled) as usize);
     format!("{bar} {}; the median is {}", Thousands(count), Thousands(median))
-}
-
-fn last_phase(history: &ClusterHistory) -> Option<BrokerPhase> {
-    history.intervals.iter().rev().find_map(|interval| match interval.kind {
-        IntervalKind::Broker { state, .. } => Some(state),
-        _ => None,
-    })
 }
 
 fn uptime_lane(history: &ClusterHistory) -> Lane {

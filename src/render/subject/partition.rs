@@ -4,7 +4,9 @@ use super::{PageBuilder, Subject, field_rows};
 use crate::base::text::join_with_noun;
 use crate::image::{Partition, Topic};
 use crate::model::Id;
-use crate::model::availability::{OfflineCause, ReplicaSet};
+use crate::model::availability::{
+    ElectionLoss, OfflineCause, ReplicaSet, brokers_awaited_by_reassignment, refuses_writes,
+};
 use crate::render::{Page, Row, Tone};
 
 /// The state of a partition, the worst first.
@@ -14,11 +16,12 @@ pub(super) enum Health {
     LeaderDown,
     UnderMinIsr,
     UnderReplicated,
+    Reassigning,
     InSync,
 }
 
 impl Health {
-    /// Completes "it is".
+    /// Completes "it is". `lagging_brokers` are those that the partition is waiting for.
     pub(super) fn describe(self, lagging_brokers: &[i32]) -> String {
         match self {
             Self::Offline => "offline".to_owned(),
@@ -28,6 +31,11 @@ impl Health {
             Self::UnderReplicated => {
                 format!("under-replicated on {}", join_with_noun("broker", lagging_brokers))
             }
+            Self::Reassigning if lagging_brokers.is_empty() => "being reassigned".to_owned(),
+            Self::Reassigning => {
+                let brokers = join_with_noun("broker", lagging_brokers);
+                format!("being reassigned, and waiting for {brokers} to join the ISR")
+            }
             Self::InSync => "online and in sync".to_owned(),
         }
     }
@@ -36,6 +44,7 @@ impl Health {
         match self {
             Self::Offline | Self::LeaderDown | Self::UnderMinIsr => "✗",
             Self::UnderReplicated => "!",
+            Self::Reassigning => "+",
             Self::InSync => "●",
         }
     }
@@ -43,7 +52,7 @@ impl Health {
     pub(super) fn tone(self) -> Tone {
         match self {
             Self::Offline | Self::LeaderDown | Self::UnderMinIsr => Tone::Error,
-            Self::UnderReplicated => Tone::Warning,
+            Self::UnderReplicated | Self::Reassigning => Tone::Warning,
             Self::InSync => Tone::Added,
         }
     }
@@ -105,13 +114,24 @@ impl<'a> PageBuilder<'_, 'a> {
             page.line(format!("✗ Offline{since}: {cause}."), Tone::Error);
         } else {
             let health = self.health(topic, partition);
-            let state = health.describe(&self.lagging_brokers(partition));
-            self.add_state(health.symbol(), &state, health.tone(), &mut page);
+            self.add_health(health, partition, &mut page);
+            if partition.is_reassigning() && health != Health::Reassigning {
+                self.add_health(Health::Reassigning, partition, &mut page);
+            }
             let is = if since.is_empty() { "is" } else { "has been" };
             page.line(format!("Broker {} {is} the leader{since}.", partition.leader()), None);
         }
-        if partition.is_recovering() {
-            page.line("! It is recovering from an unclean leader election.", Tone::Warning);
+        match ElectionLoss::of(partition, self.image().records()) {
+            Some(loss @ ElectionLoss::Nothing) => {
+                page.line(format!("It is recovering after the {}.", loss.describe()), None);
+            }
+            Some(loss) => {
+                page.line(
+                    format!("! It is recovering from an {}.", loss.describe()),
+                    Tone::Warning,
+                );
+            }
+            None => {}
         }
         self.add_stopped_cluster_note(&mut page);
         page.section("Replicas", self.replica_rows(partition).into());
@@ -129,6 +149,11 @@ impl<'a> PageBuilder<'_, 'a> {
 
         self.add_availability_history(&object, &mut page);
         Some(page)
+    }
+
+    fn add_health(&self, health: Health, partition: &'a Partition, page: &mut Page) {
+        let state = health.describe(&self.lagging_brokers(health, partition));
+        self.add_state(health.symbol(), &state, health.tone(), page);
     }
 
     fn replica_rows(&self, partition: &'a Partition) -> Vec<Row> {
@@ -172,10 +197,12 @@ impl<'a> PageBuilder<'_, 'a> {
             Health::Offline
         } else if self.is_known_to_be_down(partition.leader().0) {
             Health::LeaderDown
-        } else if partition.isr_count() < usize::try_from(min_isr).unwrap_or(0) {
+        } else if refuses_writes(partition, min_isr, self.image()) {
             Health::UnderMinIsr
         } else if partition.is_under_replicated() {
             Health::UnderReplicated
+        } else if partition.is_reassigning() {
+            Health::Reassigning
         } else {
             Health::InSync
         }
@@ -213,7 +240,12 @@ impl<'a> PageBuilder<'_, 'a> {
         states
     }
 
-    pub(super) fn lagging_brokers(&self, partition: &'a Partition) -> Vec<i32> {
+    /// The brokers that keep a partition in this state.
+    pub(super) fn lagging_brokers(&self, health: Health, partition: &'a Partition) -> Vec<i32> {
+        if health == Health::Reassigning {
+            return brokers_awaited_by_reassignment(&self.image().partition_view(partition));
+        }
+
         let states = self.replica_states(partition).into_iter();
         states.filter(|(_, state)| *state >= ReplicaState::OutOfSync).map(|(id, _)| id).collect()
     }

@@ -5,7 +5,7 @@ use super::{PageBuilder, Subject};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted, join_and, join_with_noun};
 use crate::diff::format_setting_value;
-use crate::image::{ConfigResource, Partition, Topic};
+use crate::image::{ConfigResource, Image, Partition, Topic};
 use crate::kafka::codes::{ConfigResourceType, NO_LEADER};
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::model::{Id, NamedValue, Value};
@@ -26,7 +26,7 @@ impl<'a> PageBuilder<'_, 'a> {
         self.add_topic_health(topic, &mut page);
         self.add_stopped_cluster_note(&mut page);
 
-        let mut facts = vec![describe_size(topic)];
+        let mut facts = vec![describe_size(topic, self.image())];
         if let Some(lifetime) = self.derived.lifetime(&object) {
             facts.push(format!("created {}", self.time(lifetime.created)));
         }
@@ -43,16 +43,23 @@ impl<'a> PageBuilder<'_, 'a> {
     /// A line for each kind of trouble, the worst first.
     fn add_topic_health(&self, topic: &'a Topic, page: &mut Page) {
         let mut counts = BTreeMap::<Health, u64>::new();
-        let mut lagging_brokers = BTreeSet::new();
+        let mut lagging_brokers = BTreeMap::<Health, BTreeSet<i32>>::new();
         for partition in topic.partitions() {
             let health = self.health(topic, partition);
             if health < Health::UnderReplicated {
                 *counts.entry(health).or_default() += 1;
             }
-            // As in every table, this count includes the partitions that are worse off.
-            if partition.is_under_replicated() {
-                *counts.entry(Health::UnderReplicated).or_default() += 1;
-                lagging_brokers.extend(self.lagging_brokers(partition));
+
+            // As in every table, these counts include the partitions that are worse off.
+            for (health, applies) in [
+                (Health::UnderReplicated, partition.is_under_replicated()),
+                (Health::Reassigning, partition.is_reassigning()),
+            ] {
+                if applies {
+                    *counts.entry(health).or_default() += 1;
+                    let brokers = self.lagging_brokers(health, partition);
+                    lagging_brokers.entry(health).or_default().extend(brokers);
+                }
             }
         }
 
@@ -67,10 +74,10 @@ impl<'a> PageBuilder<'_, 'a> {
             self.add_state("●", "all partitions are online and in sync", Tone::Added, page);
         }
 
-        let lagging_brokers = Vec::from_iter(lagging_brokers);
         for (health, count) in counts {
             let subject = counted(Thousands(count), "partition is", "partitions are");
-            let state = health.describe(&lagging_brokers);
+            let state = health
+                .describe(&Vec::from_iter(lagging_brokers.remove(&health).unwrap_or_default()));
             page.line(format!("{} {subject} {state}.", health.symbol()), health.tone());
         }
     }
@@ -233,9 +240,9 @@ impl<'a> PageBuilder<'_, 'a> {
 }
 
 /// `12 partitions × 3 replicas`.
-fn describe_size(topic: &Topic) -> String {
+fn describe_size(topic: &Topic, image: &Image) -> String {
     let partitions = counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
-    match topic.partitions().iter().map(Partition::replica_count).minmax() {
+    match topic.partitions().iter().map(|it| image.records().replication_factor(it)).minmax() {
         MinMaxResult::NoElements => partitions,
         MinMaxResult::MinMax(min, max) if min < max => {
             format!("{partitions} × {min} to {max} replicas")

@@ -8,7 +8,7 @@ use super::{
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
-use crate::image::{Broker, BrokerState, Topic};
+use crate::image::{Broker, Topic};
 use crate::model::DerivedState;
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
@@ -123,48 +123,40 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
 
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
 pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
-    match broker.state() {
-        BrokerState::Active if ctx.is_state_outdated() => {
-            (Status::LastSeen, "last seen up".to_owned())
-        }
-        BrokerState::Active => (Status::Good, "up".to_owned()),
-        _ if ctx.is_cluster_stopped() => (Status::Inactive, "stopped".to_owned()),
-        BrokerState::ShuttingDown => (Status::Warning, "shutting down".to_owned()),
-        BrokerState::Fenced | BrokerState::Unregistered => {
-            let log = ctx.state.image().log();
-            let offset = ctx.log_position.offset;
-            // The history may reach back before the snapshot that the state is built on.
-            let mut intervals =
-                ctx.event_history.iter().flat_map(|events| events.intervals.iter().rev());
-            let last_interval = intervals.find_map(|interval| match interval.kind {
-                IntervalKind::Broker { id, state }
-                    if id == broker.id && interval.start.offset <= offset =>
-                {
-                    Some((state, interval))
-                }
-                _ => None,
-            });
-            let since = match last_interval {
-                Some((BrokerPhase::Starting, _)) => {
-                    return (Status::Warning, "starting".to_owned());
-                }
-                Some((_, interval)) => Some((interval.start.time, interval.began_before_log)),
-                None => log
-                    .origin(broker.fenced_change_record)
-                    .map(|origin| (origin.time, origin.in_snapshot)),
-            };
-            let since = since.filter(|(time, _)| time.0 >= 0).zip(ctx.present());
-            let since =
-                since.map(|((time, is_bound), now)| (now.0.saturating_sub(time.0), is_bound));
-            let state = match since {
-                Some((millis @ 1000.., is_bound)) => {
-                    format!("down {}{}", if is_bound { "> " } else { "" }, round_duration(millis))
-                }
-                _ => "down".to_owned(),
-            };
-            (Status::Error, state)
+    let phase = BrokerPhase::of(broker, ctx.state.image().records());
+    let label = phase.label().to_owned();
+    match phase {
+        BrokerPhase::Up if ctx.is_state_outdated() => (Status::LastSeen, "last seen up".to_owned()),
+        BrokerPhase::Up => (Status::Good, label),
+        _ if ctx.is_cluster_stopped() => (Status::Inactive, label),
+        BrokerPhase::ShuttingDown | BrokerPhase::Starting => (Status::Warning, label),
+        BrokerPhase::StoppedCleanly | BrokerPhase::Down => {
+            (Status::Error, label + &describe_time_in_phase(broker, phase, ctx).unwrap_or_default())
         }
     }
+}
+
+/// ` 48m`, or ` > 48m`. `None` if it is unknown, or less than a second.
+fn describe_time_in_phase(broker: &Broker, phase: BrokerPhase, ctx: &Context) -> Option<String> {
+    // The history may reach back before the snapshot that the state is built on.
+    let mut intervals = ctx.event_history.iter().flat_map(|events| events.intervals.iter().rev());
+    let interval = intervals.find(|interval| {
+        matches!(interval.kind, IntervalKind::Broker { id, .. } if id == broker.id)
+            && interval.start.offset <= ctx.log_position.offset
+    });
+    let (since, is_bound) = match interval {
+        Some(interval) => (interval.start.time, interval.began_before_log),
+        None => {
+            let origin = ctx.state.image().log().origin(phase.first_record(broker))?;
+            (origin.time, origin.in_snapshot)
+        }
+    };
+
+    let millis = ctx.present()?.0.saturating_sub(since.0);
+    if since.0 < 0 || millis < 1000 {
+        return None;
+    }
+    Some(format!(" {}{}", if is_bound { "> " } else { "" }, round_duration(millis)))
 }
 
 /// How badly off a topic is, and how large. The greatest is listed first.

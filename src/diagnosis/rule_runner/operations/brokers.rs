@@ -14,17 +14,14 @@ pub(super) fn find(context: &Context<'_>) -> BTreeMap<i32, Operation> {
     let mut operations = BTreeMap::new();
     for broker in context.registered_brokers() {
         let id = broker.id;
-        let phase = BrokerPhase::new(broker, awaits_first_unfencing(context, broker));
+        let phase = context.broker_phase(broker);
         let in_phase = OperationKind::Broker { id, phase, is_alone };
 
-        let (kind, record) = match phase {
+        let kind = match phase {
             BrokerPhase::Up => continue,
-            BrokerPhase::ShuttingDown => (in_phase, broker.shutdown_change_record),
-            BrokerPhase::Starting => (in_phase, broker.registration),
-            _ if is_drained(context, broker) => {
-                (OperationKind::BrokerLeaving(id), broker.fenced_change_record)
-            }
-            BrokerPhase::StoppedCleanly if has_quorum => (in_phase, broker.fenced_change_record),
+            BrokerPhase::ShuttingDown | BrokerPhase::Starting => in_phase,
+            _ if is_drained(context, broker) => OperationKind::BrokerLeaving(id),
+            BrokerPhase::StoppedCleanly if has_quorum => in_phase,
             BrokerPhase::StoppedCleanly | BrokerPhase::Down => {
                 let longest_up =
                     longest_up.get_or_insert_with(|| longest_up_by_quorum_epoch(context));
@@ -33,22 +30,14 @@ pub(super) fn find(context: &Context<'_>) -> BTreeMap<i32, Operation> {
                 {
                     continue;
                 }
-                (in_phase, broker.fenced_change_record)
+                in_phase
             }
         };
-        if let Some(operation) = Operation::new(kind, record, context) {
+        if let Some(operation) = Operation::new(kind, phase.first_record(broker), context) {
             operations.insert(id, operation);
         }
     }
     operations
-}
-
-/// Whether the broker has been fenced ever since it registered. A snapshot does not show that.
-pub(super) fn awaits_first_unfencing(context: &Context<'_>, broker: &Broker) -> bool {
-    let log = context.log();
-    let Some(registered) = log.origin(broker.registration) else { return false };
-    let fenced = log.origin(broker.fenced_change_record);
-    !registered.in_snapshot && fenced.is_none_or(|fenced| fenced.offset <= registered.offset)
 }
 
 /// Whether other brokers have all partitions. A voter is missed even without replicas.

@@ -81,7 +81,7 @@ impl Operation {
             K::ControllerLeaving(_) => "the controller is unregistered",
             K::VoterStopped(_) => "the controller is started",
             K::Refill { .. } => "the broker is back in the ISR of its partitions",
-            K::Reassignment { .. } => "the new replicas are in the ISR",
+            K::Reassignment { .. } => "the target replicas are in the ISR",
             K::Upgrade { .. } => "all nodes run the new release, and metadata.version is raised",
             K::ClusterStopped => "the nodes are started",
             K::ClusterStarting => "a broker has loaded its logs, and is unfenced",

@@ -89,7 +89,7 @@ pub enum OperationKind {
     Reassignment {
         /// As in the intervals of `history`.
         moved: Reassignment,
-        /// The brokers that would get a replica, but are down and not restarting.
+        /// The brokers that they wait for, and that are down and not restarting.
         blocked_by: Vec<i32>,
     },
     /// Nodes were restarted on a newer release, and metadata.version has not been raised yet.

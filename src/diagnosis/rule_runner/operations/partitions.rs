@@ -5,6 +5,7 @@ use crate::base::ids::Timestamp;
 use crate::diagnosis::rules::framework::*;
 use crate::history::Reassignment;
 use crate::kafka::timing::MAX_RESTART_MS;
+use crate::model::availability::brokers_awaited_by_reassignment;
 
 /// Reassignments that are reported together.
 #[derive(Default)]
@@ -50,21 +51,19 @@ pub(super) fn find_reassignments(context: &Context<'_>, of_brokers: &Operations)
 }
 
 impl Operations {
-    /// The brokers to which a partition with a leader is being moved, and that are down and not
-    /// about to come back.
+    /// The brokers that the reassignment of a partition with a leader waits for, and that are down
+    /// and not about to come back.
     pub(crate) fn find_blockers(&self, context: &Context<'_>, partition: &Partition) -> Vec<i32> {
         if !partition.is_reassigning() || partition.is_offline() {
             return Vec::new();
         }
 
         let view = context.image().partition_view(partition);
-        let in_sync = ReplicaSet::new(view.isr);
-        let lagging = view.adding.iter().filter(|id| !in_sync.contains(*id));
-        lagging
-            .filter(|id| {
-                context.brokers.state(*id) == BrokerState::Fenced && !self.is_coming_back(*id)
-            })
-            .collect()
+        let mut blockers = brokers_awaited_by_reassignment(&view);
+        blockers.retain(|id| {
+            context.brokers.state(*id) == BrokerState::Fenced && !self.is_coming_back(*id)
+        });
+        blockers
     }
 }
 
@@ -168,6 +167,6 @@ fn has_replaced_directory(
 
     // A broker that was fenced again, or whose new directory has failed, copies nothing.
     let is_working = broker.log_dirs_record == broker.registration
-        && (!broker.fenced || super::brokers::awaits_first_unfencing(context, broker));
+        && (!broker.fenced || context.broker_phase(broker) == BrokerPhase::Starting);
     is_working && !old.is_subset(&new) && !new.is_subset(&old)
 }

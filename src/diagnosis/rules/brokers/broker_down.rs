@@ -145,25 +145,29 @@ fn is_lasting_outage(context: &Context<'_>, PartitionName(topic, id): PartitionN
 /// How long a broker has been fenced. The times are phrases such as `since TIME`.
 enum Downtime {
     Down { since: String },
+    ShutDown { since: String },
     Starting { since: String },
-    Restarting { down_since: String },
+    Restarting { since: String, down_since: String },
     NeverUnfenced { registered_at: String },
 }
 
 impl Downtime {
     fn new(context: &Context<'_>, broker: &Broker) -> Self {
         let fenced_by = broker.fenced_change_record;
-        let Some(start) = context.operations.broker_in_phase(broker.id, BrokerPhase::Starting)
-        else {
-            return Self::Down { since: context.format_since(fenced_by) };
-        };
+        let phase = context.broker_phase(broker);
+        let first_record = phase.first_record(broker);
+        let since = context.format_since(first_record);
 
-        if start.is_stuck() {
-            Self::NeverUnfenced { registered_at: context.format_at(broker.registration) }
-        } else if fenced_by == broker.registration {
-            Self::Starting { since: context.format_since(fenced_by) }
-        } else {
-            Self::Restarting { down_since: context.format_since(fenced_by) }
+        match phase {
+            BrokerPhase::StoppedCleanly => Self::ShutDown { since },
+            BrokerPhase::Starting if !context.operations.is_starting(broker.id) => {
+                Self::NeverUnfenced { registered_at: context.format_at(first_record) }
+            }
+            BrokerPhase::Starting if fenced_by == first_record => Self::Starting { since },
+            BrokerPhase::Starting => {
+                Self::Restarting { since, down_since: context.format_since(fenced_by) }
+            }
+            _ => Self::Down { since },
         }
     }
 
@@ -171,9 +175,10 @@ impl Downtime {
     fn describe(&self, down: &str) -> String {
         match self {
             Self::Down { since } => format!("has been {down} {since}"),
+            Self::ShutDown { since } => format!("has been shut down {since}"),
             Self::Starting { since } => format!("has been starting {since}"),
-            Self::Restarting { down_since } => {
-                format!("has been {down} {down_since} and is starting again")
+            Self::Restarting { since, down_since } => {
+                format!("has been starting {since}, and out of service {down_since}")
             }
             Self::NeverUnfenced { registered_at } => {
                 format!("registered {registered_at}, but has not finished starting")

@@ -50,7 +50,10 @@ pub(super) fn add_stalled_reassignments(context: &Context<'_>, violations: &mut 
         let names = can_cancel.list_names();
         violations.add_fix_when(
             when,
-            format!("cancel the reassignment of {names} with kafka-reassign-partitions.sh"),
+            format!(
+                "cancel the reassignment of {names} with kafka-reassign-partitions.sh, or choose a \
+                 target without that broker"
+            ),
         );
     }
     if cannot_cancel.count > 0 {

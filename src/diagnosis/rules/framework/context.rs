@@ -24,7 +24,7 @@ use crate::model::Id;
 use crate::model::access::AclSet;
 use crate::model::availability::{MinIsrResolver, UncleanElectionPolicy};
 use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs};
-use crate::model::nodes::{EventTime, admin_endpoints};
+use crate::model::nodes::{BrokerPhase, EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, HashMap};
@@ -228,6 +228,10 @@ impl<'a> Context<'a> {
         &self,
     ) -> impl Iterator<Item = &'a Arc<Broker>> + Clone + use<'a> {
         self.image().cluster().brokers().values()
+    }
+
+    pub(crate) fn broker_phase(&self, broker: &Broker) -> BrokerPhase {
+        BrokerPhase::of(broker, self.image().records())
     }
 
     /// The counts of the partitions that reference a broker.

@@ -2,8 +2,7 @@
 
 use super::{Context, DirectoryStatus, PartitionName};
 use crate::image::{BrokerState, Partition, PartitionView, Topic};
-use crate::kafka::levels;
-use crate::model::availability::{LeaderCandidates, ReplicaSet};
+use crate::model::availability::{LeaderCandidates, ReplicaSet, refuses_writes};
 use crate::model::effective_configs::ConfigSource;
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -145,16 +144,7 @@ impl<'a> PartitionContext<'a> {
 
     /// Whether the leader rejects producers with acks=all.
     pub(crate) fn rejects_acks_all(&self) -> bool {
-        !self.state.is_offline() && self.isr_count() < self.required_isr_count()
-    }
-
-    /// How many in-sync replicas the leader requires.
-    // Kafka: Partition.effectiveMinIsr, which since 3.7 caps the minimum at the replica count.
-    pub(crate) fn required_isr_count(&self) -> i32 {
-        let clamps = self.context.node(self.state.leader().0).release.max_level
-            >= levels::CONTROLLER_REGISTRATION;
-        let replica_count = i32::try_from(self.state.replica_count()).unwrap_or(i32::MAX);
-        if clamps { self.min_isr.0.min(replica_count) } else { self.min_isr.0 }
+        refuses_writes(self.state, self.min_isr.0, self.context.image())
     }
 
     /// Whether any replica is in such a directory.

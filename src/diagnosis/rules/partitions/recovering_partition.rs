@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::availability::ElectionLoss;
 
 pub(crate) const RULE: Rule = rule!("recovering-partition", Severity::Warning, CHECK, {
     title: "Partitions that are recovering from an unclean election",
@@ -6,8 +7,9 @@ pub(crate) const RULE: Rule = rule!("recovering-partition", Severity::Warning, C
         "partition", "{is|are} recovering from an unclean election",
     ),
     meaning:
-        "The new leader was elected even though it was missing messages, and it has not yet \
-         reported that it has recovered. Messages that existed only on other replicas are lost.",
+        "The new leader was elected even though it was not in the ISR, and it has not yet \
+         reported that it has recovered. Any messages that existed only on other replicas are \
+         lost.",
     advice:
         "Notify the topic owners, because consumers may see different messages at offsets they \
          have already read.",
@@ -15,28 +17,23 @@ pub(crate) const RULE: Rule = rule!("recovering-partition", Severity::Warning, C
 });
 
 const CHECK: Check = Check::Partitions {
-    is_violated: |partition| is_lossy_recovery(partition.context, partition.topic, partition.state),
+    is_violated: |partition| {
+        ElectionLoss::cannot_be_ruled_out(partition.state, partition.context.image().records())
+    },
     describe: |partition| {
         let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
-        (partition.state.leader_record(), format!("led by broker {leader} since the election"))
+        let mut detail = format!("led by broker {leader} since the election");
+        let loss = ElectionLoss::of(partition.state, partition.context.image().records());
+        if loss == Some(ElectionLoss::Unknown) {
+            detail += "; these files do not show whether messages were lost";
+        }
+        (partition.state.leader_record(), detail)
     },
     consequences: &[(ConsequenceKind::ReplicaDown, |partition| {
         partition.out_of_sync_replicas().any(|id| partition.context.brokers.is_down(id))
     })],
     add_fixes: Some(add_fixes),
 };
-
-/// A single replica loses nothing. A leader that has just restarted may be the previous one:
-/// unclean-election checks that.
-pub(super) fn is_lossy_recovery(
-    context: &Context<'_>,
-    topic: &Topic,
-    partition: &Partition,
-) -> bool {
-    partition.is_recovering()
-        && partition.replica_count() > 1
-        && !context.was_just_unfenced_after(partition.leader().0, topic.record())
-}
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let back_up = "back up these partitions on the stopped brokers before you start them, because \

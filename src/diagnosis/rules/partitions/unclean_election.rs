@@ -1,6 +1,6 @@
 use super::partition_event::{MAX_KEPT_EVENTS, PartitionEvent, report_partition_events};
 use crate::diagnosis::rules::framework::*;
-use crate::model::availability::{Standing, Standings};
+use crate::model::availability::ElectionLoss;
 
 pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {
     title: "Past unclean elections",
@@ -56,17 +56,13 @@ fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<St
     ))
 }
 
-/// Whether the only replica or the last leader was elected, or another rule already reports the
-/// election.
+/// Whether the election lost nothing, or recovering-partition already reports it.
 fn is_harmless_or_reported(context: &Context<'_>, event: &PartitionEvent<'_>) -> bool {
-    let PartitionEvent { topic, before, after } = event;
     let image = context.image();
-    let now =
-        image.topics().by_id(*topic).and_then(|topic| Some((topic, topic.partition(after.id())?)));
-    let view = image.partition_view(before);
-    let standing = Standings::new(&view, context.elr_enabled).of(after.leader().0);
-    now.is_some_and(|(topic, now)| {
-        super::recovering_partition::is_lossy_recovery(context, topic, now)
-    }) || before.replica_count() == 1
-        || standing == Standing::LastKnownLeader
+    if !ElectionLoss::cannot_be_ruled_out(event.after, image.records()) {
+        return true;
+    }
+
+    let now = image.topics().by_id(event.topic).and_then(|topic| topic.partition(event.after.id()));
+    now.is_some_and(|now| ElectionLoss::cannot_be_ruled_out(now, image.records()))
 }

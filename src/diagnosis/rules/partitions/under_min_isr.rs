@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::availability::required_isr_count;
 
 pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
     title: "Partitions under min ISR",
@@ -25,8 +26,11 @@ const CHECK: Check = Check::Partitions {
             )
     },
     describe: |partition| {
-        let required = partition.required_isr_count();
-        let capped = if required < partition.min_isr.0 {
+        let min_isr = partition.min_isr.0;
+        let state = partition.state;
+        let image = partition.context.image();
+        let required = required_isr_count(min_isr, state.replica_count(), state.leader().0, image);
+        let capped = if usize::try_from(min_isr) != Ok(required) {
             format!("{required} needed: ")
         } else {
             String::new()

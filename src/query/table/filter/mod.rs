@@ -16,6 +16,7 @@
 //! test is always true or false. Null can also be written as it is displayed: `none`, `-`, or
 //! Kafka's -1 for broker ids.
 
+mod broad_values;
 mod error;
 mod lexer;
 mod literal;

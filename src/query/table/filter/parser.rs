@@ -155,7 +155,7 @@ impl Parser {
             && self.eat_word("not")
             || self.peek_is_symbol("!~");
         let operator = self.peek().kind.clone();
-        let predicate = Expression::Predicate(match operator {
+        let predicate = super::broad_values::expand(match operator {
             TokenKind::Symbol("~" | "!~" | "=~") => self.parse_match(&left)?,
             TokenKind::Symbol("=" | "==") => self.parse_comparison(&left, Comparison::Equal)?,
             TokenKind::Symbol("!=" | "<>") => self.parse_comparison(&left, Comparison::NotEqual)?,

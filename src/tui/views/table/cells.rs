@@ -3,6 +3,7 @@
 use crate::base::problem::Severity;
 use crate::base::text::humanize_config_value;
 use crate::image::{BrokerState, Image, Partition};
+use crate::model::availability::refuses_writes;
 use crate::model::{Field, Id, Object, ObjectData, Value, ValueFormat, ValueWriter};
 use crate::query::table::Table;
 use crate::render::subject::{LeaderBalance, Subject};
@@ -63,7 +64,7 @@ fn health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
             return Health::Down;
         }
         let (required, _) = min_isr.resolve(topic_override, partition.leader().0);
-        if partition.isr_count() < usize::try_from(required).unwrap_or(0) {
+        if refuses_writes(partition, required, table.derived().state().image()) {
             worst = Health::UnderMinIsr;
         } else if partition.is_under_replicated() {
             worst = worst.min(Health::Degraded);
