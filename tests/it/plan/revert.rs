@@ -79,7 +79,10 @@ fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String)
         .output()
         .unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.success(), "{stderr}\n{script}");
+    let skipped = stderr.matches("not run without DELETE=yes:").count();
+    assert_eq!(output.status.code(), Some(i32::from(skipped > 0)), "{stderr}\n{script}");
+    let last_line = stderr.lines().last().unwrap_or_default();
+    assert_eq!(last_line.contains(&format!("skipped {skipped} ")), skipped > 0, "{stderr}");
     // Only the test's own files exist, so no name was run as a command or created a file.
     let left: Vec<_> = std::fs::read_dir(dir.path()).unwrap().collect();
     assert_eq!(left.len(), 3, "{left:?}");

@@ -37,6 +37,7 @@ const TEMP_FILE_SETUP: &str = "file=$(mktemp)\ntrap 'rm \"$file\"' EXIT";
 const DESTROY_FUNCTION: &str = concat!(
     "# Without DELETE=yes, commands that delete something or change retention are only printed.",
     r#"
+skipped=0
 destroy() {
   if [ "${DELETE:-}" = yes ]; then
     "$@"
@@ -44,9 +45,15 @@ destroy() {
     printf 'not run without DELETE=yes:' >&2
     printf ' %q' "$@" >&2
     echo >&2
+    skipped=$((skipped + 1))
   fi
 }"#
 );
+
+const SKIPPED_COMMANDS_CHECK: &str = r#"if [ "$skipped" -gt 0 ]; then
+  echo "the revert is incomplete: skipped $skipped of its commands; set DELETE=yes to run all" >&2
+  failed=1
+fi"#;
 
 /// Writes nothing if the states are equal.
 pub(super) fn write_script(
@@ -70,6 +77,9 @@ pub(super) fn write_script(
         let commands: Vec<&RevertCommand> = commands(&all).collect();
         write_header(inputs, &commands, out)?;
         write_steps(&all, out)?;
+        if commands.iter().any(|command| command.is_destructive) {
+            writeln!(out, "\n{SKIPPED_COMMANDS_CHECK}")?;
+        }
         if !commands.is_empty() {
             writeln!(out, "\nexit \"$failed\"")?;
         }
