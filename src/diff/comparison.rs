@@ -4,10 +4,12 @@ use super::describe::{Describer, format_subject, object_name};
 use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
 use super::risk::RiskAssessor;
+use super::routine::strip_routine;
 use super::summary::{SummaryBuilder, SummaryRow};
+use super::whole_topics::{TopicPart, WholeTopics, add_topic_contents};
 use super::{
-    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, for_each_difference,
-    server_properties_differences,
+    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, compare_pair,
+    for_each_difference, server_properties_differences,
 };
 use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
@@ -18,6 +20,7 @@ use crate::source::RecordRef;
 use std::collections::BTreeMap;
 
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
+/// A topic that was created or deleted is one change, with its partitions and configs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
     /// The selected changes.
@@ -60,10 +63,25 @@ impl Totals {
     clippy::large_enum_variant,
     reason = "most are changes, and only a thousand exist at a time"
 )]
-enum DifferenceOutcome {
+pub(super) enum DifferenceOutcome {
     Change(AssessedDifference),
     Unselected,
     HiddenByDamage,
+}
+
+/// The risk codes in `--only` and `--ignore`.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RiskFilter {
+    /// Unless it is empty, a change needs one of these risks to be selected.
+    pub(crate) only: Vec<RiskCode>,
+    /// These risks are left out, and so are the changes that have no others.
+    pub(crate) ignore: Vec<RiskCode>,
+}
+
+impl RiskFilter {
+    fn asks_for(&self, risk: RiskCode) -> bool {
+        self.only.iter().any(|code| code.includes(risk))
+    }
 }
 
 /// Two states and what to compare of them. It holds no differences: each run computes them again.
@@ -73,7 +91,9 @@ pub struct Comparison<'a> {
     selection: &'a Selection,
     assessor: RiskAssessor<'a>,
     losses: Option<RecordLosses>,
-    ignored_risks: &'a [RiskCode],
+    risk_filter: RiskFilter,
+    /// Whether a created or deleted topic stands for its partitions and configs.
+    has_whole_topics: bool,
     /// The `server.properties` of the nodes in the first and in the second state.
     server_properties: [&'a [ServerProperties]; 2],
 }
@@ -88,7 +108,8 @@ impl<'a> Comparison<'a> {
             selection,
             assessor,
             losses,
-            ignored_risks: &[],
+            risk_filter: RiskFilter::default(),
+            has_whole_topics: !selection.is_exact(),
             server_properties: [&[], &[]],
         }
     }
@@ -179,7 +200,9 @@ impl<'a> Comparison<'a> {
         if has_secret_config {
             risks.push(RiskCode::SecretChanged);
         }
-        risks.retain(|risk| !self.ignored_risks.contains(risk));
+        let filter = &self.risk_filter;
+        risks.retain(|risk| !filter.ignore.contains(risk));
+        risks.retain(|risk| filter.only.is_empty() || filter.asks_for(*risk));
         risks
     }
 
@@ -197,21 +220,60 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Leaves out these risks, and the changes that have no others.
-    pub(crate) fn ignoring_risks(self, ignored_risks: &'a [RiskCode]) -> Self {
-        Self { ignored_risks, ..self }
+    /// Selects changes by their risks.
+    pub(crate) fn with_risk_filter(self, risk_filter: RiskFilter) -> Self {
+        Self { risk_filter, ..self }
+    }
+
+    /// Makes each partition and config of a created or deleted topic a change of its own.
+    #[must_use]
+    pub fn with_separate_topic_parts(self) -> Self {
+        Self { has_whole_topics: false, ..self }
     }
 
     fn assess(&self, difference: Difference) -> DifferenceOutcome {
+        let filter = &self.risk_filter;
         let mut change = self.assessor.assess(difference);
         let risk =
             change.worst_risk().or_else(|| self.assessor.risk_of_owning_topic(&change.difference));
-        change.risks.retain(|risk| !self.ignored_risks.contains(&risk.code));
+        change.risks.retain(|risk| !filter.ignore.contains(&risk.code));
 
-        if change.risks.is_empty() && risk.is_some_and(|risk| self.ignored_risks.contains(&risk)) {
+        if change.risks.is_empty() && risk.is_some_and(|risk| filter.ignore.contains(&risk)) {
+            return DifferenceOutcome::Unselected;
+        }
+        if !filter.only.is_empty() && !change.risks.iter().any(|risk| filter.asks_for(risk.code)) {
             return DifferenceOutcome::Unselected;
         }
         DifferenceOutcome::Change(change)
+    }
+
+    /// Decides what becomes of a difference. `None` if it is not even counted.
+    fn judge(&self, difference: Difference, object: &Object<'_>) -> Option<DifferenceOutcome> {
+        let difference = strip_routine(difference, self.selection)?;
+        let is_change = self.selection.include_volatile || !difference.is_volatile();
+        let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
+        match self.selection.narrow(difference, object) {
+            None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
+            Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
+            Some(mut difference) => {
+                self.mark_if_only_reported(&mut difference);
+                Some(self.assess(difference))
+            }
+        }
+    }
+
+    /// The selected changes to the configs of the topic with this name.
+    fn topic_config_changes(&self, topic: Option<&str>) -> Vec<AssessedDifference> {
+        let mut changes = Vec::new();
+        let Some(topic) = topic else { return changes };
+        for pair in self.images.topic_config_pairs(topic) {
+            let outcome =
+                compare_pair(pair, self.images, |found, object| self.judge(found, object));
+            if let Some(DifferenceOutcome::Change(change)) = outcome {
+                changes.push(change);
+            }
+        }
+        changes
     }
 
     /// Also reports the differences that unreadable records may have caused.
@@ -227,32 +289,59 @@ impl<'a> Comparison<'a> {
         &self,
         emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
     ) -> Result<Totals, E> {
-        let assess = |difference: Difference, object: &Object<'_>| {
-            let is_change = self.selection.include_volatile || !difference.is_volatile();
-            let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
-            match self.selection.narrow(difference, object) {
-                None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
-                Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
-                Some(mut difference) => {
-                    self.mark_if_only_reported(&mut difference);
-                    Some(self.assess(difference))
-                }
+        let judge = |difference: Difference, object: &Object<'_>| {
+            let part = if self.has_whole_topics { TopicPart::of(&difference) } else { None };
+            let mut outcome = self.judge(difference, object)?;
+            if let Some(TopicPart::Topic { name, .. }) = &part
+                && let DifferenceOutcome::Change(topic) = &mut outcome
+            {
+                add_topic_contents(topic, self.topic_config_changes(name.as_deref()), self.images);
             }
+            Some((part, outcome))
         };
+
         let mut totals = Totals::default();
-        let mut count_and_emit = |outcome: DifferenceOutcome| {
+        let mut whole_topics = WholeTopics::default();
+        let mut count_and_emit = |(part, outcome): (Option<TopicPart>, DifferenceOutcome)| {
+            if part.is_some_and(|part| whole_topics.absorb(part, &outcome)) {
+                return Ok(());
+            }
             totals.add(&outcome);
             if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
         };
         let is_cross_cluster = self.selection.is_cross_cluster;
-        for_each_difference(self.images, is_cross_cluster, |_| true, assess, &mut count_and_emit)?;
+        for_each_difference(self.images, is_cross_cluster, |_| true, judge, &mut count_and_emit)?;
         for outcome in self.server_properties_outcomes() {
-            count_and_emit(outcome)?;
+            count_and_emit((None, outcome))?;
         }
         Ok(totals)
     }
 
-    /// The changes in a few rows, ordered by kind, with identical changes grouped. No change of
+    /// Like [`Self::run`], but by risk level, the worst first. There may be millions of changes, so
+    /// it compares once for each level that occurs, instead of sorting them.
+    pub(crate) fn run_worst_first<E>(
+        &self,
+        emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
+    ) -> Result<Totals, E> {
+        let mut emit_level = |level: Option<RiskLevel>| {
+            self.run(&mut |change| {
+                if change.worst_risk_level() == level { emit(change) } else { Ok(()) }
+            })
+        };
+
+        let totals = emit_level(Some(RiskLevel::High))?;
+        for level in [RiskLevel::Medium, RiskLevel::Low] {
+            if totals.by_risk_level.contains_key(&level) {
+                emit_level(Some(level))?;
+            }
+        }
+        if totals.changes > totals.by_risk_level.values().sum::<u64>() {
+            emit_level(None)?;
+        }
+        Ok(totals)
+    }
+
+    /// The changes in a few rows, the worst first, with similar changes grouped. No change of
     /// high risk is left out. Returns `None` if `should_continue`, which is asked after every
     /// change, returns false.
     pub fn summary(
@@ -260,7 +349,7 @@ impl<'a> Comparison<'a> {
         reveal: bool,
         should_continue: &dyn Fn() -> bool,
     ) -> Option<(Vec<SummaryRow>, Totals)> {
-        let mut summary = SummaryBuilder::new(self.describer(reveal));
+        let mut summary = SummaryBuilder::new(self.describer(reveal), self.has_whole_topics);
         let totals = self.run(&mut |change| {
             summary.add(&change);
             if should_continue() { Ok(()) } else { Err(()) }

@@ -1,14 +1,15 @@
 //! Describes changes in plain language.
 
+use super::message::{Message, Wording};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
-use crate::image::{ConfigResource, Image};
+use crate::image::Image;
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION, NodeRelease};
 use crate::model::availability::{ElectionLoss, OfflineCause, describe_absence};
 use crate::model::nodes::BrokerPhase;
-use crate::model::{FieldChange, Id, Kind, Object, ObjectData, Value, quota_entity_name};
+use crate::model::{FieldChange, Id, Kind, Value, quota_entity_name};
 use itertools::Itertools as _;
 
 /// The risks of a partition that was added, removed or recreated. They are shown in the row of its
@@ -37,7 +38,7 @@ impl Describer<'_> {
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
         let difference = &change.difference;
         match (&difference.id, difference.action) {
-            (Id::Topic(id), _) => self.describe_topic(*id, difference),
+            (Id::Topic(id), _) => self.describe_topic(*id, change),
             (Id::Partition(..), Action::Changed) => self
                 .describe_partition(change, true)
                 .into_iter()
@@ -109,22 +110,29 @@ impl Describer<'_> {
         }
     }
 
-    fn describe_topic(self, id: Uuid, difference: &Difference) -> String {
+    fn describe_topic(self, id: Uuid, change: &AssessedDifference) -> String {
+        let difference = &change.difference;
         let size = |image: &Image, id| {
             Thousands(image.topics().by_id(id).map_or(0, |topic| topic.partitions().len() as u64))
         };
         let former = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(id);
         let former_size = counted(size(self.before, former), "partition", "partitions");
         match difference.action {
-            Action::Added => self.topic_overview(self.after, id),
-            Action::Removed if self.is_cross_cluster => self.topic_overview(self.before, id),
+            Action::Added => self.topic_overview(self.after, id, &change.configs),
+            Action::Removed if self.is_cross_cluster => {
+                self.topic_overview(self.before, id, &change.configs)
+            }
             Action::Removed => format!("deleted, with {former_size}"),
             Action::Recreated => {
                 let size = size(self.after, id);
-                format!(
+                let mut message = format!(
                     "deleted and recreated: {former_size} before, {size} now; its records \
                      are lost"
-                )
+                );
+                for config in change.configs.iter().filter(|config| !config.risks.is_empty()) {
+                    message += &format!("; {}", self.describe_non_topic(&config.difference));
+                }
+                message
             }
             Action::Changed if difference.former_id.is_some() => {
                 "the name now belongs to a different topic".to_owned()
@@ -133,8 +141,8 @@ impl Describer<'_> {
         }
     }
 
-    /// A topic's partition count, replicas and first few configs.
-    fn topic_overview(self, image: &Image, id: Uuid) -> String {
+    /// A topic's partition count, replicas and a few configs, including all that have a risk.
+    fn topic_overview(self, image: &Image, id: Uuid, configs: &[AssessedDifference]) -> String {
         const MAX_CONFIGS: usize = 3;
         let Some(topic) = image.topics().by_id(id) else {
             return "created".to_owned();
@@ -153,28 +161,22 @@ impl Describer<'_> {
             }
             [] => {}
         }
-        // Internal topics have the same configs everywhere.
-        if topic.name().starts_with("__") {
-            return message;
-        }
 
-        let resource =
-            ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
-        let Some(configs) = image.configs().get(&resource) else {
-            return message;
-        };
-        for (key, record) in configs.iter().take(MAX_CONFIGS) {
-            let config = Object::new(
-                image.log(),
-                Id::Config(resource.clone(), key.clone()),
-                ObjectData::SingleRecord(*record),
-            );
-            message += &format!(
-                ", {key}={}",
-                self.reveal_if_allowed(&config.get("value").unwrap_or(Value::Null)).to_line()
-            );
+        let (mut shown, harmless): (Vec<_>, Vec<_>) =
+            configs.iter().partition(|config| !config.risks.is_empty());
+        // Internal topics have the same configs everywhere.
+        let harmless = if topic.name().starts_with("__") { Vec::new() } else { harmless };
+        let room = MAX_CONFIGS.saturating_sub(shown.len());
+        shown.extend(harmless.iter().take(room).copied());
+        for config in shown {
+            let [old, new] = config.difference.old_and_new("value");
+            if let Id::Config(_, key) = &config.difference.id
+                && let Some(value) = new.or(old)
+            {
+                message += &format!(", {key}={}", self.reveal_if_allowed(value).to_line());
+            }
         }
-        match configs.len().saturating_sub(MAX_CONFIGS) {
+        match harmless.len().saturating_sub(room) {
             0 => message,
             more => format!("{message} and {}", counted(more, "more config", "more configs")),
         }
@@ -184,9 +186,9 @@ impl Describer<'_> {
     /// as for a partition of a new topic, only the high risks.
     pub(super) fn describe_partition(
         self,
-        AssessedDifference { difference, risks }: &AssessedDifference,
+        AssessedDifference { difference, risks, .. }: &AssessedDifference,
         is_in_both_states: bool,
-    ) -> Vec<(Option<RiskCode>, String)> {
+    ) -> Vec<(Option<RiskCode>, Message)> {
         let events =
             if is_in_both_states { self.describe_partition_events(difference) } else { Vec::new() };
         let worst = |codes: &[RiskCode]| {
@@ -204,14 +206,14 @@ impl Describer<'_> {
                     RiskCode::UnderMinIsr => "under min ISR",
                     code => code.reason(),
                 };
-                all.push((Some(code), message.to_owned()));
+                all.push((Some(code), Message::text(message)));
             }
         }
         if all.is_empty() && is_in_both_states {
             let names: Vec<&str> = difference.fields.iter().map(|field| &*field.name).collect();
             all.push((
                 risks.first().map(|risk| risk.code),
-                format!("{} changed", join_and(&names)),
+                Message::text(format!("{} changed", join_and(&names))),
             ));
         }
         all
@@ -221,9 +223,9 @@ impl Describer<'_> {
     fn describe_partition_events(
         self,
         difference: &Difference,
-    ) -> Vec<(&'static [RiskCode], String)> {
+    ) -> Vec<(&'static [RiskCode], Message)> {
         use RiskCode as R;
-        let mut events: Vec<(&[R], String)> = Vec::new();
+        let mut events: Vec<(&[R], Message)> = Vec::new();
         let mut is_offline = false;
         if difference.field("leader").is_some() {
             let [old, new] = difference.old_and_new_numbers("leader");
@@ -232,13 +234,11 @@ impl Describer<'_> {
                 (Some(old), Some(new))
                     if removed_and_added(difference, "replicas").0.contains(&old) =>
                 {
-                    format!("leader {old} -> {new}")
+                    Message::new(Wording::LeaderChanged, [old], [new])
                 }
-                (Some(old), Some(new)) => {
-                    format!("leader {old} -> {new}{}", self.leader_loss_cause(old))
-                }
+                (Some(old), Some(new)) => self.describe_new_leader(old, new),
                 (Some(_), None) => self.describe_offline(&difference.id),
-                (None, new) => format!("online again, leader {}", new.unwrap_or(-1)),
+                (None, new) => Message::new(Wording::OnlineAgain, [], [new.unwrap_or(-1)]),
             };
             is_offline = new.is_none();
             events.push((&[R::PartitionOffline], message));
@@ -248,30 +248,34 @@ impl Describer<'_> {
             && let Some((old, new)) = self.replication_factor_change(&difference.id)
         {
             // The brokers differ from partition to partition, and would take a row each.
-            events.push((replica_risks, format!("replication factor {old} -> {new}")));
+            let message = Message::text(format!("replication factor {old} -> {new}"));
+            events.push((replica_risks, message));
         } else if difference.field("replicas").is_some() {
             let message = match removed_and_added(difference, "replicas") {
                 // Placement is not comparable across clusters.
                 _ if self.is_cross_cluster => {
                     let [old, new] =
                         difference.old_and_new("replicas").map(|value| sorted_ids(value).len());
-                    format!("replication factor {old} -> {new}")
+                    Message::text(format!("replication factor {old} -> {new}"))
                 }
-                (old, new) if old.is_empty() && new.is_empty() => "replicas reordered".to_owned(),
-                (old, new) if old.is_empty() => format!("also on {}", format_brokers(&new)),
-                (old, new) if new.is_empty() => format!("no longer on {}", format_brokers(&old)),
-                (old, new) => {
-                    format!("moved from {} to {}", format_brokers(&old), format_brokers(&new))
+                (old, new) if old.is_empty() && new.is_empty() => {
+                    Message::text("replicas reordered")
                 }
+                (old, new) if old.is_empty() => Message::with_brokers("also on", new),
+                (old, new) if new.is_empty() => Message::with_brokers("no longer on", old),
+                (old, new) => Message::new(Wording::ReplicasMoved, old, new),
             };
             events.push((replica_risks, message));
         } else {
-            let (old, new) = removed_and_added(difference, "isr");
+            let (old, mut new) = removed_and_added(difference, "isr");
+            // A replica that was being copied joins for the first time.
+            let (copied, _) = removed_and_added(difference, "addingReplicas");
+            new.retain(|id| copied.binary_search(id).is_err());
             if !is_offline && !old.is_empty() {
-                events.push((&[R::IsrShrunk], format!("left the ISR on {}", format_brokers(&old))));
+                events.push((&[R::IsrShrunk], Message::with_brokers("left the ISR on", old)));
             }
             if !is_offline && !new.is_empty() {
-                events.push((&[], format!("rejoined the ISR on {}", format_brokers(&new))));
+                events.push((&[], Message::with_brokers("rejoined the ISR on", new)));
             }
             if let Some(field) = difference.field("directories") {
                 let is_lost = match &field.after {
@@ -280,17 +284,20 @@ impl Describer<'_> {
                 };
                 let message =
                     if is_lost { "in a failed log directory" } else { "in another log directory" };
-                events.push((&[R::ReplicaDirectoryLost], message.to_owned()));
+                events.push((&[R::ReplicaDirectoryLost], Message::text(message)));
             }
         }
         let adding = sorted_ids(difference.old_and_new("addingReplicas")[1]);
         if !adding.is_empty() {
-            events.push((&[], format!("being copied to {}", format_brokers(&adding))));
+            events.push((&[], Message::with_brokers("being copied to", adding)));
+        }
+        if let Some(message) = self.describe_end_of_reassignment(difference) {
+            events.push((&[], Message::text(message)));
         }
         if difference.field("leaderRecoveryState").is_some()
             && let Some(loss) = self.election_loss(&difference.id)
         {
-            events.push((&[R::UncleanElection], loss.describe().to_owned()));
+            events.push((&[R::UncleanElection], Message::text(loss.describe())));
         }
         events
     }
@@ -312,22 +319,51 @@ impl Describer<'_> {
         ElectionLoss::of(partition, self.after.records())
     }
 
-    /// Why a broker no longer leads, if the second image shows that.
-    fn leader_loss_cause(self, leader: i64) -> String {
-        let absence = i32::try_from(leader).ok().and_then(|id| describe_absence(id, self.after));
-        absence.map_or_else(String::new, |absence| format!(", because broker {leader} {absence}"))
+    /// What became of a reassignment that is in progress only in the first image.
+    fn describe_end_of_reassignment(self, difference: &Difference) -> Option<&'static str> {
+        difference.field("addingReplicas").or(difference.field("removingReplicas"))?;
+        let Id::Partition(topic, number) = difference.id else { return None };
+        let old = self.before.partition_view(self.before.topics().by_id(topic)?.partition(number)?);
+        let new = self.after.partition_view(self.after.topics().by_id(topic)?.partition(number)?);
+        if !new.adding.is_empty() || !new.removing.is_empty() {
+            return None;
+        }
+
+        let target = old.target_replicas().into_iter().sorted_unstable();
+        Some(if target.eq(new.replicas.iter().sorted_unstable()) {
+            "reassignment finished"
+        } else {
+            "reassignment canceled or replaced"
+        })
+    }
+
+    /// Also says why the old leader no longer leads, if the second image shows that.
+    fn describe_new_leader(self, old: i64, new: i64) -> Message {
+        let mut message = Message::new(Wording::LeaderChanged, [old], [new]);
+        if let Ok(id) = i32::try_from(old)
+            && let Some(absence) = describe_absence(id, self.after)
+        {
+            message.wording = Wording::LeaderFailedOver;
+            message.absences.insert(id, absence);
+        }
+        message
     }
 
     /// Says why a partition is offline in the second image.
-    fn describe_offline(self, id: &Id) -> String {
+    fn describe_offline(self, id: &Id) -> Message {
         if let Id::Partition(topic, number) = id
             && let Some(topic) = self.after.topics().by_id(*topic)
             && let Some(partition) = topic.partition(*number)
             && let Some(cause) = OfflineCause::find(partition, self.after)
         {
-            return format!("offline, because {cause}");
+            return match cause {
+                OfflineCause::ReplicasAway(absences) => {
+                    Message { absences, ..Message::new(Wording::Offline, [], []) }
+                }
+                cause => Message::text(format!("offline, because {cause}")),
+            };
         }
-        "offline".to_owned()
+        Message::text("offline")
     }
 
     /// Describes a change to anything but a topic or a partition.

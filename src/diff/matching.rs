@@ -1,8 +1,8 @@
 //! Pairs up the corresponding objects of two states.
 
 use crate::base::ids::Uuid;
-use crate::image::{Image, KRAFT_VERSION, Topic};
-use crate::kafka::codes::ZkMigrationState;
+use crate::image::{ConfigResource, Image, KRAFT_VERSION, Topic};
+use crate::kafka::codes::{ConfigResourceType, ZkMigrationState};
 use crate::model::{Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, ids_in_image};
 use crate::record::{Frame, MetadataRecord};
 use itertools::merge_join_by;
@@ -123,6 +123,26 @@ impl<'a> ImagePair<'a> {
             .map(|sides| sides.left_and_right())
             .filter_map(|(old, new)| ObjectPair::from_sides(old, new));
         pairs.filter(|pair| !is_only_written_differently(pair))
+    }
+
+    /// The configs of the topic with this name, ordered by key.
+    pub(super) fn topic_config_pairs(self, topic: &str) -> Vec<ObjectPair<'a>> {
+        let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.into() };
+        let mut keys = BTreeSet::new();
+        for image in [self.before, self.after] {
+            if let Some(configs) = image.configs().get(&resource) {
+                keys.extend(configs.iter().map(|(key, _)| key.clone()));
+            }
+        }
+
+        let mut pairs = Vec::new();
+        for key in keys {
+            let id = Id::Config(resource.clone(), key);
+            let before = find_data_in_image(self.before, &id);
+            let after = find_data_in_image(self.after, &id);
+            pairs.push(ObjectPair { id, former_id: None, before, after });
+        }
+        pairs
     }
 
     /// When a quorum becomes dynamic, Kafka writes its static voters into the log. Only those that

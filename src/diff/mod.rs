@@ -7,13 +7,17 @@ mod comparison;
 mod cross_cluster;
 mod describe;
 mod matching;
+mod message;
 mod record_losses;
 mod risk;
+mod routine;
 mod selection;
 mod server_properties;
 mod state_lines;
 mod summary;
+mod whole_topics;
 
+pub(crate) use comparison::RiskFilter;
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use describe::{

@@ -222,6 +222,19 @@ impl Selection {
         self
     }
 
+    /// Whether a comparison lists every object and every difference as it is stored.
+    pub(crate) fn is_exact(&self) -> bool {
+        self.include_volatile || self.only.contains(&SelectionTerm::KafkaImage)
+    }
+
+    /// Whether a term of `only` names the producer IDs or their field.
+    pub(super) fn asks_for_producer_ids(&self) -> bool {
+        self.only.iter().any(|term| match term {
+            SelectionTerm::Field(_) => term.can_match(Kind::ProducerIds),
+            _ => term.explicitly_targets(Kind::ProducerIds),
+        })
+    }
+
     /// Whether it has no terms.
     pub(crate) fn selects_everything(&self) -> bool {
         self.only.is_empty() && self.ignore.is_empty()

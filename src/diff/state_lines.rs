@@ -1,9 +1,10 @@
 //! A state as sorted lines, one fact each, for version control.
 
 use super::matching::is_unset;
+use super::routine::is_unordered;
 use super::selection::compared_kinds;
 use super::{Action, Difference, Selection};
-use crate::base::sort::sorted_by_key;
+use crate::base::sort::{sort_by_key, sorted_by_key};
 use crate::base::text::escape;
 use crate::image::Image;
 use crate::model::{
@@ -19,7 +20,8 @@ use rayon::prelude::*;
 /// A line is `OBJECT FIELD=VALUE`, or only `OBJECT` if none of its selected fields has a value.
 /// Since ACLs are compared by content, an ACL is one line with all its fields. Two images give the
 /// same lines exactly when [`diff`](super::diff) with this selection finds no difference in what
-/// they show: not in masked secrets, or the id of an unselected topic.
+/// they show: not in masked secrets, the id of an unselected topic, or the order of an ISR or an
+/// ELR. Those are sorted, unless the selection is exact, so that a restart changes no line.
 ///
 /// # Errors
 /// Stops at the first error from `write` and returns it.
@@ -90,7 +92,15 @@ fn object_lines(
         after_record: None,
         fields: fields(),
     };
-    let selected = selection.narrow(added, &object)?.fields;
+    let mut selected = selection.narrow(added, &object)?.fields;
+    if id.kind() == Kind::Partition && !selection.is_exact() {
+        for field in selected.iter_mut().filter(|field| is_unordered(&field.name)) {
+            if let Some(Value::List(brokers)) = &mut field.after {
+                sort_by_key(brokers, Value::as_i64);
+            }
+        }
+    }
+
     let fact = |field: &FieldChange| {
         // The lists of a partition are never null, and most are empty.
         let is_unset = |value: &&Value| {

@@ -1,11 +1,12 @@
-//! Groups identical changes into rows.
+//! Groups changes into rows, if they differ at most in broker IDs and partition numbers.
 
 use super::describe::{
     Describer, TOPIC_ROW_RISKS, format_ids, format_subject, kind_nouns, object_name,
 };
+use super::message::{Message, Wording};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::sort::sort_by_key;
-use crate::base::text::Thousands;
+use crate::base::text::{Thousands, join_all, join_all_with_noun};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
 use std::cmp::Reverse;
@@ -46,15 +47,22 @@ struct GroupClass {
     kind: Kind,
     action: Action,
     risk: Option<RiskCode>,
+    /// Whether the objects are nodes, or the configs of single brokers.
+    is_about_nodes: bool,
 }
 
 impl GroupClass {
+    fn new(kind: Kind, action: Action, risk: Option<RiskCode>) -> Self {
+        Self { kind, action, risk, is_about_nodes: false }
+    }
+
     fn is_high_risk(self) -> bool {
         self.risk.is_some_and(|risk| risk.level() == RiskLevel::High)
     }
 
-    /// Whether every object gets a row of its own. Partitions can be millions, so they never do.
-    fn has_row_per_object(self) -> bool {
+    /// Whether every object is named, however many there are. Partitions can be millions, so they
+    /// never are.
+    fn names_every_object(self) -> bool {
         self.is_high_risk() && self.kind != Kind::Partition
     }
 }
@@ -64,7 +72,7 @@ impl GroupClass {
 struct Group {
     class: GroupClass,
     /// `None` for the group that takes what its class has no rows for.
-    message: Option<String>,
+    message: Option<Message>,
     count: u64,
     members: Vec<GroupMember>,
 }
@@ -89,23 +97,25 @@ struct TopicResize {
 #[derive(Debug)]
 pub(super) struct SummaryBuilder<'a> {
     describer: Describer<'a>,
-    /// Topics that were created or deleted. Their partitions and configs get rows only for their
-    /// risks.
-    created_or_deleted_topics: HashSet<String>,
+    /// Whether the row of a created or deleted topic stands for its partitions.
+    has_whole_topics: bool,
+    /// The name of the last such topic. Its partitions get rows only for their risks.
+    whole_topic: Option<String>,
     /// Brokers that began or ceased to report static configs. Each gets one row, not one for every
     /// key.
     reporting_changed_brokers: HashSet<(i32, &'static str)>,
     pending_resize: Option<TopicResize>,
     groups: Vec<Group>,
-    group_indexes: HashMap<(GroupClass, Option<String>), usize>,
+    group_indexes: HashMap<(GroupClass, Option<Wording>), usize>,
     group_count_by_class: HashMap<GroupClass, usize>,
 }
 
 impl<'a> SummaryBuilder<'a> {
-    pub(super) fn new(describer: Describer<'a>) -> Self {
+    pub(super) fn new(describer: Describer<'a>, has_whole_topics: bool) -> Self {
         Self {
             describer,
-            created_or_deleted_topics: HashSet::new(),
+            has_whole_topics,
+            whole_topic: None,
             reporting_changed_brokers: HashSet::new(),
             pending_resize: None,
             groups: Vec::new(),
@@ -122,17 +132,17 @@ impl<'a> SummaryBuilder<'a> {
         match &difference.id {
             Id::Partition(_, number) => {
                 // Match by name: the old partitions of a recreated topic have a different topic id.
-                let is_implied = !self.created_or_deleted_topics.is_empty()
-                    && topic_name(difference)
-                        .is_some_and(|name| self.created_or_deleted_topics.contains(&name));
+                let is_implied = action != Action::Changed
+                    && self.whole_topic.is_some()
+                    && self.whole_topic == topic_name(difference);
                 if !is_implied && action != Action::Changed {
                     self.track_resize(change, *number);
                 }
-                let is_in_both_states = !is_implied && action == Action::Changed;
+                let is_in_both_states = action == Action::Changed;
                 for (risk, message) in self.describer.describe_partition(change, is_in_both_states)
                 {
                     self.add_to_group(
-                        GroupClass { kind, action: Action::Changed, risk },
+                        GroupClass::new(kind, Action::Changed, risk),
                         message,
                         change,
                     );
@@ -145,29 +155,23 @@ impl<'a> SummaryBuilder<'a> {
                 {
                     if self.reporting_changed_brokers.insert((*broker, message)) {
                         self.add_to_group(
-                            GroupClass { kind, action, risk: None },
-                            message.to_owned(),
+                            GroupClass { kind, action, risk: None, is_about_nodes: true },
+                            Message::text(message),
                             change,
                         );
                     }
                     return;
                 }
             }
-            Id::Topic(_) if action != Action::Changed => {
-                self.created_or_deleted_topics.extend(topic_name(difference))
-            }
-            Id::Config(resource, _)
-                if change.risks.is_empty()
-                    && resource.kind == ConfigResourceType::TOPIC.0
-                    && self.created_or_deleted_topics.contains(&*resource.name) =>
-            {
-                return;
+            Id::Topic(_) if self.has_whole_topics && action != Action::Changed => {
+                self.whole_topic = topic_name(difference)
             }
             _ => {}
         }
         self.flush_resize();
-        let class = GroupClass { kind, action, risk: change.worst_risk() };
-        self.add_to_group(class, self.describer.describe(change), change);
+        let is_about_nodes = node_id(&difference.id).is_some();
+        let class = GroupClass { kind, action, risk: change.worst_risk(), is_about_nodes };
+        self.add_to_group(class, Message::text(self.describer.describe(change)), change);
     }
 
     fn track_resize(&mut self, change: &AssessedDifference, number: i32) {
@@ -199,22 +203,23 @@ impl<'a> SummaryBuilder<'a> {
             format_ids("partition", &partition_ids),
             self.describer.describe_partition_presence(action)
         );
-        self.add_to_group(GroupClass { kind: Kind::Topic, action, risk }, message, &first_change);
+        let class = GroupClass::new(Kind::Topic, action, risk);
+        self.add_to_group(class, Message::text(message), &first_change);
     }
 
-    fn add_to_group(&mut self, class: GroupClass, message: String, change: &AssessedDifference) {
-        let mut key = (class, Some(message));
-        if !self.group_indexes.contains_key(&key) && !class.has_row_per_object() {
+    fn add_to_group(&mut self, class: GroupClass, message: Message, change: &AssessedDifference) {
+        let mut key = (class, Some(message.wording.clone()));
+        if !self.group_indexes.contains_key(&key) && !class.names_every_object() {
             let groups = self.group_count_by_class.entry(class).or_default();
             *groups += 1;
             if *groups > MAX_GROUPS_PER_CLASS {
                 key.1 = None;
             }
         }
-        let index = *self.group_indexes.entry(key).or_insert_with_key(|(_, message)| {
+        let index = *self.group_indexes.entry(key).or_insert_with_key(|(_, wording)| {
             self.groups.push(Group {
                 class,
-                message: message.clone(),
+                message: wording.is_some().then(|| message.clone()),
                 count: 0,
                 members: Vec::new(),
             });
@@ -222,7 +227,11 @@ impl<'a> SummaryBuilder<'a> {
         });
         let group = &mut self.groups[index];
         group.count += 1;
-        let has_room = group.members.len() < MAX_LISTED || class.has_row_per_object();
+        if let Some(merged) = &mut group.message {
+            merged.merge(message);
+        }
+
+        let has_room = group.members.len() < MAX_LISTED || class.names_every_object();
         let is_same_topic = |last: &&mut GroupMember| {
             last.first_change.difference.id.topic() == change.difference.id.topic()
         };
@@ -240,19 +249,21 @@ impl<'a> SummaryBuilder<'a> {
         }
     }
 
-    /// The rows, ordered by kind. Partitions come worst first, and then the largest groups.
+    /// The rows, by risk level and then by kind. Those of partitions are ordered by their risk, and
+    /// then by size.
     pub(super) fn finish(mut self) -> Vec<SummaryRow> {
         self.flush_resize();
         sort_by_key(&mut self.groups, |Group { class, message, count, .. }| {
-            let rank = (class.risk.is_none(), class.risk, message.is_none(), Reverse(*count));
-            (class.kind, (class.kind == Kind::Partition).then_some(rank))
+            let level = (class.risk.is_none(), class.risk.map(RiskCode::level));
+            let rank = (class.risk, message.is_none(), Reverse(*count));
+            (level, class.kind, (class.kind == Kind::Partition).then_some(rank))
         });
         let mut listed: Vec<Group> = Vec::new();
         // Of each class: its rows so far, and the index of the group for the rest.
         let mut classes: HashMap<GroupClass, (usize, Option<usize>)> = HashMap::new();
         for group in self.groups {
             let (rows, rest) = classes.entry(group.class).or_default();
-            if group.class.has_row_per_object() || (*rows < MAX_LISTED && group.message.is_some()) {
+            if group.class.names_every_object() || (*rows < MAX_LISTED && group.message.is_some()) {
                 *rows += if group.has_row_per_member() { group.members.len() } else { 1 };
                 listed.push(group);
             } else if let Some(rest) = rest.map(|index| &mut listed[index]) {
@@ -273,17 +284,22 @@ fn topic_name(difference: &Difference) -> Option<String> {
     Some(Id::Topic(difference.id.topic()?).name(difference.topic_name.as_deref()))
 }
 
-impl Group {
-    fn is_about_nodes(&self) -> bool {
-        matches!(
-            self.class.kind,
-            Kind::Broker | Kind::Controller | Kind::Voter | Kind::StaticConfig
-        )
+/// The node that an object is, or whose config it is.
+fn node_id(id: &Id) -> Option<i32> {
+    match id {
+        Id::Broker(node) | Id::Controller(node) | Id::Voter(node) | Id::StaticConfig(node, _) => {
+            Some(*node)
+        }
+        Id::Config(resource, _) if resource.kind == ConfigResourceType::BROKER.0 => {
+            resource.name.parse().ok()
+        }
+        _ => None,
     }
+}
 
+impl Group {
     fn has_row_per_member(&self) -> bool {
-        let is_grouped = self.class.kind == Kind::Partition
-            || (self.is_about_nodes() && !self.class.has_row_per_object());
+        let is_grouped = self.class.kind == Kind::Partition || self.class.is_about_nodes;
         self.message.is_some()
             && self.count == self.members.len() as u64
             && (self.count == 1 || !is_grouped)
@@ -292,7 +308,8 @@ impl Group {
     fn into_rows(self) -> Vec<SummaryRow> {
         /// A longer subject would push all messages to the right.
         const MAX_SUBJECT_LEN: usize = 26;
-        let GroupClass { kind, action, risk } = self.class;
+        let GroupClass { kind, action, risk, is_about_nodes } = self.class;
+        let message = self.message.as_ref().map(Message::to_string);
         let row = |subject, message, count, sample_changes| SummaryRow {
             action,
             risk,
@@ -302,7 +319,7 @@ impl Group {
             sample_changes,
         };
         if self.has_row_per_member() {
-            let message = self.message.unwrap_or_default();
+            let message = message.unwrap_or_default();
             let single = |member: GroupMember| {
                 row(
                     format_subject(kind, &member.name),
@@ -314,25 +331,18 @@ impl Group {
             return self.members.into_iter().map(single).collect();
         }
         let (singular, plural) = kind_nouns(kind);
-        let names =
-            self.format_member_names(if self.class.is_high_risk() || self.is_about_nodes() {
-                MAX_LISTED
-            } else {
-                3
-            });
+        let names = self.format_member_names();
+        let named_subject =
+            format!("{} {names}", if kind == Kind::Config { singular } else { plural });
         let with_names = |message: &str| {
             if names.is_empty() { message.to_owned() } else { format!("{message}: {names}") }
         };
-        let (subject, message) = match (&self.message, format!("{plural} {names}")) {
-            (Some(message), subject)
-                if self.is_about_nodes() && subject.len() <= MAX_SUBJECT_LEN =>
-            {
-                (subject, message.clone())
+        let (subject, message) = match message {
+            Some(message) if is_about_nodes && named_subject.len() <= MAX_SUBJECT_LEN => {
+                (named_subject, message)
             }
-            (Some(message), _) => {
-                (format!("{} {plural}", Thousands(self.count)), with_names(message))
-            }
-            (None, _) => {
+            Some(message) => (format!("{} {plural}", Thousands(self.count)), with_names(&message)),
+            None => {
                 let risk = risk.map_or_else(String::new, |risk| format!(" ({})", risk.name()));
                 let message = with_names(&format!("{singular} changes{risk}"));
                 (format!("{} more", Thousands(self.count)), message.trim().to_owned())
@@ -347,20 +357,33 @@ impl Group {
     }
 
     /// `orders (6), pinned-0 and 12 more`. Empty for objects without names, such as ACLs.
-    fn format_member_names(&self, max_names: usize) -> String {
+    fn format_member_names(&self) -> String {
+        let max_names = if self.class.names_every_object() {
+            usize::MAX
+        } else if self.class.is_high_risk() || self.class.is_about_nodes {
+            MAX_LISTED
+        } else {
+            3
+        };
         let members = self.members.iter().filter(|member| !member.name.is_empty()).take(max_names);
         let named: u64 = members.clone().map(|member| member.count).sum();
-        let name = |member: &GroupMember| match &member.first_change.difference.topic_name {
-            Some(topic) if member.count > 1 => format!("{topic} ({})", Thousands(member.count)),
-            _ => member.name.clone(),
+        let name = |member: &GroupMember| {
+            let difference = &member.first_change.difference;
+            match (node_id(&difference.id), &difference.topic_name) {
+                (Some(node), _) => node.to_string(),
+                (_, Some(topic)) if member.count > 1 => {
+                    format!("{topic} ({})", Thousands(member.count))
+                }
+                _ => member.name.clone(),
+            }
         };
         let mut names: Vec<String> = members.map(name).collect();
         if 0 < named && named < self.count {
             names.push(format!("{} more", Thousands(self.count - named)));
         }
-        match names.split_last() {
-            Some((last, others @ [_, ..])) => format!("{} and {last}", others.join(", ")),
-            _ => names.concat(),
+        if self.class.is_about_nodes && self.class.kind == Kind::Config {
+            return join_all_with_noun("broker", &names);
         }
+        join_all(names)
     }
 }

@@ -2,7 +2,7 @@
 //! differs, and no others.
 
 use kraftlens::internal::base::ids::Offset;
-use kraftlens::internal::diff::{Action, Difference, Selection, diff};
+use kraftlens::internal::diff::{Action, Comparison, Difference, Selection, diff};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, Moment};
 use kraftlens::internal::model::Kind;
@@ -100,6 +100,22 @@ fn covers(topic: Action, parent: &str, node: &str) -> bool {
     topic != Action::Recreated || !(named && partition)
 }
 
+/// The command leaves out routine differences and the parts of a new topic, but not with `--exact`.
+fn assert_exact_comparison_lists(states: (&State, &State), expected: &[Difference], what: &str) {
+    let exact = Selection { include_volatile: true, ..Selection::default() };
+    let mut listed = BTreeMap::new();
+    let Ok(totals) = Comparison::new(states.0, states.1, &exact).run(&mut |change| {
+        let difference = change.difference;
+        listed.insert((difference.id.clone(), difference.former_id.clone()), difference);
+        Ok::<_, Infallible>(())
+    });
+
+    let is_listed =
+        |it: &Difference| listed.get(&(it.id.clone(), it.former_id.clone())) == Some(it);
+    let missing: Vec<_> = expected.iter().filter(|it| !is_listed(it)).collect();
+    assert!(missing.len() as u64 <= totals.hidden_by_damage, "{what}: --exact lacks {missing:?}");
+}
+
 /// Compares `--only image` with two trees, and returns how many nodes differ.
 pub(crate) fn assert_diff_matches_trees(
     states: (&State, &State),
@@ -108,6 +124,7 @@ pub(crate) fn assert_diff_matches_trees(
 ) -> usize {
     let nodes = differing(trees.0, trees.1);
     let all = differences(states.0, states.1, &only(&["image"]));
+    assert_exact_comparison_lists(states, &all, what);
     let mut named = BTreeMap::new();
     let mut topics = BTreeMap::new();
     for difference in &all {

@@ -1,7 +1,7 @@
 //! `--only` and `--ignore`.
 
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{RiskCode, Selection, SelectionTerm};
+use crate::diff::{RiskCode, RiskFilter, Selection, SelectionTerm};
 use crate::image::Image;
 use crate::model::{Kind, Selector, TopicNames, suggest_selectors};
 use clap::Args;
@@ -30,17 +30,22 @@ impl SelectionArgs {
         Ok(Selection { only, ignore, ..Selection::default() }.with_acls_of_topics())
     }
 
-    /// Like [`Self::parse`], where `--ignore` also takes the codes of risks.
-    pub(crate) fn parse_with_ignored_risks(&self) -> Result<(Selection, Vec<RiskCode>), Failure> {
-        let mut rest = Self { only: self.only.clone(), ignore: Vec::new() };
-        let mut codes = Vec::new();
-        for text in terms(&self.ignore) {
-            match RiskCode::ALL.into_iter().find(|code| code.name() == text) {
-                Some(code) => codes.push(code),
-                None => rest.ignore.push(text.to_owned()),
-            }
+    /// Takes out the codes of risks, which only `diff` accepts. Returns the other terms first.
+    pub(crate) fn split_off_risks(&self) -> Result<(Self, RiskFilter), Failure> {
+        let (only, only_risks) = split_off_risk_codes(&self.only);
+        let (ignore, ignored_risks) = split_off_risk_codes(&self.ignore);
+        if let (Some(code), Some(term)) = (only_risks.first(), only.first()) {
+            return Err(usage_error(format!(
+                "--only: {code} is a risk code, and cannot be combined with {term}; use --ignore \
+                 to leave out objects"
+            )));
         }
-        Ok((rest.parse()?, codes))
+        if let Some(code) = only_risks.iter().find(|code| ignored_risks.contains(code)) {
+            return Err(usage_error(format!(
+                "--only: {code} can never show a difference, because --ignore leaves it out"
+            )));
+        }
+        Ok((Self { only, ignore }, RiskFilter { only: only_risks, ignore: ignored_risks }))
     }
 
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find
@@ -110,6 +115,18 @@ impl SelectionArgs {
         }
         Ok(())
     }
+}
+
+fn split_off_risk_codes(values: &[String]) -> (Vec<String>, Vec<RiskCode>) {
+    let mut others = Vec::new();
+    let mut codes = Vec::new();
+    for text in terms(values) {
+        match RiskCode::ALL.into_iter().find(|code| code.name() == text) {
+            Some(code) => codes.push(code),
+            None => others.push(text.to_owned()),
+        }
+    }
+    (others, codes)
 }
 
 fn terms(values: &[String]) -> impl Iterator<Item = &str> {

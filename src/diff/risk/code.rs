@@ -124,6 +124,12 @@ codes! {
 }
 
 impl RiskCode {
+    /// Whether someone who asks for this risk also means `other`.
+    pub(crate) fn includes(self, other: Self) -> bool {
+        // A topic that was created again was also removed.
+        self == other || (self == Self::TopicRemoved && other == Self::TopicRecreated)
+    }
+
     /// What a comparison of two states cannot show about this risk, and what can.
     pub(crate) fn limitation(self) -> Option<&'static str> {
         match self {

@@ -2,7 +2,7 @@
 
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::text::{Thousands, counted};
-use crate::image::{ConfigResource, Image};
+use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{definition, inheriting_topic_configs};
 use crate::log::ServerProperties;
@@ -21,10 +21,11 @@ impl RiskAssessor<'_> {
     ) {
         let kind = ConfigResourceType(resource.kind);
         let is_topic = kind == ConfigResourceType::TOPIC;
-        // The configs of a topic matter only if both states have the topic.
-        let has_topic = |image: &Image| image.topics().by_name(&resource.name).is_some();
-        if is_topic && !(has_topic(self.before) && has_topic(self.after)) {
+        if is_topic && self.after.topics().by_name(&resource.name).is_none() {
             return;
+        }
+        if is_topic && self.before.topics().by_name(&resource.name).is_none() {
+            return self.assess_config_of_new_topic(difference, resource, key, found);
         }
         let Some([old, new]) = values_or_report_secret(difference, found) else { return };
 
@@ -45,6 +46,34 @@ impl RiskAssessor<'_> {
         }
         if key == MIN_ISR_KEY {
             self.assess_min_isr(is_topic.then_some(&*resource.name), found);
+        }
+    }
+
+    /// A new topic has no records that a config could remove, but it can have weaker guarantees
+    /// than it would have inherited.
+    fn assess_config_of_new_topic(
+        &self,
+        difference: &Difference,
+        resource: &ConfigResource,
+        key: &str,
+        found: &mut RiskList,
+    ) {
+        if !matches!(key, MIN_ISR_KEY | "unclean.leader.election.enable") {
+            return;
+        }
+        let [_, Some(value)] = difference.old_and_new("value") else { return };
+
+        let explicit =
+            EffectiveValue { value: value.as_text().map(str::to_owned), is_explicit: true };
+        for broker in self.affected_brokers(resource) {
+            let configs = configs_on_broker(&self.derived_after, broker);
+            let settings = configs.inherited_topic_settings(broker, key);
+            let value = settings.into_iter().find_map(|setting| setting.value);
+            let inherited = EffectiveValue { value, is_explicit: false };
+            assess_storage_config(key, &inherited, &explicit, found);
+        }
+        if key == MIN_ISR_KEY {
+            self.assess_min_isr(Some(&resource.name), found);
         }
     }
 
@@ -87,12 +116,20 @@ impl RiskAssessor<'_> {
             None => self.after.topics().iter().collect(),
         };
 
+        let is_new_topic = topic.is_some_and(|name| self.before.topics().by_name(name).is_none());
+
         let mut refusing_count = 0;
         let mut too_small_count = 0;
         for topic in topics {
-            let Some(old_topic) = self.before.topics().by_id(topic.id()) else { continue };
+            let old_topic = self.before.topics().by_id(topic.id());
+            if old_topic.is_none() && !is_new_topic {
+                continue;
+            }
             for partition in topic.partitions().iter().filter(|it| !it.is_offline()) {
-                let (old, _) = self.derived_before.min_isr().for_partition(old_topic, partition);
+                let (old, _) = match old_topic {
+                    Some(old) => self.derived_before.min_isr().for_partition(old, partition),
+                    None => self.derived_after.min_isr().resolve(None, partition.leader().0),
+                };
                 let (new, _) = self.derived_after.min_isr().for_partition(topic, partition);
                 if refuses_writes(partition, new, self.after)
                     && !refuses_writes(partition, old, self.after)
@@ -113,6 +150,14 @@ impl RiskAssessor<'_> {
     }
 }
 
+/// A broker without a file of its own is assumed to be like the others.
+fn configs_on_broker<'a>(derived: &'a DerivedState<'_>, broker: i32) -> EffectiveConfigs<'a> {
+    let files = derived.server_properties();
+    let own_file = files.iter().find(|file| file.node_id() == Some(broker));
+    let file = own_file.or_else(|| ServerProperties::choose_for_brokers(files));
+    EffectiveConfigs::new(derived.state().image(), file)
+}
+
 /// The value of a key that is in effect on a broker. `explicit` is what the resource itself sets.
 /// A broker config that topics inherit is resolved like the topic config, in that one's unit.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
@@ -123,11 +168,7 @@ fn effective_value(
     key: &str,
     explicit: Option<&Value>,
 ) -> EffectiveValue {
-    let files = derived.server_properties();
-    let own_file = files.iter().find(|file| file.node_id() == Some(broker));
-    let file = own_file.or_else(|| ServerProperties::choose_for_brokers(files));
-    let configs = EffectiveConfigs::new(derived.state().image(), file);
-
+    let configs = configs_on_broker(derived, broker);
     let kind = ConfigResourceType(resource.kind);
     let is_broker = kind == ConfigResourceType::BROKER;
     let settings = if is_broker && let Some(inheriting) = inheriting_topic_configs(key).next() {

@@ -34,6 +34,9 @@ pub struct AssessedDifference {
     pub difference: Difference,
     /// Worst first, each code at most once.
     pub risks: Vec<Risk>,
+    /// The changes to the configs of a topic that was created or deleted. The topic's fields and
+    /// risks include theirs.
+    pub configs: Vec<AssessedDifference>,
 }
 
 impl AssessedDifference {
@@ -135,7 +138,7 @@ impl<'a> RiskAssessor<'a> {
         let mut risks = found.0;
         sort_by_key(&mut risks, |risk| risk.code);
         risks.dedup_by_key(|risk| risk.code);
-        AssessedDifference { difference, risks }
+        AssessedDifference { difference, risks, configs: Vec::new() }
     }
 }
 

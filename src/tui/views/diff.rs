@@ -135,7 +135,6 @@ impl DiffSource {
         let notes: String =
             notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
         let rows = lines.iter().take(MAX_LISTED_CHANGES).map(|line| to_row(line, reveal)).collect();
-        let count = if shows_all { totals.changes } else { lines.len() as u64 };
         let empty = if is_damaged {
             "No differences were found in what could be read."
         } else {
@@ -143,7 +142,7 @@ impl DiffSource {
         };
         Some(
             Listing::new(rows, empty)
-                .with_summary(format!("{}{notes} {description}", Thousands(count))),
+                .with_summary(format!("{}{notes} {description}", Thousands(totals.changes))),
         )
     }
 

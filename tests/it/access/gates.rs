@@ -56,6 +56,13 @@ fn gates_take_codes() {
         ("--fail-on medium --ignore topic-removed", 1),
         ("--ignore topic-removed,acl-opened", 0),
         ("--ignore acls,topic-removed", 0),
+        ("--only topic-removed", 1),
+        ("--only acl-opened --fail-on high", 0),
+        ("--only acl-closed", 0),
+        ("--only acl-closed,acl-opened", 1),
+        ("--only acl-opened --ignore acls", 0),
+        ("--only acl-closed,topics", 2),
+        ("--only acl-opened --ignore acl-opened", 2),
         ("--fail-on topic-remove", 2),
         ("--fail-on acl-opened --ignore acl-opened", 2),
     ] {
@@ -86,21 +93,6 @@ fn acl_is_one_row_of_csv() {
     assert_eq!(rows.len(), 1, "{csv}");
     for fact in ["User:eve", "ALLOW", "READ", "TOPIC", "pay", "PREFIXED", "10.0.0.7"] {
         assert!(rows[0].contains(fact), "{fact}: {csv}");
-    }
-}
-
-#[test]
-fn counts_are_of_the_rows_shown() {
-    let options = ["diff", "sample-snapshots/demo", "--from", "09:30", "--only", "settings", "-o"];
-    for format in [&["text"][..], &["markdown"], &["markdown", "-v"]] {
-        let text = kraftlens([&options, format].concat()).out;
-        let rows: Vec<&str> = match format {
-            ["text"] => text.lines().take_while(|line| !line.is_empty()).collect(),
-            _ => text.lines().filter(|line| line.starts_with('|')).skip(2).collect(),
-        };
-        let high = rows.iter().filter(|row| row.contains(" high ")).count();
-        assert!(text.contains(&format!("\n{} changes", rows.len())), "{text}");
-        assert!(text.contains(&format!("Risk: {high} high")), "{text}");
     }
 }
 

@@ -2,6 +2,7 @@
 //! and nothing else is.
 
 pub(crate) mod command;
+mod counting;
 mod meanings;
 mod properties;
 pub(crate) mod recipes;

@@ -4,10 +4,14 @@ use crate::cli::{arg, kraftlens};
 use crate::support::random_history::{History, LEVELS};
 use crate::support::tree_diff::{differences, open};
 use crate::support::{samples, sweep};
-use kraftlens::internal::base::ids::Offset;
-use kraftlens::internal::diff::{Comparison, RiskLevel, Selection, write_state_lines};
+use kraftlens::internal::base::ids::{Offset, Uuid};
+use kraftlens::internal::diff::{
+    Action, AssessedDifference, Comparison, Difference, RiskLevel, Selection, Totals,
+    write_state_lines,
+};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, Moment};
+use kraftlens::internal::model::{Kind, Value as FieldValue};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -39,7 +43,7 @@ fn facts_of(change: &Value) -> Vec<Fact> {
 }
 
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that
-/// selects.
+/// selects. With `--exact`, what counts as one change does not depend on the selection.
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_and_ignore_partition_changes_and_set_status() {
@@ -72,8 +76,11 @@ fn only_and_ignore_partition_changes_and_set_status() {
         for from in [ends[ends.len() / 3], ends[ends.len().saturating_sub(3)]] {
             let diff = |more: &[&str]| {
                 let ran = kraftlens(
-                    [&["diff", arg(path), "--from", &from.to_string(), "-o", "json"], more]
-                        .concat(),
+                    [
+                        &["diff", arg(path), "--from", &from.to_string(), "--exact", "-o", "json"],
+                        more,
+                    ]
+                    .concat(),
                 );
                 let mut answer: Value =
                     serde_json::from_str(&ran.out).unwrap_or_else(|_| panic!("{}", ran.err));
@@ -138,6 +145,73 @@ fn lines(state: &State, selection: &Selection) -> String {
     text
 }
 
+fn changes(comparison: &Comparison<'_>) -> (Vec<AssessedDifference>, Totals) {
+    let mut all = Vec::new();
+    let Ok(totals) = comparison.run(&mut |change| {
+        all.push(change);
+        Ok::<_, Infallible>(())
+    });
+    (all, totals)
+}
+
+/// Producer IDs that went up, and a replica's first directory, change a line but are no change.
+fn shows_only_in_lines(difference: &Difference) -> bool {
+    difference.fields.iter().any(|field| match (&*field.name, &field.before, &field.after) {
+        ("nextProducerId", Some(FieldValue::Int(old)), Some(FieldValue::Int(new))) => new > old,
+        ("nextProducerId", Some(FieldValue::Null), Some(FieldValue::Int(_))) => true,
+        ("directories", Some(FieldValue::List(old)), Some(FieldValue::List(new))) => {
+            let had_none = |it: &FieldValue| {
+                matches!(it, FieldValue::Directory(Uuid::ZERO | Uuid::UNASSIGNED))
+            };
+            old.iter().zip(new).all(|(old, new)| old == new || had_none(old))
+        }
+        _ => false,
+    })
+}
+
+/// Gates look at whether there is a change, and at which risks occur.
+#[test]
+fn a_topic_as_one_change_passes_no_more_gates() {
+    let terms = |text: &str| text.split_whitespace().map(|term| term.parse().unwrap()).collect();
+    let selections =
+        [("", ""), ("settings", ""), ("configs isr", ""), ("name", ""), ("topics", "partitions")];
+    let mut folded_count = 0;
+    for_each_history(|path, ends| {
+        let middle = open(path, Some(ends[ends.len() / 2]));
+        let last = open(path, None);
+        for (only, ignore) in selections {
+            let selection =
+                Selection { only: terms(only), ignore: terms(ignore), ..Selection::default() };
+            for (before, after) in [(&middle, &last), (&last, &middle)] {
+                let comparison = Comparison::new(before, after, &selection);
+                let (whole, totals) = changes(&comparison);
+                let (parts, part_totals) = changes(&comparison.with_separate_topic_parts());
+                let what = format!("{path:?} {selection:?}");
+                assert_eq!(whole.is_empty(), parts.is_empty(), "{what}");
+                assert!(totals.by_risk_code.keys().eq(part_totals.by_risk_code.keys()), "{what}");
+
+                for part in parts.iter().filter(|it| it.difference.kind() != Kind::Topic) {
+                    if whole.contains(part) {
+                        continue;
+                    }
+                    let has_part = |topic: &AssessedDifference| {
+                        let ids = [Some(&topic.difference.id), topic.difference.former_id.as_ref()];
+                        let id = part.difference.id.topic();
+                        let has_partition =
+                            id.is_some() && ids.iter().flatten().any(|it| it.topic() == id);
+                        topic.difference.kind() == Kind::Topic
+                            && topic.difference.action != Action::Changed
+                            && (has_partition || topic.configs.contains(part))
+                    };
+                    assert!(whole.iter().any(has_part), "{what}: {part:?}");
+                    folded_count += 1;
+                }
+            }
+        }
+    });
+    assert!(folded_count > 0);
+}
+
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lines_are_equal_exactly_when_diff_finds_no_change() {
@@ -161,7 +235,12 @@ fn lines_are_equal_exactly_when_diff_finds_no_change() {
         for (index, selection) in selections.iter().enumerate() {
             let texts: Vec<String> = states.iter().map(|state| lines(state, selection)).collect();
             for (a, b) in (1..states.len()).flat_map(|n| [(n, n - 1), (n, n.saturating_sub(3))]) {
-                let found = differences(&states[a], &states[b], selection);
+                let (found, _) = changes(&Comparison::new(&states[a], &states[b], selection));
+                let is_exempt =
+                    differences(&states[a], &states[b], selection).iter().any(shows_only_in_lines);
+                if found.is_empty() && is_exempt {
+                    continue;
+                }
                 assert_eq!(
                     texts[a] == texts[b],
                     found.is_empty(),

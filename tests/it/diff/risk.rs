@@ -32,9 +32,16 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         registered(3, 33, "a", &STATIC_CONFIGS.map(change))
     };
     let unset = |key: &str| config(2, "t", key, None);
+    let new_topic = |key: &str, value: &str, default: &str| {
+        vec![
+            broker_config("", key, default),
+            topic("u", U),
+            partition(U, 0, &[1, 2, 3]),
+            config(2, "u", key, Some(value)),
+        ]
+    };
     vec![
-        // The topic, and each of its two partitions.
-        (vec![remove_topic()], &[R::TopicRemoved; 3]),
+        (vec![remove_topic()], &[R::TopicRemoved]),
         (
             vec![
                 remove_topic(),
@@ -45,21 +52,34 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
                 set("remote.storage.enable", "true"),
                 set("retention.ms", "86400000"),
             ],
-            &[R::TopicRecreated; 3],
+            &[R::TopicRecreated],
         ),
         // The old topic's configs are deleted with it, and the new topic has fewer replicas.
         (
             vec![remove_topic(), topic("t", U), partition(U, 0, &[3, 1])],
             &[
                 R::TopicRecreated,
+                R::MinIsrLowered,
+                R::CleanupPolicyAdded,
+                R::RemoteStorageDisabled,
+                // Partition 0 has a risk of its own.
                 R::TopicRecreated,
                 R::ReplicasReduced,
-                R::TopicRecreated,
-                R::CleanupPolicyAdded,
-                R::MinIsrLowered,
-                R::RemoteStorageDisabled,
             ],
         ),
+        // A new topic is judged against what it would have inherited.
+        (
+            new_topic("unclean.leader.election.enable", "true", "false"),
+            &[R::UncleanElectionEnabled],
+        ),
+        (new_topic("unclean.leader.election.enable", "false", "false"), &[]),
+        // Only the cluster's default has the risk.
+        (new_topic("unclean.leader.election.enable", "true", "true"), &[R::UncleanElectionEnabled]),
+        (new_topic("min.insync.replicas", "1", "2"), &[R::MinIsrLowered]),
+        (new_topic("min.insync.replicas", "2", "2"), &[]),
+        (new_topic("min.insync.replicas", "3", "2"), &[]),
+        (new_topic("min.insync.replicas", "4", "2"), &[R::MinIsrAboveReplicas]),
+        (vec![topic("u", U), config(2, "u", "retention.ms", Some("1"))], &[]),
         (vec![topic("t", T), partition(T, 0, &[1, 2, 3])], &[R::PartitionRemoved]),
         (
             vec![partition_change(0).set("Leader", -1).set("Isr", vec![1])],
@@ -211,7 +231,6 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![feature("share.version", 1)], &[]),
         (vec![record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16)], &[R::FeatureRaised]),
         (vec![producer_ids(4000)], &[R::ProducerIdsWentBack]),
-        (vec![producer_ids(6000)], &[]),
         (
             vec![record("ZkMigrationStateRecord", 0).set("ZkMigrationState", 1i8)],
             &[R::MigrationChanged],

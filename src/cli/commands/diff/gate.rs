@@ -30,9 +30,7 @@ impl FailOn {
         match self {
             Self::Any | Self::Never => false,
             Self::Level(least) => risk.level() <= least,
-            // A topic that was created again was also removed.
-            Self::Code(RiskCode::TopicRemoved) if risk == RiskCode::TopicRecreated => true,
-            Self::Code(code) => code == risk,
+            Self::Code(code) => code.includes(risk),
         }
     }
 

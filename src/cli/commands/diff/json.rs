@@ -58,6 +58,7 @@ pub(super) struct Change<'a> {
     /// Its path in the first state, if its ID was different.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_path: Option<String>,
+    /// A topic that was created or deleted also has `partitions` and `configs.KEY`.
     fields: Vec<ChangedField<'a>>,
     /// Worst first, and empty if none is known.
     risks: Vec<ChangeRisk<'a>>,

@@ -1,7 +1,6 @@
 //! The Markdown of `diff`: the rows of its text as a table, with the codes of their risks.
 
-use super::text::{self, RowCounts};
-use super::{DiffArgs, DiffInputs};
+use super::{DiffArgs, DiffInputs, text};
 use crate::diff::{Comparison, RiskCode, RiskLevel, SummaryRow, Totals};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};
@@ -16,22 +15,23 @@ pub(super) fn write(
 ) -> io::Result<Totals> {
     write_page(&introduction(inputs), out)?;
 
-    let mut counts = RowCounts::default();
+    let mut has_header = false;
     let totals = if args.verbose > 0 {
-        comparison
-            .run(&mut |change| write_change(&comparison.row(change, reveal), &mut counts, out))?
+        comparison.run_worst_first(&mut |change| {
+            write_change(&comparison.row(change, reveal), &mut has_header, out)
+        })?
     } else {
         let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
         for row in &rows {
-            write_change(row, &mut counts, out)?;
+            write_change(row, &mut has_header, out)?;
         }
         totals
     };
 
-    if counts.rows > 0 {
+    if has_header {
         writeln!(out)?;
     }
-    write_page(&text::footer(inputs, args, &counts, &totals), out)?;
+    write_page(&text::footer(inputs, args, &totals), out)?;
     Ok(totals)
 }
 
@@ -57,11 +57,11 @@ fn introduction(inputs: &DiffInputs<'_>) -> Page {
     page
 }
 
-fn write_change(row: &SummaryRow, counts: &mut RowCounts, out: &mut dyn Write) -> io::Result<()> {
-    if counts.rows == 0 {
+fn write_change(row: &SummaryRow, has_header: &mut bool, out: &mut dyn Write) -> io::Result<()> {
+    if !*has_header {
         write_header(&["object", "action", "change", "risk", "code"], out)?;
     }
-    counts.add(row);
+    *has_header = true;
     let level = row.risk_level().map_or("", RiskLevel::name);
     let code = row.risk.map_or("", RiskCode::name);
     write_row(&[row.subject.as_str(), row.action.name(), &row.message, level, code], out)

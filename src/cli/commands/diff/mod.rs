@@ -15,8 +15,7 @@ use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    AssessedDifference, Comparison, RiskCode, Selection, SelectionTerm, Totals,
-    server_properties_differences,
+    AssessedDifference, Comparison, RiskFilter, Selection, Totals, server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
@@ -38,7 +37,7 @@ use std::sync::atomic::Ordering;
 /// `--only settings` selects what an administrator sets: topics, replica assignments, configs,
 /// quotas, ACLs, SCRAM users and feature levels.
 #[derive(Debug, Args)]
-#[command(mut_arg("ignore", |arg| arg.help("Exclude these; takes risk codes, and the values of --only")))]
+#[command(mut_arg("only", |arg| arg.help("Only these: settings, a kind (acls), an object ('topic:pay*'), a field or a risk code")))]
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
@@ -71,7 +70,7 @@ pub(crate) struct DiffArgs {
     #[arg(long, short, action = ArgAction::Count)]
     verbose: u8,
 
-    /// Also compare epochs, IDs and other volatile fields
+    /// Also list what changes on its own, and the parts of new and deleted topics
     #[arg(long)]
     exact: bool,
 
@@ -105,11 +104,12 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let (selection, ignored_risks) = args.selection.parse_with_ignored_risks()?;
-    if let Some(code) = ignored_risks.iter().find(|it| args.fail_on.contains(&FailOn::Code(**it))) {
+    let (terms, risks) = args.selection.split_off_risks()?;
+    let selection = terms.parse()?;
+    if let Some(code) = risks.ignore.iter().find(|it| args.fail_on.contains(&FailOn::Code(**it))) {
         return Err(usage_error(format!("--fail-on {code} would never fail: it is ignored")));
     }
-    let is_exact = args.exact || selection.only.contains(&SelectionTerm::KafkaImage);
+    let is_exact = args.exact || selection.is_exact();
     let inputs = global.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, global)?);
     let before = &inputs.before.state;
     let after = &inputs.after.state;
@@ -124,20 +124,20 @@ pub(crate) fn run(
     if !inputs.is_damaged() {
         let has_files =
             [&inputs.before, &inputs.after].iter().all(|it| !it.server_properties.is_empty());
-        args.selection.check_terms_can_differ(
-            &selection,
-            [before.image(), after.image()],
-            has_files,
-        )?;
+        terms.check_terms_can_differ(&selection, [before.image(), after.image()], has_files)?;
     }
-    let comparison = Comparison::new(before, after, &selection)
+    let mut comparison = Comparison::new(before, after, &selection)
         .with_server_properties_of_each(
             &inputs.before.server_properties,
             &inputs.after.server_properties,
         )
-        .ignoring_risks(&ignored_risks);
-    let comparison =
-        if global.include_damaged { comparison.include_hidden_by_damage() } else { comparison };
+        .with_risk_filter(risks.clone());
+    if global.include_damaged {
+        comparison = comparison.include_hidden_by_damage();
+    }
+    if args.format == DiffFormat::Commands {
+        comparison = comparison.with_separate_topic_parts();
+    }
     let totals = print(args, &inputs, &comparison, global, console)?;
     console.out.flush()?;
 
@@ -167,7 +167,7 @@ pub(crate) fn run(
 
     if !outcome.is_negative_verdict && !outcome.has_failed {
         outcome.has_failed =
-            check_undated_config_changes(args, &inputs, &selection, &ignored_risks, global)?;
+            check_undated_config_changes(args, &inputs, &selection, &risks, global)?;
     }
 
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
@@ -212,7 +212,7 @@ fn check_undated_config_changes(
     args: &DiffArgs,
     inputs: &DiffInputs<'_>,
     selection: &Selection,
-    ignored_risks: &[RiskCode],
+    risks: &RiskFilter,
     global: &GlobalArgs,
 ) -> io::Result<bool> {
     let DiffInputs { before, after, .. } = inputs;
@@ -234,7 +234,7 @@ fn check_undated_config_changes(
 
             let comparison = Comparison::new(&before.state, &after.state, selection)
                 .with_server_properties_of_each(&old_files, new_files)
-                .ignoring_risks(ignored_risks);
+                .with_risk_filter(risks.clone());
             let totals = comparison.run::<io::Error>(&mut |_| Ok(()))?;
             if args.fail_on.iter().any(|gate| gate.is_met(&totals)) {
                 let note = "a server.properties changed between two copies, possibly in this \
@@ -266,7 +266,10 @@ fn print(
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.terminal_width());
             let totals = if args.verbose > 0 {
-                for_each_change(&mut |change| {
+                comparison.run_worst_first(&mut |change| {
+                    if global.is_output_discarded.load(Ordering::Relaxed) {
+                        return Ok(());
+                    }
                     table.print_row(&comparison.row(change, reveal), console)
                 })?
             } else {
@@ -276,7 +279,7 @@ fn print(
             };
             // Like diff(1), it prints nothing for a script if there is no difference.
             if totals.changes > 0 || console.is_terminal {
-                console.show(&text::footer(inputs, args, &table.counts, &totals))?;
+                console.show(&text::footer(inputs, args, &totals))?;
             }
             Ok(totals)
         }

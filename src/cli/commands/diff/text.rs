@@ -9,7 +9,6 @@ use crate::diff::{AssessedDifference, Risk, RiskLevel, SummaryRow, Totals};
 use crate::image::State;
 use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
-use std::collections::BTreeMap;
 use std::io;
 
 /// The width of the column of subjects is that of the longest, up to this. Longer subjects are not
@@ -26,23 +25,7 @@ pub(super) struct ChangeTable<'a> {
     subject_width: usize,
     risk_width: usize,
     screen_width: Option<usize>,
-    pub(super) counts: RowCounts,
-}
-
-/// The rows that were printed. A row can be about many objects.
-#[derive(Default)]
-pub(super) struct RowCounts {
-    pub(super) rows: u64,
-    by_risk_level: BTreeMap<RiskLevel, u64>,
-}
-
-impl RowCounts {
-    pub(super) fn add(&mut self, row: &SummaryRow) {
-        self.rows += 1;
-        if let Some(level) = row.risk_level() {
-            *self.by_risk_level.entry(level).or_default() += 1;
-        }
-    }
+    has_printed_row: bool,
 }
 
 impl<'a> ChangeTable<'a> {
@@ -61,7 +44,7 @@ impl<'a> ChangeTable<'a> {
             subject_width,
             risk_width: RISK_WIDTH,
             screen_width,
-            counts: RowCounts::default(),
+            has_printed_row: false,
         }
     }
 
@@ -81,10 +64,10 @@ impl<'a> ChangeTable<'a> {
         row: &SummaryRow,
         console: &mut Console<'_>,
     ) -> io::Result<()> {
-        if self.counts.rows == 0 {
+        if !self.has_printed_row {
             console.show(&self.introduction())?;
         }
-        self.counts.add(row);
+        self.has_printed_row = true;
 
         let paint = console.paint;
         let (mark, tone) = action_mark(row.action);
@@ -178,17 +161,12 @@ fn risk_tone(level: RiskLevel) -> Tone {
 }
 
 /// The last lines: the totals.
-pub(super) fn footer(
-    inputs: &DiffInputs<'_>,
-    args: &DiffArgs,
-    shown: &RowCounts,
-    totals: &Totals,
-) -> Page {
+pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) -> Page {
     let mut page = Page::default();
     if totals.changes > 0 {
         page.line("", None);
-        let changes = counted(Thousands(shown.rows), "change", "changes");
-        let levels = shown
+        let changes = counted(Thousands(totals.changes), "change", "changes");
+        let levels = totals
             .by_risk_level
             .iter()
             .map(|(level, count)| format!("{} {level}", Thousands(*count)));

@@ -173,14 +173,26 @@ def diff(moment, past):
     # Kafka's facts do not show these, but the recording script knows that it changed them.
     changed |= {name for name in moment["changed"] if last.get(name) == new.get(name)}
 
-    _, answer = moment.ask(f"diff ../{moments[0].folder.name} .")
-    yield [f"lacks {it}" for it in sorted(changed - {it["object"] for it in answer["changes"]})]
+    question = f"diff ../{moments[0].folder.name} ."
+    _, exact = moment.ask(f"{question} --exact")
+    _, usual = moment.ask(question)
 
-    invented = []
-    for change in answer["changes"]:
-        for risk in change["risks"]:
-            if risk["level"] != "low" and change["object"] not in changed:
-                invented.append(f"{change['object']} {change['action']}, {risk['level']} risk")
+    # Without --exact, a topic that was created or deleted stands for its partitions and configs.
+    topic_of = {it["object"]: f"topic:{it.get('topic')}" for it in exact["changes"]}
+    whole_topics = {
+        it["object"] for it in exact["changes"] if it["kind"] == "topic" and it["action"] != "changed"
+    }
+    folded = {topic_of[it] if topic_of.get(it) in whole_topics else it for it in changed}
+
+    lacking, invented = [], []
+    for answer, expected in (exact, changed), (usual, folded):
+        listed = {it["object"] for it in answer["changes"]}
+        lacking += [f"lacks {it}" for it in sorted(expected - listed)]
+        for change in answer["changes"]:
+            for risk in change["risks"]:
+                if risk["level"] != "low" and change["object"] not in changed | expected:
+                    invented.append(f"{change['object']} {change['action']}, {risk['level']} risk")
+    yield lacking
     yield invented
 
 

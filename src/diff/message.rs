@@ -1,0 +1,89 @@
+//! What happened to an object, with the broker IDs kept apart from the words. Messages that differ
+//! only in those IDs can then be merged.
+
+use super::describe::format_ids;
+use crate::base::text::join_and;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// The words of a message.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Wording {
+    /// A message that is complete as it is.
+    Text(String),
+    /// A phrase that ends in the brokers of [`Message::to`], such as `left the ISR on`.
+    BeforeBrokers(&'static str),
+    ReplicasMoved,
+    LeaderChanged,
+    /// The former leader can no longer lead.
+    LeaderFailedOver,
+    Offline,
+    OnlineAgain,
+}
+
+/// One thing that happened to one or more objects.
+#[derive(Clone, Debug)]
+pub(super) struct Message {
+    pub(super) wording: Wording,
+    pub(super) from: BTreeSet<i64>,
+    pub(super) to: BTreeSet<i64>,
+    /// The brokers that caused it, each with why it cannot lead: `is down`.
+    pub(super) absences: BTreeMap<i32, &'static str>,
+}
+
+impl Message {
+    pub(super) fn new(
+        wording: Wording,
+        from: impl IntoIterator<Item = i64>,
+        to: impl IntoIterator<Item = i64>,
+    ) -> Self {
+        Self {
+            wording,
+            from: from.into_iter().collect(),
+            to: to.into_iter().collect(),
+            absences: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn text(text: impl Into<String>) -> Self {
+        Self::new(Wording::Text(text.into()), [], [])
+    }
+
+    pub(super) fn with_brokers(phrase: &'static str, brokers: Vec<i64>) -> Self {
+        Self::new(Wording::BeforeBrokers(phrase), [], brokers)
+    }
+
+    /// Adds the brokers of another message with the same wording.
+    pub(super) fn merge(&mut self, other: Self) {
+        self.from.extend(other.from);
+        self.to.extend(other.to);
+        self.absences.extend(other.absences);
+    }
+}
+
+impl fmt::Display for Message {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let from = Vec::from_iter(self.from.iter().copied());
+        let to = Vec::from_iter(self.to.iter().copied());
+        let brokers = |ids: &[i64]| format_ids("broker", ids);
+        match &self.wording {
+            Wording::Text(text) => f.write_str(text)?,
+            Wording::BeforeBrokers(phrase) => write!(f, "{phrase} {}", brokers(&to))?,
+            Wording::ReplicasMoved => {
+                write!(f, "moved from {} to {}", brokers(&from), brokers(&to))?
+            }
+            Wording::LeaderChanged | Wording::LeaderFailedOver => match (&from[..], &to[..]) {
+                ([old], [new]) => write!(f, "leader {old} -> {new}")?,
+                _ => write!(f, "leaders moved from {} to {}", brokers(&from), brokers(&to))?,
+            },
+            Wording::Offline => f.write_str("offline")?,
+            Wording::OnlineAgain => write!(f, "online again, {}", format_ids("leader", &to))?,
+        }
+
+        if self.absences.is_empty() {
+            return Ok(());
+        }
+        let causes = self.absences.iter().map(|(id, absence)| format!("broker {id} {absence}"));
+        write!(f, ", because {}", join_and(causes))
+    }
+}
