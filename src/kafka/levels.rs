@@ -47,6 +47,11 @@ impl Level {
     pub(crate) fn is_unused(&self) -> bool {
         matches!(self.level, 16 | 18 | 20)
     }
+
+    /// Whether it only decides which level of another feature a new cluster is formatted with.
+    pub(crate) fn only_changes_defaults(&self) -> bool {
+        matches!(self.level, 22 | 24 | 26 | 28 | 29 | 31)
+    }
 }
 
 #[expect(clippy::too_many_arguments, reason = "one line a level")]
@@ -98,7 +103,7 @@ pub(crate) const LEVELS: &[Level] = &[
     row(19, "3.7-IV4", false, 3, Some(0), 1, None, "fetch version 16"),
     row(20, "3.8-IV0", false, 3, Some(0), 1, Some(Release::new(3, 7)), "nothing"),
     row(21, "3.9-IV0", false, 3, Some(0), 1, Some(Release::new(3, 8)),
-        "list offsets version 9; kraft.version 1 for new clusters"),
+        "list offsets version 9"),
     row(22, "4.0-IV0", false, 3, Some(0), 1, Some(Release::new(3, 9)),
         "group.version 1 for new clusters"),
     row(23, "4.0-IV1", true, 3, Some(0), 2, Some(Release::new(3, 9)),

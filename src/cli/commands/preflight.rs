@@ -156,16 +156,13 @@ pub(crate) fn run(
         Some(Voters(ids)) => Some((ids.clone(), VoterSource::CommandLine)),
         None => static_voters(state.image(), files)?,
     };
+    let operations = &checked.assessment.diagnosis.operations;
     let overrides = ClusterOverrides {
         active_controller_release: args.release,
         static_voters,
         is_past_state: global.at.is_some(),
-        joining_controllers: checked
-            .assessment
-            .diagnosis
-            .operations
-            .joining_controllers()
-            .collect(),
+        joining_controllers: operations.joining_controllers().collect(),
+        new_or_retired_controllers: operations.new_or_retired_controllers().collect(),
     };
     let mut preflight = preflight(state, &request, &overrides, variants, files);
     preflight.keeps_nodes_running &= premises.unsafe_because.is_none();

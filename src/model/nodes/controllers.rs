@@ -179,6 +179,9 @@ impl ControllerLifecycle {
             },
             (ControllerState::Decommissioned | ControllerState::DecommissionedVoter, form) => {
                 match (form, &levels) {
+                    (FeatureRangeRewrite::Original, _) if self.is_below_finalized_level() => {
+                        "blocks any further upgrade, unless Kafka is patched".to_owned()
+                    }
                     (FeatureRangeRewrite::Original, _) => {
                         format!("blocks {blocked}, unless Kafka is patched")
                     }

@@ -18,7 +18,7 @@ use crate::predict::upgrade::{
     BlockingNode, ClusterFeatures, FeatureChange, FeatureVerdict, MinIsrRewrite, Refusal, Request,
     Retirement, RetirementKind, RetirementOutcome, UpgradeType, VoterSource, format_nodes,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 /// Actions that are the same for several nodes, in the order in which they are advised.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -287,30 +287,18 @@ impl Adviser<'_> {
 
     /// The steps that delete the registrations of retired controllers, if the request makes that
     /// possible. Otherwise they could block the next upgrade again.
-    pub(super) fn cleanup_steps(&self, actions: &[RemedyAction]) -> Vec<Fix> {
+    pub(super) fn cleanup_steps(&self) -> Vec<Fix> {
         let allows_it = self.request.changes.iter().any(|change| {
             change.feature == METADATA_VERSION && change.level >= CONTROLLER_UNREGISTRATION
         });
         let was_allowed = self.cluster.level(METADATA_VERSION) >= CONTROLLER_UNREGISTRATION;
-        let voters = self.cluster.all_voters();
-        if !allows_it || was_allowed || voters.is_empty() {
+        if !allows_it || was_allowed {
             return Vec::new();
         }
 
-        let marked = self.cluster.controllers.values().filter(|it| it.decommissioned);
-        let mut ids: BTreeSet<i32> = marked.map(|it| it.id).collect();
-        for action in actions {
-            if let RemedyAction::Decommission { id }
-            | RemedyAction::RunRelease { node: BlockingNode::Controller(id), .. } = action
-            {
-                ids.insert(*id);
-            }
-        }
-        let retired = ids
-            .difference(&voters)
-            .filter(|id| self.cluster.is_former_voter(**id))
-            .map(|id| BlockingNode::Controller(*id));
-        let retired: Vec<_> = retired.collect();
+        let retired =
+            self.cluster.controllers.keys().filter(|id| self.cluster.is_former_voter(**id));
+        let retired: Vec<_> = retired.map(|id| BlockingNode::Controller(*id)).collect();
         self.removal_fixes(NodeTask::UnregisterController, &retired)
     }
 

@@ -23,10 +23,10 @@ use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::nodes::admin_endpoints;
 use crate::predict::upgrade::{
-    Aftermath, Blocker, ClusterFeatures, ClusterOverrides, DowngradeLoss, FeatureChange,
-    FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note, Request,
-    Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates, find_blockers,
-    find_downgrade_losses, format_nodes, note_on_log_dirs,
+    Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
+    FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note,
+    Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates,
+    find_blockers, find_downgrade_losses, format_nodes, note_on_log_dirs,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
@@ -48,6 +48,9 @@ pub(crate) struct Preflight {
     pub keeps_nodes_running: bool,
     #[serde(skip)]
     pub request: Request,
+    /// The feature changes that the commands in `steps` send, which a remedy may have edited.
+    #[serde(skip)]
+    pub sent_changes: Vec<FeatureChange>,
     /// The cluster after the retirements.
     pub cluster: ClusterFeatures,
     pub retirements: Vec<Retirement>,
@@ -149,7 +152,7 @@ impl Preflight {
         for command in &first.commands {
             steps.push(Fix::new("update the features").command(command.clone()).into());
         }
-        let cleanup = adviser.cleanup_steps(first.remedy_actions());
+        let cleanup = adviser.cleanup_steps();
         steps.extend(cleanup.into_iter().map(UpgradeStep::from));
         steps
     }
@@ -195,6 +198,30 @@ impl Preflight {
             );
             self.notes.push(Note { name: "draft-records", message });
         }
+    }
+
+    /// The steps treat every controller without a vote as retired, although `ids` may be new.
+    fn add_note_on_possibly_new(&mut self, adviser: &Adviser<'_>, ids: &[i32]) {
+        let Some(verdict) = self.variant_verdicts.first() else { return };
+        let unregisters_all = !verdict.commands.is_empty() && !adviser.cleanup_steps().is_empty();
+
+        let mut affected = Vec::new();
+        for &id in ids {
+            let node = BlockingNode::Controller(id);
+            if unregisters_all || verdict.blockers.iter().any(|blocker| blocker.node == node) {
+                affected.push(id);
+            }
+        }
+        if affected.is_empty() {
+            return;
+        }
+
+        let message = format!(
+            "these steps treat {} as retired. If a controller is new and still running, upgrade it \
+             like the voters instead",
+            join_with_noun("controller", &affected)
+        );
+        self.notes.push(Note { name: "new-or-retired", message });
     }
 
     /// Adds what breaks although Kafka accepts the request, with the steps that prevent it.
@@ -246,10 +273,12 @@ pub(crate) fn preflight(
     let variant_verdicts: Vec<_> =
         variants.iter().map(|&variant| decide_for_variant(&cluster, &adviser, variant)).collect();
     let is_possible = !retirements.iter().any(Retirement::is_impossible);
-    let afterwards = match variant_verdicts.first() {
-        Some(verdict) if is_possible => predict_aftermath(&adviser, verdict, files),
-        _ => Aftermath::default(),
+    let (sent_changes, afterwards) = match variant_verdicts.first() {
+        Some(verdict) if is_possible => simulate_commands(&adviser, verdict, files),
+        _ => Default::default(),
     };
+    let changes = if sent_changes.is_empty() { &request.changes } else { &sent_changes };
+    let losses = find_downgrade_losses(image, &cluster, changes);
     let mut preflight = Preflight {
         accepted: None,
         is_incomplete: false,
@@ -258,7 +287,8 @@ pub(crate) fn preflight(
         configs: StaticConfigCheck::new(image, &cluster, request, files),
         breaks: Vec::new(),
         afterwards,
-        losses: find_downgrade_losses(image, &cluster, request),
+        losses,
+        sent_changes,
         notes: collect_notes(image, &cluster, request, variants),
         cluster,
         retirements,
@@ -290,6 +320,7 @@ pub(crate) fn preflight(
 
     if is_possible {
         preflight.steps.extend(preflight.feature_update_steps(&adviser));
+        preflight.add_note_on_possibly_new(&adviser, &overrides.new_or_retired_controllers);
     }
     preflight
 }
@@ -322,18 +353,19 @@ fn decide_for_variant(
     }
 }
 
-/// What the verdict's commands do once its remedy is carried out.
-fn predict_aftermath(
+/// What the verdict's commands send once its remedy is carried out, and what else that changes.
+fn simulate_commands(
     adviser: &Adviser<'_>,
     verdict: &VariantVerdict,
     files: &[ServerProperties],
-) -> Aftermath {
+) -> (Vec<FeatureChange>, Aftermath) {
     if verdict.commands.is_empty() {
-        return Aftermath::default();
+        return Default::default();
     }
     let actions = verdict.remedy_actions();
     let (cluster, changes) = simulate_actions(actions, adviser.cluster, &adviser.request.changes);
-    Aftermath::new(adviser.image, &cluster, &changes, files)
+    let aftermath = Aftermath::new(adviser.image, &cluster, &changes, files);
+    (changes, aftermath)
 }
 
 fn describe_replaced_min_isr(rewrite: &MinIsrRewrite) -> String {

@@ -10,7 +10,7 @@ use crate::base::text::join_all_with_noun;
 use crate::image::Image;
 use crate::kafka::admin_commands::{format_storage_command, start_server_command};
 use crate::kafka::codes::SecurityProtocol;
-use crate::kafka::releases::Release;
+use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::STATIC_VOTERS_KEY;
 use crate::model::nodes::voter_address;
 use crate::predict::upgrade::ClusterFeatures;
@@ -20,12 +20,13 @@ use std::path::Path;
 const FILE_NAME: &str = "temporary.properties";
 const ADDRESS: &str = "HOST:9093";
 
-/// The step that registers each of these controllers again, from a node of `release`.
+/// The step that registers each of these controllers again, from a node of the newest release. The
+/// `needed` one would do for now, but its registration would block the next upgrade again.
 pub(super) fn register_again(
     image: &Image,
     cluster: &ClusterFeatures,
     ids: &[i32],
-    release: Release,
+    needed: Release,
 ) -> Option<UpgradeStep> {
     let (&id, others) = ids.split_first()?;
     let is_dynamic = cluster.live_voters.is_some();
@@ -51,8 +52,9 @@ pub(super) fn register_again(
     }
 
     let summary = format!(
-        "register {} again from a temporary node on Kafka {release} or later",
-        join_all_with_noun("controller", ids)
+        "register {} again from a temporary node on the newest release ({} or later)",
+        join_all_with_noun("controller", ids),
+        needed.max(NEWEST_RELEASE)
     );
     Some(UpgradeStep { steps, ..Fix::new(summary).into() })
 }

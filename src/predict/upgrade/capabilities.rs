@@ -1,7 +1,7 @@
 //! What a feature upgrade adds and a downgrade removes.
 
 use super::cluster_features::ClusterFeatures;
-use super::request::{FeatureChange, Request};
+use super::request::FeatureChange;
 use crate::image::Image;
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::{self, METADATA_VERSION};
@@ -43,17 +43,17 @@ const CAPABILITY_BY_LEVEL: &[(&str, i16, &str)] = &[
 pub(crate) fn find_downgrade_losses(
     image: &Image,
     cluster: &ClusterFeatures,
-    request: &Request,
+    changes: &[FeatureChange],
 ) -> Vec<DowngradeLoss> {
-    let lowered = request
-        .changes
-        .iter()
-        .filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
+    let lowered =
+        changes.iter().filter(|change| (0..cluster.level(&change.feature)).contains(&change.level));
     let loss = |FeatureChange { feature, level: target, .. }: &FeatureChange| {
         let is_lost = |level: i16| *target < level && level <= cluster.level(feature);
         let capabilities = if feature == METADATA_VERSION {
             let lost = levels::LEVELS.iter().rev().filter(|row| is_lost(row.level));
-            lost.filter(|row| !row.is_unused()).map(|row| row.description).collect()
+            lost.filter(|row| !row.is_unused() && !row.only_changes_defaults())
+                .map(|row| row.description)
+                .collect()
         } else {
             let lost = CAPABILITY_BY_LEVEL
                 .iter()
@@ -75,10 +75,10 @@ fn count_partitions_with_elr(image: &Image) -> Option<LostObjects> {
         .then_some(LostObjects { description: "partitions with eligible leader replicas", count })
 }
 
-/// What a request adds: new kinds of metadata, and the levels of other features.
+/// What these changes add: new kinds of metadata, and the levels of other features.
 pub(crate) fn gained_capabilities(
     cluster: &ClusterFeatures,
-    request: &Request,
+    changes: &[FeatureChange],
 ) -> Vec<&'static str> {
     let metadata_gates = levels::LEVELS
         .iter()
@@ -86,10 +86,7 @@ pub(crate) fn gained_capabilities(
         .map(|row| (METADATA_VERSION, row.level, row.description));
     let is_reached = |feature: &str, level| {
         cluster.level(feature) < level
-            && request
-                .changes
-                .iter()
-                .any(|change| *change.feature == *feature && change.level >= level)
+            && changes.iter().any(|change| *change.feature == *feature && change.level >= level)
     };
     let gates = metadata_gates.chain(CAPABILITY_BY_LEVEL.iter().copied());
     gates.filter(|(feature, level, _)| is_reached(feature, *level)).map(|(.., what)| what).collect()

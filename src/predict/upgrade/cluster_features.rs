@@ -29,6 +29,8 @@ pub struct ClusterOverrides {
     pub is_past_state: bool,
     /// The controllers that are not voters yet, according to an audit.
     pub joining_controllers: Vec<i32>,
+    /// The other controllers without a vote, if the audit could not tell that they are retired.
+    pub new_or_retired_controllers: Vec<i32>,
 }
 
 /// The quorum leader, which decides on feature updates.

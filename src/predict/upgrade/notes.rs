@@ -32,6 +32,7 @@ impl Note {
                 | "finalized-out-of-range"
                 | "controllers-not-checked"
                 | "few-voters"
+                | "new-or-retired"
                 | "draft-records"
                 | "tool-refuses"
                 | "refused-topic-config"

@@ -75,7 +75,7 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
         .iter()
         .filter(|retirement| retirement.is_accepted() && !retirement.retires_voter());
     rows.extend(effects.map(|retirement| Row::note(&retirement.message)));
-    if preflight.can_proceed() {
+    if !preflight.sent_changes.is_empty() {
         rows.extend(layout.gain_and_loss_rows());
     }
     rows.extend(layout.aftermath_rows());
@@ -375,12 +375,12 @@ impl PreflightPageBuilder<'_> {
 
     /// What an accepted request brings and loses.
     fn gain_and_loss_rows(&self) -> Vec<Row> {
-        let Preflight { cluster, request, losses, .. } = self.preflight;
-        let gains = Some(gained_capabilities(cluster, request)).filter(|gains| !gains.is_empty());
-        let mut rows: Vec<Row> = gains
-            .map(|gains| Row::note(&format!("This enables {}", gains.join(", "))))
-            .into_iter()
-            .collect();
+        let Preflight { cluster, sent_changes, losses, .. } = self.preflight;
+        let mut rows = Vec::new();
+        let gains = gained_capabilities(cluster, sent_changes);
+        if !gains.is_empty() {
+            rows.push(Row::note(&format!("This enables {}", gains.join(", "))));
+        }
 
         let lost = losses.iter().flat_map(|loss| &loss.capabilities);
         rows.extend(lost.map(|capability| Row::note(&format!("You would lose {capability}"))));

@@ -1,7 +1,9 @@
 //! Operations in progress, and the questions of an ordinary day. See `tests/operations`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
+use crate::support::builder::{self, controller, feature, voters};
 use crate::support::{case, project, unpack};
+use kraftlens::internal::base::ids::Uuid;
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
@@ -193,6 +195,86 @@ fn controllers_that_only_observe_are_added_and_not_retired() {
         !preflight.contains("kafka-cluster.sh") && !preflight.contains("kafka-storage.sh"),
         "{preflight}"
     );
+}
+
+/// The command lines of the steps of `preflight`.
+fn preflight_commands(answer: &Value) -> Vec<String> {
+    let commands = items(&answer["steps"]).iter().filter_map(|it| it["command"]["argv"].as_array());
+    let line = |argv: &Vec<Value>| Vec::from_iter(argv.iter().filter_map(Value::as_str)).join(" ");
+    commands.map(line).collect()
+}
+
+#[test]
+fn a_retired_controller_stays_retired() {
+    for moment in
+        ["long-ago-blocked", "long-ago-upgraded", "long-ago-ten-minutes-later", "still-a-broker"]
+    {
+        let files = Unpacked::new("upgrades.tar.zst", moment);
+        for path in [".", "node-1"] {
+            let cluster = files.audit(path);
+            assert!(
+                operations(&cluster).iter().all(|it| it[0] != "controller-joining"),
+                "{moment}"
+            );
+            let stale = problem(&cluster, "stale-controller");
+            assert_eq!(stale["subjects"]["objects"][0]["nodes"], json!([3]), "{moment}");
+            assert!(!cluster.to_string().contains("add-controller"), "{moment}: {cluster}");
+
+            let answer = run_json(&["preflight", &files.path(path), "4.4"]);
+            let blockers = items(&answer["variants"][0]["blockers"]);
+            let retired = blockers.iter().find(|it| it["role"] == "controller" && it["id"] == 3);
+            assert_eq!(retired.unwrap()["status"], "not-a-voter", "{moment}");
+            let last = preflight_commands(&answer).pop().unwrap();
+            assert!(last.contains("unregister-controller") && last.ends_with("--id 3"), "{last}");
+        }
+    }
+}
+
+#[test]
+fn a_controller_that_may_be_new_or_retired_gets_both_ways() {
+    let mut records = vec![feature("metadata.version", 29), voters(&[(1, 1, "a")])];
+    records.extend([controller(1, 0, false), controller(2, 0, false)]);
+    let temp = tempfile::tempdir().unwrap();
+    let path = arg(temp.path());
+    let has_note = || {
+        let answer = run_json(&["preflight", path, "4.4"]);
+        items(&answer["notes"]).iter().any(|note| note["name"] == "new-or-retired")
+    };
+
+    // A first registration is that of a new controller.
+    builder::write(temp.path(), &records);
+    let cluster = only_cluster(&["audit", "-v", path]);
+    assert_eq!(operations(&cluster), [json!(["controller-joining", [2], false])]);
+    assert!(!has_note());
+
+    // A second one may be its restart, or come from a temporary node.
+    records.push(controller(2, 0, false).set("IncarnationId", Uuid([9; 16])));
+    builder::write(temp.path(), &records);
+    let cluster = only_cluster(&["audit", "-v", path]);
+    assert_eq!(operations(&cluster), [] as [Value; 0]);
+    let stale = problem(&cluster, "stale-controller");
+    assert!(items(&stale["fixes"]).iter().all(|fix| fix["when"].is_string()), "{stale}");
+    for wanted in ["decommission-controller", "add-controller"] {
+        assert!(commands(stale).iter().any(|it| it.contains(wanted)), "{stale}");
+    }
+    assert!(has_note());
+}
+
+#[test]
+fn a_corrected_downgrade_names_what_its_command_loses() {
+    let files = Unpacked::new("upgrades.tar.zst", "share-groups");
+    let lost = |target: &str| {
+        let answer = run_json(&["preflight", &files.path("."), target, "--downgrade"]);
+        let all = items(&answer["losses"]).iter().flat_map(|loss| items(&loss["capabilities"]));
+        all.map(|it| it.as_str().unwrap().to_owned()).collect::<Vec<_>>()
+    };
+    let expected = [lost("share.version=0"), lost("streams.version=0")].concat();
+    assert_eq!(expected.len(), 2);
+    assert_eq!(lost("4.1"), expected);
+    assert_eq!(lost("metadata.version=27"), [] as [&str; 0]);
+
+    let text = kraftlens(["preflight", &files.path("."), "4.1", "--downgrade"]).out;
+    assert!(expected.iter().all(|capability| text.contains(capability)), "{text}");
 }
 
 #[test]

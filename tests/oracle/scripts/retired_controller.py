@@ -4,9 +4,12 @@
 retired_controller.py KRAFTLENS static|dynamic DIR
 
 A cluster runs in DIR, which must not exist. One of its controllers is on an old release, and is
-retired, so that three voters remain. Kafka then refuses to upgrade the features. The drill takes
-the steps for stock Kafka from `preflight -o json`, and runs them with Kafka's own tools. Finally it
-runs the script of `diff -o commands` that leads back. Exits with 0 if all of that worked.
+retired, so that three voters remain. Retention then deletes every record that shows it as a voter.
+Kafka refuses to upgrade the features. The drill takes the steps for stock Kafka from
+`preflight -o json`, and runs them with Kafka's own tools, first for a level at which the controller
+cannot be unregistered, and then for one at which it can. Finally it runs the script of
+`diff -o commands` that leads back. After each stage, it checks the answers of `audit` and
+`preflight`. Exits with 0 if all of that worked.
 """
 
 import itertools
@@ -14,6 +17,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import time
@@ -23,6 +27,8 @@ from support import clusters, kafka, kraftlens
 
 OLD_RELEASE = "3.9.2"
 OLD_LEVEL = "3.9-IV0"
+# Its level does not let Kafka unregister a controller.
+FIRST_TARGET = "4.2"
 # The default release of tests/oracle/run.
 TARGET = "4.4"
 CLUSTER_ID = "cmV0aXJlZC1kcmlsbC0wMQ"
@@ -51,6 +57,12 @@ initial.broker.registration.timeout.ms=300000
 log.cleaner.dedupe.buffer.size=2097152
 num.io.threads=2
 num.network.threads=1
+"""
+# Kafka looks for segments to delete once a minute.
+SHORT_RETENTION = """\
+metadata.log.max.snapshot.interval.ms=10000
+metadata.log.segment.ms=5000
+metadata.max.retention.ms=1000
 """
 
 
@@ -110,6 +122,7 @@ class Cluster:
         self.programs = programs
         self.is_dynamic = is_dynamic
         self.servers = {}
+        self.settings = SETTINGS + SHORT_RETENTION
         self.old_server = None
 
     def configure(self, node, voters):
@@ -129,7 +142,7 @@ class Cluster:
             lines.append("controller.quorum.voters=" + ",".join(f"{v}@{address(v)}" for v in voters))
 
         path = home / "server.properties"
-        path.write_text(SETTINGS + "\n".join(lines) + "\n")
+        path.write_text(self.settings + "\n".join(lines) + "\n")
         return path
 
     def create(self, node, voters):
@@ -164,6 +177,10 @@ class Cluster:
         epoch = re.search(r"LeaderEpoch:\s*(\d+)", status)[1]
         return int(epoch), sorted(int(node) for node in re.findall(r'"id": (\d+)', voters))
 
+    def high_watermark(self):
+        status = self.admin("kafka-metadata-quorum.sh", "describe", "--status")
+        return int(re.search(r"HighWatermark:\s*(\d+)", status)[1])
+
     def features(self):
         described = self.admin("kafka-features.sh", "describe")
         return dict(re.findall(r"Feature: (\S+).*FinalizedVersionLevel: (\S+)", described))
@@ -187,6 +204,7 @@ def retire_a_controller(binary, cluster):
     check(has_registered, "the old controller did not register")
     cluster.old_server.terminate()
     cluster.old_server.wait()
+    shutil.rmtree(f"live/node-{RETIRED}")
 
     if not cluster.is_dynamic:
         cluster.create(VOTERS[2], VOTERS)
@@ -200,6 +218,24 @@ def retire_a_controller(binary, cluster):
     for node in VOTERS:
         wait_for(cluster.servers[node], REGISTERED)
     cluster.admin("kafka-topics.sh", "--create", "--topic", "orders")
+
+
+def first_offset(node):
+    segments = Path(f"live/node-{node}/data/__cluster_metadata-0").glob("*.log")
+    return min(int(segment.stem) for segment in segments)
+
+
+def delete_old_log(cluster):
+    """Waits until no node has the records so far, and then keeps all later ones."""
+    nodes = (*VOTERS, BROKER)
+    end = cluster.high_watermark()
+    is_deleted = kafka.wait_until(lambda: min(map(first_offset, nodes)) > end, PATIENCE, interval=3)
+    check(is_deleted, f"retention did not delete the offsets up to {end}")
+
+    cluster.settings = SETTINGS
+    for node in nodes:
+        cluster.restart(node, VOTERS)
+        wait_for(cluster.servers[node], STARTED if node == BROKER else REGISTERED)
     # Kafka: a voter tells a new leader that it supports kraft.version 1 only after a fetch timeout.
     time.sleep(15)
 
@@ -232,11 +268,15 @@ def min_isr(cluster):
     return re.search(r"min\.insync\.replicas=(\d+)", topic)[1]
 
 
-def upgrade(binary, cluster):
-    refusal = cluster.admin("kafka-features.sh", "upgrade", "--release-version", TARGET)
+def check_refusal(binary, cluster):
+    refusal = cluster.admin("kafka-features.sh", "upgrade", "--release-version", FIRST_TARGET)
     check(f"Controller {RETIRED}" in refusal, "Kafka did not refuse the upgrade")
-    answer = ask(binary, "preflight", "live", TARGET)
+    answer = ask(binary, "preflight", "live", FIRST_TARGET)
     check(answer["accepted"] is False, "preflight did not predict the refusal")
+
+
+def upgrade(binary, cluster, target):
+    answer = ask(binary, "preflight", "live", target)
     quorum = cluster.quorum()
     check(quorum[1] == list(VOTERS), f"the voters are {quorum[1]}")
 
@@ -244,7 +284,7 @@ def upgrade(binary, cluster):
     carry_out(cluster.programs, steps)
 
     expected = {it["feature"]: str(it["level"]) for it in answer["variants"][0]["changes"]}
-    expected["metadata.version"] = TARGET
+    expected["metadata.version"] = target
 
     def is_upgraded():
         levels = {name: level.split("-IV")[0] for name, level in cluster.features().items()}
@@ -253,7 +293,44 @@ def upgrade(binary, cluster):
     check(kafka.wait_until(is_upgraded, 30, interval=3), f"the levels are not {expected}")
     check(cluster.quorum() == quorum, "the steps caused an election, or changed the voters")
     check(min_isr(cluster) == "2", "the upgrade changed min.insync.replicas")
+
+
+def problems_of_retired(binary):
+    """What `audit` says about the retired controller. It must not call it joining."""
+    [answer] = ask(binary, "audit", "live", "-v")["clusters"]
+    operations = [it["operation"] for it in answer["operations"] if RETIRED in it["nodes"]]
+    check("controller-joining" not in operations, "audit says that the controller is joining")
+
+    problems = []
+    for cause in answer["problems"]:
+        problem = cause["problem"]
+        check(problem["severity"] != "error", f"audit has the error {problem['code']}")
+        if any(RETIRED in subject.get("nodes", ()) for subject in problem["subjects"]["objects"]):
+            problems.append(problem)
+    return problems
+
+
+def check_stays_retired(binary):
+    """The temporary node has registered, and the controller cannot be unregistered yet."""
+    problems = problems_of_retired(binary)
+    found = [(problem["code"], problem["severity"]) for problem in problems]
+    check(found == [("stale-controller", "info")], f"audit reports {found}")
+    for fix in problems[0]["fixes"]:
+        if "add-controller" in (fix["command"] or ""):
+            check("retired" in (fix.get("when") or ""), "audit advises making the controller a voter")
+
+    answer = ask(binary, "preflight", "live", TARGET)
+    check(answer["accepted"] is True, "the new registration blocks the next upgrade")
+    last_command = answer["steps"][-1]["command"]["argv"]
+    check("unregister-controller" in last_command, "preflight does not unregister the controller")
+
+
+def check_is_gone(binary):
     check(RETIRED not in controllers(binary), "the retired controller is still registered")
+    check(problems_of_retired(binary) == [], "audit still reports the controller")
+    answer = ask(binary, "preflight", "live", TARGET)
+    check(answer["accepted"] is True, "preflight refuses the level that the cluster has")
+    check(str(RETIRED) not in json.dumps(answer["steps"]), "preflight has a step for the controller")
 
 
 def go_back(binary, cluster):
@@ -288,9 +365,14 @@ def main():
     cluster = Cluster(Programs(), is_dynamic=sys.argv[2] == "dynamic")
     try:
         retire_a_controller(binary, cluster)
+        delete_old_log(cluster)
         clusters.copy(Path("live"), Path("before"))
-        upgrade(binary, cluster)
+        check_refusal(binary, cluster)
+        upgrade(binary, cluster, FIRST_TARGET)
+        check_stays_retired(binary)
+        upgrade(binary, cluster, TARGET)
         go_back(binary, cluster)
+        check_is_gone(binary)
     finally:
         cluster.programs.jvm.kill()
         if cluster.old_server:

@@ -1,30 +1,49 @@
 //! Controllers that are joining, leaving, or stopped for a restart.
 
-use super::{MAX_LEAVE_MS, Operation};
+use super::{EarlierRegistrations, MAX_LEAVE_MS, Operation};
 use crate::base::ids::Timestamp;
 use crate::diagnosis::rules::framework::*;
 use crate::image::Controller;
 use crate::model::nodes::EventTime;
 
-pub(super) fn find(context: &Context<'_>) -> Vec<Operation> {
-    let voters = context.image().quorum().voter_ids();
+pub(super) fn find(context: &Context<'_>, earlier: &EarlierRegistrations) -> Vec<Operation> {
     let mut operations = Vec::new();
-    for controller in context.image().cluster().controllers().values() {
-        if !voters.contains(&NodeId(controller.id)) && controller.decommission_record.is_none() {
-            operations.extend(find_join_or_leave(context, controller));
-        }
+    for controller in non_voters(context) {
+        operations.extend(find_join_or_leave(context, controller, earlier));
     }
-    for voter in voters {
+    for voter in context.image().quorum().voter_ids() {
         operations.extend(find_stop(context, voter));
     }
     operations
 }
 
-/// Only a dynamic quorum changes its voters while it runs (KIP-853).
-fn find_join_or_leave(context: &Context<'_>, controller: &Controller) -> Option<Operation> {
-    context.image().quorum().voters()?;
+/// The controllers of which the metadata does not show whether they are new or retired.
+pub(super) fn find_possibly_new(context: &Context<'_>) -> Vec<i32> {
+    let possibly_new = non_voters(context).into_iter().filter(|it| may_be_new(context, it));
+    possibly_new.map(|controller| controller.id).collect()
+}
+
+/// The registered controllers that neither vote nor are decommissioned. Only a dynamic quorum
+/// changes its voters while it runs (KIP-853), so there are none in a static one.
+fn non_voters<'a>(context: &Context<'a>) -> Vec<&'a Controller> {
+    let mut found: Vec<&Controller> = Vec::new();
+    let Some(set) = context.image().quorum().voters() else { return found };
+    for controller in context.image().cluster().controllers().values() {
+        let is_voter = set.voters.iter().any(|voter| voter.id.0 == controller.id);
+        if !is_voter && controller.decommission_record.is_none() {
+            found.push(controller);
+        }
+    }
+    found
+}
+
+fn find_join_or_leave(
+    context: &Context<'_>,
+    controller: &Controller,
+    earlier: &EarlierRegistrations,
+) -> Option<Operation> {
     let id = controller.id;
-    let presence = context.presence(id);
+    let presence = controller_presence(context, id);
     let is_alive = presence.is_some_and(Presence::is_alive);
     let registered = context.log().origin(controller.registration)?;
 
@@ -36,21 +55,53 @@ fn find_join_or_leave(context: &Context<'_>, controller: &Controller) -> Option<
         }
     }
 
+    // A retired controller also registers again, from the temporary node that unblocks an upgrade.
+    let may_be_retired = earlier.controllers.contains_key(&id) || !may_be_new(context, controller);
     let has_caught_up =
         matches!(presence, Some(Presence::Following | Presence::Running { has_caught_up: true }));
-    let kind = OperationKind::ControllerJoining { id, has_caught_up };
+    let kind = OperationKind::ControllerJoining { id, has_caught_up, may_be_retired };
     let joining = Operation::new(kind, controller.registration, context)?;
 
-    // Controllers send no heartbeats. Without its files, only a recent registration suggests that
-    // one is alive. Nobody adds a controller on an older release than the voters have.
+    // Controllers send no heartbeats. Without its files, only a recent first registration suggests
+    // that one is alive.
+    let is_fresh = presence.is_none()
+        && !may_be_retired
+        && joining.start.is_exact
+        && joining.elapsed_ms < MAX_LEAVE_MS;
+    (is_alive || is_fresh).then_some(joining)
+}
+
+/// What a node's files show about its controller. A node that gave up that role keeps its ID, so a
+/// broker's files count only if its `server.properties` still has the role.
+fn controller_presence(context: &Context<'_>, id: i32) -> Option<Presence> {
+    let is_controller = match context.configs_by_node().find(|(node, _)| *node == id) {
+        Some((_, file)) => file.is_controller(),
+        None => !context.node(id).is_broker,
+    };
+    if is_controller { context.presence(id) } else { None }
+}
+
+/// Whether nothing in the metadata shows that a controller without a vote is a former voter.
+fn may_be_new(context: &Context<'_>, controller: &Controller) -> bool {
+    if find_removal(context, NodeId(controller.id)).is_some()
+        || registered_in_static_quorum(context, controller)
+    {
+        return false;
+    }
+
+    // Nobody adds a controller on an older release than the voters have.
     let voters = context.image().quorum().voter_ids();
     let releases = voters.iter().map(|voter| context.node(voter.0).release);
     let oldest = releases.filter(|release| release.max_level > 0).min();
-    let is_fresh = presence.is_none()
-        && joining.start.is_exact
-        && joining.elapsed_ms < MAX_LEAVE_MS
-        && Some(context.node(id).release) >= oldest;
-    (is_alive || is_fresh).then_some(joining)
+    Some(context.node(controller.id).release) >= oldest
+}
+
+/// A static quorum has no controllers that wait to be added.
+fn registered_in_static_quorum(context: &Context<'_>, controller: &Controller) -> bool {
+    let Some((_, record)) = context.image().quorum().kraft_version() else { return false };
+    let Some(made_dynamic) = context.log().origin(record) else { return false };
+    let Some(registered) = context.log().origin(controller.registration) else { return false };
+    !made_dynamic.in_snapshot && registered.offset < made_dynamic.offset
 }
 
 /// The record with which a node last left the voters. Before a quorum became dynamic, only its

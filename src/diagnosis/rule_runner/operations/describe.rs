@@ -106,7 +106,7 @@ impl Operation {
             K::BrokerLeaving(id) => format!(
                 "broker {id} stopped {elapsed} ago and has no replicas, but is still registered"
             ),
-            K::ControllerJoining { id, has_caught_up: true } => {
+            K::ControllerJoining { id, has_caught_up: true, .. } => {
                 format!("controller {id} has caught up, but is not a voter yet")
             }
             K::ControllerJoining { id, .. } => {

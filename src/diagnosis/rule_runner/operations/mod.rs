@@ -73,6 +73,8 @@ pub enum OperationKind {
         id: i32,
         /// Whether its own files show that its log is up to date.
         has_caught_up: bool,
+        /// Whether it may instead be the temporary node of a retired controller.
+        may_be_retired: bool,
     },
     /// A controller was removed from the voters, and is still registered.
     ControllerLeaving(i32),
@@ -169,15 +171,18 @@ pub struct Operations {
     /// At most one for each broker, by its ID.
     of_brokers: BTreeMap<i32, Operation>,
     others: Vec<Operation>,
+    /// The controllers without a vote that may be new, whether or not they are seen to be joining.
+    possibly_new_controllers: Vec<i32>,
 }
 
 impl Operations {
     /// `context` must have the counts of the pass over all partitions.
     pub(crate) fn find(context: &Context<'_>, earlier: &EarlierRegistrations) -> Self {
-        let mut all = Self { of_brokers: brokers::find(context), others: Vec::new() };
+        let mut all = Self { of_brokers: brokers::find(context), ..Self::default() };
         all.others.extend(partitions::find_refills(context, earlier));
         all.others.extend(partitions::find_reassignments(context, &all));
-        all.others.extend(controllers::find(context));
+        all.others.extend(controllers::find(context, earlier));
+        all.possibly_new_controllers = controllers::find_possibly_new(context);
         all.others.extend(upgrade::find(context, earlier));
         all
     }
@@ -231,6 +236,11 @@ impl Operations {
 
     pub(crate) fn is_joining(&self, controller: i32) -> bool {
         self.joining_controllers().any(|id| id == controller)
+    }
+
+    /// The controllers of which the files cannot tell whether they are new or retired.
+    pub(crate) fn new_or_retired_controllers(&self) -> impl Iterator<Item = i32> {
+        self.possibly_new_controllers.iter().copied().filter(|id| !self.is_joining(*id))
     }
 
     /// The refill of a broker's new log directory, if it has not taken too long.

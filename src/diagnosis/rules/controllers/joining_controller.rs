@@ -17,8 +17,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut ids = Vec::new();
     let mut have_caught_up = true;
     let mut is_stuck = false;
+    let mut possibly_retired = Vec::new();
     for operation in context.operations.iter() {
-        let OperationKind::ControllerJoining { id, has_caught_up } = operation.kind else {
+        let OperationKind::ControllerJoining { id, has_caught_up, may_be_retired } = operation.kind
+        else {
             continue;
         };
         let registration =
@@ -33,6 +35,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ids.push(id);
         have_caught_up &= has_caught_up;
         is_stuck |= operation.is_stuck();
+        if may_be_retired {
+            possibly_retired.push(id);
+        }
     }
     if ids.is_empty() {
         return;
@@ -58,18 +63,28 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         _ => {}
     }
 
-    // The command reads the node's ID and listeners from its server.properties.
-    let action = match ids.as_slice() {
+    let add = add_voters_fix(context, &ids);
+    if !possibly_retired.is_empty() {
+        violations.add_fix_when(
+            "if you only started a retired controller to unblock an upgrade",
+            format!("stop {}", join_all_with_noun("controller", &possibly_retired)),
+        );
+        violations.add_fix_when("if it is meant to vote, and has caught up", add);
+    } else if have_caught_up {
+        violations.add_fix(add);
+    } else {
+        violations.add_fix_when("once it is running and has caught up", add);
+    }
+}
+
+/// The command reads the node's ID and listeners from its server.properties.
+pub(super) fn add_voters_fix(context: &Context<'_>, ids: &[i32]) -> Fix {
+    let action = match ids {
         [id] => format!("add controller {id} to the voters by running this command on it"),
         _ => format!(
             "add {} to the voters, one at a time, by running this command on each",
-            join_all_with_noun("controller", &ids)
+            join_all_with_noun("controller", ids)
         ),
     };
-    let add = Fix::new(action).command(context.admin_command(AdminCommand::AddController));
-    violations.add_fix(if have_caught_up {
-        add
-    } else {
-        add.when("once it is running and has caught up")
-    });
+    Fix::new(action).command(context.admin_command(AdminCommand::AddController))
 }

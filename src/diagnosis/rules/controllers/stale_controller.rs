@@ -1,3 +1,4 @@
+use super::joining_controller::add_voters_fix;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check::State(check), {
@@ -60,6 +61,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         stale_ids.push(controller.id);
     }
     add_fixes(context, violations);
+
+    let mut possibly_new = Vec::from_iter(context.operations.new_or_retired_controllers());
+    possibly_new.retain(|id| stale_ids.contains(id));
+    if !possibly_new.is_empty() {
+        let add = add_voters_fix(context, &possibly_new);
+        violations.add_fix_when("if it is a new controller rather than a retired one", add);
+    }
+
     if blocking == 0 {
         violations.set_severity(Severity::Info);
     } else if blocking == stale_ids.len() {
