@@ -9,6 +9,9 @@ use crate::kafka::secrets::REDACTED;
 
 const PROVIDERS: &str = "config.providers";
 const AUTHORIZER: &str = "authorizer.class.name";
+const ACL_AUTHORIZER: &str = "kafka.security.authorizer.AclAuthorizer";
+/// Where `AclAuthorizer` keeps its ACLs, if not at `zookeeper.connect`.
+const ACL_STORE: &str = "authorizer.zookeeper.url";
 const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
 pub(super) fn check(checker: &mut Checker<'_>) {
@@ -114,10 +117,14 @@ fn check_authorizer(checker: &mut Checker<'_>) {
     let Some(class) = checker.get(AUTHORIZER) else { return };
     let (certainty, fault) = match class {
         STANDARD_AUTHORIZER => return,
-        "kafka.security.authorizer.AclAuthorizer" if !checker.is_at_least(4, 0) => return,
-        "kafka.security.authorizer.AclAuthorizer" => {
+        ACL_AUTHORIZER if checker.is_at_least(4, 0) => {
             (Certainty::Certain, "names AclAuthorizer, which was removed in Kafka 4.0")
         }
+        // Kafka: AclAuthorizer.configure connects to ZooKeeper, in KRaft mode too.
+        ACL_AUTHORIZER if checker.is_unset("zookeeper.connect") && checker.is_unset(ACL_STORE) => {
+            (Certainty::Certain, "names AclAuthorizer, which needs ZooKeeper")
+        }
+        ACL_AUTHORIZER => return,
         "kafka.security.auth.SimpleAclAuthorizer" => {
             (Certainty::Certain, "names SimpleAclAuthorizer, which was removed in Kafka 3.0")
         }
