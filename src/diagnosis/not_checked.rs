@@ -13,7 +13,7 @@ use crate::history::Gap;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
-use crate::log::{ReadDepth, ServerProperties, file_name};
+use crate::log::{ReadDepth, file_name};
 use crate::predict::Outcome;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -148,23 +148,7 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
             phrases.push(format!("server.properties of {}", cluster.node_names(&nodes)));
         }
     }
-    phrases.extend(configs_without_node(cluster));
     phrases
-}
-
-/// A file whose node was not given supplies settings, but no rule looks for mistakes in it.
-fn configs_without_node(cluster: &Cluster) -> Option<String> {
-    let files = &cluster.other_configs;
-    if files.is_empty() {
-        return None;
-    }
-
-    let ids: Option<Vec<_>> = files.iter().map(ServerProperties::node_id).sorted().collect();
-    let nodes = match ids {
-        Some(ids) => join_with_noun("node", &ids),
-        None => "other nodes".to_owned(),
-    };
-    Some(format!("mistakes in the server.properties of {nodes} (run `kraftlens audit FILE`)"))
 }
 
 /// The rest of a log whose segments were given one by one.

@@ -2,14 +2,18 @@
 
 use super::{Id, Kind, Lifetimes, Object, ObjectData, Replica};
 use crate::base::lazy::get_or_init_parallel;
-use crate::image::State;
+use crate::base::text::humanize_config_value;
+use crate::image::{ConfigResource, State};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{self as kafka_configs, Scope};
 use crate::log::ServerProperties;
 use crate::model::access::{AccessHistory, Authorizer, User, find_users};
 use crate::model::availability::MinIsrResolver;
 use crate::model::effective_configs::{
-    BrokerConfigs, ConfigAgreement, EffectiveConfigs, KeyComparison,
+    BrokerConfigs, ConfigAgreement, ConfigSource, EffectiveConfigs, InheritedValues, KeyComparison,
 };
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::{Arc, OnceLock};
 
@@ -34,6 +38,8 @@ pub struct DerivedState<'a> {
     authorizer: OnceLock<Authorizer>,
     access_history: OnceLock<AccessHistory>,
     differing_broker_configs: OnceLock<Vec<KeyComparison>>,
+    /// For each topic config, what applies to a topic that does not set it.
+    topic_fallbacks: OnceLock<HashMap<&'static str, OnceLock<String>>>,
     users: OnceLock<BTreeMap<Arc<str>, User>>,
 }
 
@@ -71,6 +77,7 @@ impl<'a> DerivedState<'a> {
             authorizer: OnceLock::new(),
             access_history: OnceLock::new(),
             differing_broker_configs: OnceLock::new(),
+            topic_fallbacks: OnceLock::new(),
             users: OnceLock::new(),
         }
     }
@@ -157,6 +164,44 @@ impl<'a> DerivedState<'a> {
             keys.retain(|key| key.agreement <= ConfigAgreement::DiffersOverridden);
             keys
         })
+    }
+
+    /// What would apply if a dynamic config were deleted, and where that comes from:
+    /// `2 (cluster default)`. Empty if that is unknown.
+    pub(crate) fn describe_without_override(&self, resource: &ConfigResource, key: &str) -> String {
+        /// Stands for any broker. What the log sets for all of them applies even without one.
+        const NO_NODE: i32 = -1;
+        let configs = self.broker_configs();
+        let all_brokers = || configs.broker_ids().pad_using(1, |_| NO_NODE);
+        let describe = |values: InheritedValues| {
+            values.describe(str::to_owned, |value, sources| {
+                match humanize_config_value(key, value) {
+                    Some(amount) => format!("{value} ({amount}, {sources})"),
+                    None => format!("{value} ({sources})"),
+                }
+            })
+        };
+
+        match (ConfigResourceType(resource.kind), resource.name.parse::<i32>()) {
+            (ConfigResourceType::TOPIC, _) => {
+                // There can be many topics and many brokers, so each key is resolved only once.
+                let fallbacks = self.topic_fallbacks.get_or_init(|| {
+                    let keys = kafka_configs::all().iter().filter(|it| it.scope == Scope::Topic);
+                    keys.map(|key| (key.name, OnceLock::new())).collect()
+                });
+                let Some(fallback) = fallbacks.get(key) else { return String::new() };
+                fallback
+                    .get_or_init(|| describe(configs.inherited_by_topics(key, all_brokers())))
+                    .clone()
+            }
+            (ConfigResourceType::BROKER, Ok(id)) => {
+                describe(configs.inherited_below(ConfigSource::Broker, key, [id]))
+            }
+            (ConfigResourceType::BROKER, Err(_)) if resource.name.is_empty() => {
+                describe(configs.inherited_below(ConfigSource::ClusterDefault, key, all_brokers()))
+            }
+            _ => String::new(),
+        }
     }
 
     /// The principals that the state names.

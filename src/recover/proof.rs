@@ -68,11 +68,8 @@ fn refuse(why: impl Display) -> Refusal {
 fn read_snapshot_back(plan: &RecoveryPlan, repair: &Repair<'_>) -> Result<Node, Refusal> {
     let metadata = Node::from_log(Arc::new(plan.open_snapshot().map_err(refuse)?));
 
-    // A controller removes that mark when it registers again.
-    let mut errors = metadata.defects().stored().iter().filter(|defect| {
-        defect.severity == Severity::Error && defect.code != Code::DecommissionedVoter
-    });
-    if let Some(defect) = errors.next() {
+    let defects = metadata.defects().stored();
+    if let Some(defect) = defects.iter().find(|defect| defect.severity == Severity::Error) {
         return Err(refuse(&defect.summary));
     }
 

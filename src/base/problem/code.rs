@@ -206,8 +206,6 @@ codes! {
     OpenTransaction = "open-transaction", Info;
     /// A record removed something that was not there; Kafka's controller stops at it.
     RemovesAbsentObject = "removes-nothing", Error;
-    /// A decommissioned controller that is a live voter.
-    DecommissionedVoter = "decommissioned-voter", Error;
     /// The metadata.version is not recorded.
     NoMetadataVersion = "no-metadata-version", Warning;
     /// A record of a version that the finalized metadata.version does not write yet.
@@ -381,7 +379,6 @@ impl Code {
                 | Self::SnapshotAhead
                 | Self::RecordsAfterAbort
                 | Self::OpenTransaction
-                | Self::DecommissionedVoter
                 | Self::NoMetadataVersion
                 | Self::PrematureRecordVersion
                 | Self::UnsupportedLevel

@@ -344,13 +344,6 @@ impl Code {
                 "The next active controller aborts the transaction.",
                 NO_ACTION_NEEDED,
             ),
-            Self::DecommissionedVoter => help(
-                "The controller was decommissioned but is still a voter.",
-                "Patched Kafka skips this controller when it validates a feature upgrade, so it \
-                 could finalize a level that this voter cannot read.",
-                "Do not upgrade any feature. Restart the controller so that it registers again, \
-                 or remove it from the quorum.",
-            ),
             Self::NoMetadataVersion => help(
                 "Kafka 3.0 to 3.2 did not record a metadata.version.",
                 "Kafka 3.x assumes 3.0-IV1. A 4.x controller stops.",

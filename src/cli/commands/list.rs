@@ -133,7 +133,8 @@ pub(crate) fn run(
         DerivedState::with_server_properties(with_elections.as_ref().unwrap_or(&state), &files)
             .with_replicas(&replicas)
             .with_full_replay();
-    let table = Table::from_derived(derived, *kind, global.reveal);
+    let table =
+        Table::from_derived(derived, *kind, global.reveal).with_keys_named_by(&request.filters);
     let rows = print(&table, selector, &request, caveats.as_caveats(), args, console)?;
     console.out.flush()?;
     if table.has_compared_inexact_time() {

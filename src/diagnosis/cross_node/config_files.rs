@@ -5,8 +5,12 @@ use crate::base::error::{Location, Result};
 use crate::base::problem::{Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
-use crate::diagnosis::rule_runner::{AuditOptions, check_config_mismatch, check_server_properties};
-use crate::diagnosis::rules::static_configs::config_mismatch;
+use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
+use crate::diagnosis::rules::framework::Rule;
+use crate::diagnosis::rules::static_configs::{
+    client_push_policy, client_push_size, config_mismatch, static_config_drift,
+    tiered_storage_mismatch, unread_config,
+};
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
@@ -21,6 +25,15 @@ use std::sync::Arc;
 
 /// For a node that uses SASL, and has no login in its `server.properties`.
 pub(in crate::diagnosis) const JAAS_FILE_NOT_CHECKED: &str = "the JAAS file";
+
+/// The rules that compare the files of one cluster, and need no metadata.
+const COMPARING_RULES: [&Rule; 5] = [
+    &tiered_storage_mismatch::RULE,
+    &config_mismatch::RULE,
+    &static_config_drift::RULE,
+    &client_push_policy::RULE,
+    &client_push_size::RULE,
+];
 
 /// The result of checking server.properties files without any log directory.
 #[derive(Debug, Serialize)]
@@ -42,28 +55,40 @@ impl ConfigFilesAudit {
         let release = *options.overrides.active_controller_release.get_or_insert(NEWEST_RELEASE);
         options.node_configs = files.to_vec();
         let state = State::read(Arc::new(Log::empty()?));
-        let all: Vec<_> = files.iter().collect();
 
-        let mut problems = Vec::new();
-        for file in files {
-            options.server_properties = Some(file.clone());
-            let found = check_server_properties(&state, &options);
-            if let Some(mut problem) = found.or_else(|| check_ports(state.image(), &all, file)) {
-                name_file(&mut problem, file);
-                problems.push(problem);
-            }
-        }
-
+        let mut problems = check_files_without_nodes(files, &state, &options);
         options.server_properties = None;
+        problems.extend(run_state_rules(&[&unread_config::RULE], &state, &options));
         if let Some(problem) = check_distinct_ids(files) {
             problems.push(problem);
         } else {
             problems.extend(check_same_voters(files));
-            problems.extend(check_config_mismatch(&state, &options));
+            problems.extend(run_state_rules(&COMPARING_RULES, &state, &options));
         }
         sort_by_key(&mut problems, |problem| Reverse(problem.severity));
         Ok(Self { release, problems, not_checked: find_not_checked(files) })
     }
+}
+
+/// The mistakes in files whose nodes' directories were not passed: at most one problem for each.
+pub(super) fn check_files_without_nodes(
+    files: &[ServerProperties],
+    state: &State,
+    options: &AuditOptions,
+) -> Vec<Problem> {
+    let all: Vec<_> = options.node_configs.iter().collect();
+    let mut options = options.clone();
+
+    let mut problems = Vec::new();
+    for file in files {
+        options.server_properties = Some(file.clone());
+        let found = check_file_without_node(state, &options);
+        if let Some(mut problem) = found.or_else(|| check_ports(state.image(), &all, file)) {
+            name_file(&mut problem, file);
+            problems.push(problem);
+        }
+    }
+    problems
 }
 
 /// No node stands for the file, and several files may have the same name.

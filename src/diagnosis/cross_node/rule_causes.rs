@@ -1,6 +1,7 @@
 //! The problems that rules find: in the state of the copy to keep, and in what only the other nodes
 //! have, such as their `server.properties` and `quorum-state`.
 
+use super::config_files::check_files_without_nodes;
 use super::undeleted_topic::explain_failed_starts;
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Problem, Severity};
@@ -18,6 +19,7 @@ pub(in crate::diagnosis) fn check_rules(
     options: &DiagnoseOptions,
 ) -> Vec<Cause> {
     let mut causes = check_other_configs(cluster, options);
+    causes.extend(check_configs_of_absent_nodes(cluster, options));
     for problem in &audit.rule_problems {
         let problem = in_view_of_disks(problem.clone(), cluster);
         if rule_runner::is_node_rule(problem.code) || is_wrong_voter_list(&problem, options) {
@@ -101,6 +103,18 @@ fn check_other_configs(cluster: &Cluster, options: &DiagnoseOptions) -> Vec<Caus
         }
     }
     causes
+}
+
+/// These problems keep none of the nodes that were passed from starting.
+fn check_configs_of_absent_nodes(cluster: &Cluster, options: &DiagnoseOptions) -> Vec<Cause> {
+    if cluster.other_configs.is_empty() {
+        return Vec::new();
+    }
+
+    let audit_options = options_for_cluster(cluster, options);
+    let state = cluster.best_node().state();
+    let problems = check_files_without_nodes(&cluster.other_configs, state, &audit_options);
+    problems.into_iter().map(|problem| Cause::new(problem, Scope::State, [])).collect()
 }
 
 /// The failed elections of a node other than the best. Only records of those epochs clear them.

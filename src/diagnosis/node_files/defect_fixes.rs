@@ -76,10 +76,6 @@ fn advise_on_code(defect: &Defect) -> Option<Fix> {
         Code::NoMetadataVersion if defect.severity == Severity::Error => {
             "look for a copy that contains the record. Upgrading through Kafka 3.9 will not help"
         }
-        Code::DecommissionedVoter => {
-            "do not upgrade any feature. Restart the controller so that it registers again, or \
-             remove it from the quorum with kafka-metadata-quorum.sh"
-        }
         Code::SharedDirectoryId => {
             "find out which of the two runs on a copy of the other's log directory. Stop it, and \
              reformat that directory so that it gets new IDs"

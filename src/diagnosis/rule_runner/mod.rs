@@ -100,10 +100,24 @@ pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> 
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
-/// Runs the rule that compares the `server.properties` of several nodes.
-pub(super) fn check_config_mismatch(state: &State, options: &AuditOptions) -> Option<Problem> {
+/// Like [`check_server_properties`], for a file whose node's directories were not passed.
+pub(super) fn check_file_without_node(state: &State, options: &AuditOptions) -> Option<Problem> {
+    let mut context = options.new_context(state, state.image().provenance().time);
+    context.has_log_of_node = false;
+    run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
+}
+
+/// Runs some of the rules that need only the final state, without a pass over the partitions.
+pub(super) fn run_state_rules(
+    rules: &[&'static Rule],
+    state: &State,
+    options: &AuditOptions,
+) -> Vec<Problem> {
     let context = options.new_context(state, state.image().provenance().time);
-    run_state_rule(&static_configs::config_mismatch::RULE, &context, options)?.into_problem()
+    rules
+        .iter()
+        .filter_map(|rule| run_state_rule(rule, &context, options)?.into_problem())
+        .collect()
 }
 
 /// Runs the rule about a node's own quorum-state, of which no other copy knows.

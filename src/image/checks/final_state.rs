@@ -12,7 +12,7 @@ use crate::image::state_machine::transaction::Transaction;
 use crate::kafka::levels;
 use crate::log::Log;
 use crate::source::RecordRef;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 /// Runs all checks. `has_all_version_records` says that no record that could set metadata.version
 /// is missing.
@@ -36,7 +36,6 @@ pub(crate) fn check(
     }
     unsupported_by_level::check(log, image, defects);
     check_shared_directories(log, image, defects);
-    check_decommissioned_voters(log, image, defects);
 }
 
 // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog.
@@ -133,26 +132,5 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
             defect.loads_if_record_skipped = Some(true);
             defects.push(defect);
         }
-    }
-}
-
-fn check_decommissioned_voters(log: &Log, image: &Image, defects: &mut Defects) {
-    let Some(set) = image.quorum().voters() else { return };
-    let voters: BTreeSet<i32> = set.voters.iter().map(|voter| voter.id.0).collect();
-    for (controller, decommission) in
-        image.decommissioned_controllers().filter(|(c, _)| voters.contains(&c.id))
-    {
-        let id = controller.id;
-        let message = format!("controller {id} is decommissioned but is still a live voter");
-        defects.push(
-            Defect::new(Code::DecommissionedVoter, record_location(log, decommission), message)
-                .conflicts_with(
-                    record_location(log, set.record),
-                    format!("the voter set that includes {id}"),
-                )
-                .kafka_behavior(
-                    "Kafka could finalize a feature level that this voter cannot read.",
-                ),
-        );
     }
 }

@@ -8,11 +8,13 @@ pub mod checks;
 mod dynamic;
 mod reported;
 mod roles;
+mod unread_keys;
 mod valid_values;
 
 pub(crate) use dynamic::why_broker_ignores;
 pub(crate) use reported::parse_reported_value;
 pub(crate) use roles::{ConfigReader, SHARED_CONFIGS, is_compared_across_roles};
+pub(crate) use unread_keys::{WrongKey, find_wrong_key, is_read_from_file};
 pub(crate) use valid_values::{
     first_release_rejecting, is_known_word, parse_java_double, topic_value_error,
 };

@@ -7,9 +7,12 @@ use crate::base::text::{join_and, named};
 use crate::image::{ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
+use crate::kafka::levels::{METADATA_VERSION, NodeRelease};
+use crate::kafka::releases::Release;
 use crate::kafka::secrets::{self, REDACTED};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::model::nodes::max_metadata_version;
 use itertools::Itertools;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,13 +20,16 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 
+/// What is said of a key that only a plugin could read.
+pub(crate) const NOT_READ: &str = "not read by Kafka";
+
 /// The static and dynamic configs of the registered brokers.
 ///
 /// Each static config comes from a broker's registration (KIP-1326, a draft), or else from its
 /// `server.properties`. Without either, it is unknown.
 #[derive(Clone, Debug)]
 pub(crate) struct BrokerConfigs<'a> {
-    image: &'a Image,
+    pub(super) image: &'a Image,
     brokers: BTreeMap<i32, StaticSources<'a>>,
     /// The files of the controllers that are not brokers. They take part only in comparisons.
     controller_files: BTreeMap<i32, &'a ServerProperties>,
@@ -36,6 +42,23 @@ struct StaticSources<'a> {
     /// `None` if the registration has no such list, which is not the same as an empty one.
     from_registration: Option<BTreeMap<Arc<str>, Setting>>,
     file: Option<&'a ServerProperties>,
+}
+
+impl StaticSources<'_> {
+    fn keys(&self) -> impl Iterator<Item = &str> {
+        let reported = self.from_registration.iter().flat_map(BTreeMap::keys).map(|key| &**key);
+        let entries = self.file.into_iter().flat_map(ServerProperties::entries);
+        let settings = entries.filter(|(key, value)| secrets::is_setting(key, value));
+        reported.chain(settings.map(|(key, _)| key))
+    }
+
+    /// The value as it was written. `None` if it is unset or unknown.
+    fn text(&self, key: &str) -> Option<&str> {
+        match self.from_registration.as_ref().and_then(|all| all.get(key)) {
+            Some(reported) => reported.value.as_deref(),
+            None => self.file?.get(key),
+        }
+    }
 }
 
 /// One of the four places where a broker looks for a config.
@@ -96,6 +119,10 @@ pub(crate) struct KeyComparison {
     /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for
     /// `log.retention.hours`.
     pub overriding_synonym: Option<&'static str>,
+    /// Whether only files set it, and Kafka does not read it from them. A plugin may.
+    pub is_unread: bool,
+    /// The values of the controllers, if they are not compared with those of the brokers.
+    pub controller_groups: Vec<BrokersWithValue>,
 }
 
 impl<'a> BrokerConfigs<'a> {
@@ -112,7 +139,16 @@ impl<'a> BrokerConfigs<'a> {
             let file = files.iter().find(|file| file.node_id() == Some(broker.id));
             (broker.id, StaticSources { from_registration, file })
         });
-        let brokers: BTreeMap<_, _> = brokers.collect();
+        let mut brokers: BTreeMap<_, _> = brokers.collect();
+
+        // Without any registration, only the files say which brokers there are.
+        if brokers.is_empty() {
+            for file in files.iter().filter(|file| file.is_broker()) {
+                if let Some(id) = file.node_id() {
+                    brokers.insert(id, StaticSources { from_registration: None, file: Some(file) });
+                }
+            }
+        }
 
         let mut controller_files = BTreeMap::new();
         for file in files.iter().filter(|file| file.is_controller()) {
@@ -121,6 +157,77 @@ impl<'a> BrokerConfigs<'a> {
             }
         }
         Self { image, brokers, controller_files, reveals_secrets: false }
+    }
+
+    /// Ascending.
+    pub(crate) fn broker_ids(&self) -> impl Iterator<Item = i32> {
+        self.brokers.keys().copied()
+    }
+
+    /// `broker`, or `controller` for a node that is nothing else.
+    pub(crate) fn role(&self, node: i32) -> &'static str {
+        if self.controller_files.contains_key(&node) { "controller" } else { "broker" }
+    }
+
+    /// Whether a broker's static value of a key is known, be it the default. An excerpt of a file
+    /// says nothing about the keys that it lacks.
+    pub(crate) fn knows_static_value(&self, broker: i32, key: &str) -> bool {
+        self.brokers.get(&broker).is_some_and(|sources| {
+            sources.from_registration.as_ref().is_some_and(|all| all.contains_key(key))
+                || sources.file.is_some_and(|file| file.get(key).is_some() || file.is_complete())
+        })
+    }
+
+    /// The keys that brokers do not all set to the same text. Most keys are the same everywhere,
+    /// which is much cheaper to see than with [`Self::compare`].
+    pub(crate) fn keys_with_unequal_static_values(&self) -> BTreeSet<&str> {
+        let mut known = Vec::from_iter(self.brokers.values());
+        known.retain(|sources| sources.from_registration.is_some() || sources.file.is_some());
+
+        let mut keys: BTreeSet<&str> = known.iter().flat_map(|sources| sources.keys()).collect();
+        keys.retain(|key| !known.iter().map(|sources| sources.text(key)).all_equal());
+        keys
+    }
+
+    /// Whether any broker's static value of a key is masked, is a secret in its file, or comes from
+    /// a config provider. It could then equal any other value.
+    pub(crate) fn has_hidden_static_value(&self, key: &str) -> bool {
+        let mut settings = self.broker_ids().filter_map(|id| self.static_setting(id, key));
+        settings.any(|setting| {
+            if setting.source == ConfigSource::File {
+                setting.is_secret_on_broker()
+                    || secrets::is_masked_or_from_provider(setting.value.as_deref())
+            } else {
+                // Reported secrets count as equal anyway.
+                setting.is_masked() && !secrets::is_secret_static_config(key, "")
+            }
+        })
+    }
+
+    /// Whether Kafka itself reads a key from a node's file.
+    pub(crate) fn is_read(&self, node: i32, key: &str) -> bool {
+        if self.reported_static_configs(node).is_some_and(|all| all.contains_key(key)) {
+            return true;
+        }
+        match definition(key) {
+            Some(known) if known.is_in_latest_release() => true,
+            Some(known) => !self.release(node).is_some_and(|it| known.is_removed_as_of(it)),
+            None => configs::is_read_from_file(key),
+        }
+    }
+
+    /// The release with which a node last registered.
+    fn release(&self, node: i32) -> Option<Release> {
+        let cluster = self.image.cluster();
+        let records = self.image.records();
+        let max_level = if let Some(broker) = cluster.brokers().get(&node) {
+            let features = records.broker_record(broker.registration)?.features;
+            features.iter().find(|it| it.name == *METADATA_VERSION)?.max_supported_version
+        } else {
+            let controller = cluster.controllers().get(&node)?;
+            max_metadata_version(&records.controller_record(controller.registration)?)?
+        };
+        NodeRelease { max_level }.known()
     }
 
     /// Whether a broker reported any static configs, or its file was given.
@@ -141,7 +248,7 @@ impl<'a> BrokerConfigs<'a> {
         Some(&self.file(node)?.path)
     }
 
-    fn file(&self, node: i32) -> Option<&'a ServerProperties> {
+    pub(super) fn file(&self, node: i32) -> Option<&'a ServerProperties> {
         self.controller_files.get(&node).copied().or_else(|| self.brokers.get(&node)?.file)
     }
 
@@ -178,7 +285,7 @@ impl<'a> BrokerConfigs<'a> {
 
     /// The four places where a broker looks for a key, highest precedence first: dynamic for this
     /// broker, dynamic for all, static, Kafka's default. None is in force if the static value is
-    /// needed but unknown.
+    /// needed but unknown, or if Kafka does not read the key.
     // Kafka: DynamicBrokerConfig.updateCurrentConfig.
     pub(crate) fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
         let dynamic = |source, name: &str| {
@@ -198,7 +305,10 @@ impl<'a> BrokerConfigs<'a> {
         ]
         .map(|(source, setting)| ConfigLayer { source, setting, is_effective: false });
         let applies = |layer: &&mut ConfigLayer| {
-            let is_reached = has_file || layer.source != ConfigSource::Default;
+            let is_reached = match layer.source {
+                ConfigSource::File | ConfigSource::Default => has_file && self.is_read(broker, key),
+                _ => true,
+            };
             is_reached
                 && layer.setting.as_ref().is_some_and(|setting| !setting.is_ignored_by_brokers())
         };
@@ -208,12 +318,27 @@ impl<'a> BrokerConfigs<'a> {
         layers
     }
 
+    /// For a key such as `log.roll.ms`, which is null by default: what a broker whose file does not
+    /// set it uses instead, in the unit of that key.
+    // Kafka: AbstractKafkaConfig.logRollTimeMillis.
+    pub(crate) fn setting_of_synonym(&self, broker: i32, key: &str) -> Option<Setting> {
+        let topic_config = configs::inheriting_topic_configs(key).next()?;
+        if topic_config.broker_synonyms.first() != Some(&key) {
+            return None;
+        }
+        let configs = EffectiveConfigs::new(self.image, self.file(broker));
+        let setting =
+            configs.inherited_topic_settings(broker, topic_config.name).into_iter().next()?;
+        Some(Setting { key: key.to_owned(), ..setting })
+    }
+
     /// The setting that a broker runs with; `None` if that is unknown.
     pub(crate) fn effective_setting(&self, broker: i32, key: &str) -> Option<Setting> {
         self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting
     }
 
-    fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
+    /// What a node reported for a key, or else what its file sets.
+    pub(crate) fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
         let reported = self.reported_static_configs(broker).and_then(|all| all.get(key));
         static_setting(key, reported.cloned(), self.file(broker))
     }
@@ -259,7 +384,7 @@ impl<'a> BrokerConfigs<'a> {
         let mut keys: BTreeSet<_> =
             self.brokers.keys().flat_map(|broker| self.keys(*broker)).collect();
         for (key, value) in self.controller_files.values().flat_map(|file| file.entries()) {
-            if secrets::is_setting(key, value) && self.compares_controllers(key) {
+            if secrets::is_setting(key, value) {
                 keys.insert(key.into());
             }
         }
@@ -287,10 +412,18 @@ impl<'a> BrokerConfigs<'a> {
         let mut dynamic_overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
 
         let mut nodes: BTreeSet<i32> = self.brokers.keys().copied().collect();
-        if !self.controller_files.is_empty() && self.compares_controllers(&key) {
+        let mut of_controllers = Vec::new();
+        if self.compares_controllers(&key) {
             nodes.extend(self.controller_files.keys());
+        } else {
+            for &id in self.controller_files.keys() {
+                let setting =
+                    self.effective_setting(id, &key).or_else(|| self.static_setting(id, &key));
+                of_controllers
+                    .push((id, setting.map_or(ConfigValue::Null, |it| self.display_value(&it))));
+            }
         }
-        for broker in nodes {
+        for &broker in &nodes {
             let [per_broker, cluster_default, file, default] = self.layers(broker, &key);
             let static_value = match (&file.setting, &default.setting) {
                 (Some(setting), _) => self.comparable_value(setting, &mut hidden_values),
@@ -336,6 +469,9 @@ impl<'a> BrokerConfigs<'a> {
                 ConfigAgreement::Same
             };
         KeyComparison {
+            is_unread: dynamic_overrides.is_empty()
+                && !nodes.iter().any(|id| self.is_read(*id, &key)),
+            controller_groups: group_by_value(&key, of_controllers),
             key,
             agreement,
             static_groups,
@@ -403,6 +539,9 @@ impl KeyComparison {
     /// What the brokers run with: `differs`, `2 everywhere: cluster default`,
     /// `overridden by log.retention.ms`.
     pub(crate) fn describe_effective(&self) -> String {
+        if self.is_unread {
+            return NOT_READ.to_owned();
+        }
         if let Some(synonym) = self.overriding_synonym {
             return format!("overridden by {synonym}");
         }
@@ -437,10 +576,10 @@ impl KeyComparison {
 }
 
 impl ConfigLayer {
-    /// The name of the layer: `dynamic, this broker`, `static`.
+    /// The name of the layer: `dynamic, this node`, `static`.
     pub(crate) fn label(&self) -> &'static str {
         match self.source {
-            ConfigSource::Topic | ConfigSource::Broker => "dynamic, this broker",
+            ConfigSource::Topic | ConfigSource::Broker => "dynamic, this node",
             ConfigSource::ClusterDefault => "dynamic, all brokers",
             ConfigSource::BrokerStatic | ConfigSource::File => "static",
             ConfigSource::Default => "Kafka default",

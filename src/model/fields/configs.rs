@@ -34,8 +34,10 @@ const VALUE_TYPE: Field = Field::text(
 .derive(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
 const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an empty list or text")
-    .default_column()
     .derive(|o, to| to.put(definition(o).and_then(ConfigKey::default_value)));
+
+/// The source of an effective config whose key Kafka does not read.
+const UNREAD_SOURCE: &str = "not-read";
 
 const DIFFERS_FROM_DEFAULT: Field =
     Field::flag("differs", "the value is not the default; null for a key that no release defines")
@@ -67,6 +69,13 @@ pub(super) static CONFIG: &[Field] = &[
         .read(|o, to| to.put(resource(o).map(|resource| &*resource.name))),
     NAME,
     Field::text("value", "its value").default_column().read(write_value),
+    Field::text("withoutIt", "what would apply if it were deleted, and where that is set")
+        .default_column()
+        .derive_from_state(|o, d, to| {
+            let Id::Config(resource, key) = o.id() else { return to.null() };
+            let text = d.describe_without_override(resource, key);
+            if text.is_empty() { to.null() } else { to.put(text) }
+        }),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS_FROM_DEFAULT,
@@ -87,7 +96,7 @@ pub(super) static STATIC_CONFIG: &[Field] = &[
         .default_column()
         .read(write_value),
     VALUE_TYPE,
-    DEFAULT,
+    DEFAULT.default_column(),
     DIFFERS_FROM_DEFAULT,
     FIRST_RELEASE,
     LAST_RELEASE,
@@ -101,11 +110,11 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
         .derive_from_state(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
     Field::text(
         "source",
-        "where that is set: broker, cluster-default, broker-static, file or default",
+        "where that is set: broker, cluster-default, broker-static, file or default; not-read if Kafka ignores the key",
     )
-    .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
+    .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into_iter().chain([UNREAD_SOURCE]).collect())
     .default_column()
-    .derive_from_state(|o, d, to| to.put(effective_layer(o, d).map(|layer| layer.source.name()))),
+    .derive_from_state(|o, d, to| to.put(effective_source(o, d))),
     Field::text("dynamic", "the dynamic config of this broker")
         .default_column()
         .derive_from_state(|o, d, to| write_layer(layers(o, d).first(), d, to)),
@@ -115,7 +124,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     Field::text("static", "the value that the broker reported, or the one in its file")
         .default_column()
         .derive_from_state(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
-    DEFAULT,
+    DEFAULT.default_column(),
     Field::text("staticFile", "its file from --server-properties; null if it reported the key")
         .derive_from_state(|o, d, to| match (o.id(), layers(o, d).get(2)) {
             (Id::EffectiveConfig(broker, _), Some(layer)) if layer.source == ConfigSource::File => {
@@ -256,7 +265,25 @@ fn layers(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLayer> {
 }
 
 fn effective_layer(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<ConfigLayer> {
-    layers(object, derived).into_iter().find(|layer| layer.is_effective)
+    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+    let layer = layers(object, derived).into_iter().find(|layer| layer.is_effective)?;
+
+    let is_null = layer.setting.as_ref().is_none_or(|setting| setting.value.is_none());
+    if layer.source == ConfigSource::Default
+        && is_null
+        && let Some(setting) = derived.broker_configs().setting_of_synonym(*broker, key)
+    {
+        return Some(ConfigLayer { source: setting.source, setting: Some(setting), ..layer });
+    }
+    Some(layer)
+}
+
+fn effective_source(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<&'static str> {
+    if let Some(layer) = effective_layer(object, derived) {
+        return Some(layer.source.name());
+    }
+    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+    if derived.broker_configs().is_read(*broker, key) { None } else { Some(UNREAD_SOURCE) }
 }
 
 fn write_layer(layer: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {

@@ -1,8 +1,10 @@
 //! Maps table rows to objects.
 
+use super::filter::Filter;
 use super::value_order;
 use crate::base::ids::Uuid;
 use crate::image::{Partition, State, Topic};
+use crate::kafka::configs::is_read_from_file;
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, Value};
 use std::ops::Range;
 use std::sync::Arc;
@@ -62,6 +64,26 @@ impl<'a> Table<'a> {
             table.len = table.ids.len() as RowIndex;
         }
         table
+    }
+
+    /// The effective configs have rows only for keys that are set somewhere. This adds the other
+    /// known keys that the filters name, which have their defaults.
+    #[must_use]
+    pub(crate) fn with_keys_named_by(mut self, filters: &[Filter]) -> Self {
+        if self.kind != Kind::EffectiveConfig {
+            return self;
+        }
+
+        let brokers = self.state().image().cluster().brokers();
+        for key in filters.iter().flat_map(|filter| filter.texts_asked_of("name")) {
+            if is_read_from_file(key) {
+                self.ids.extend(brokers.keys().map(|id| Id::EffectiveConfig(*id, key.into())));
+            }
+        }
+        self.ids.sort();
+        self.ids.dedup();
+        self.len = self.ids.len() as RowIndex;
+        self
     }
 
     pub(crate) fn state(&self) -> &'a State {

@@ -3,11 +3,10 @@
 use super::partition::{Health, ReplicaState};
 use super::{PageBuilder, Subject};
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, counted, join_and, join_with_noun};
+use crate::base::text::{Thousands, counted};
 use crate::diff::format_setting_value;
 use crate::image::{ConfigResource, Image, Partition, Topic};
 use crate::kafka::codes::{ConfigResourceType, NO_LEADER};
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::model::{Id, NamedValue, Value};
 use crate::query::tree::Node;
 use crate::render::{Link, Page, Row, RowValue, Tone};
@@ -122,52 +121,13 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     fn inherited_config_row(&self, key: &str, brokers: &BTreeSet<i32>) -> Row {
-        let configs_of = |broker: i32| {
-            let mut files = self.derived.server_properties().iter();
-            EffectiveConfigs::new(self.image(), files.find(|file| file.node_id() == Some(broker)))
-        };
-        let (assumed, known): (Vec<i32>, Vec<i32>) = brokers
-            .iter()
-            .partition(|&&broker| configs_of(broker).is_inherited_setting_assumed(broker, key));
-
-        // Beside a value that is known, an assumed one would look like a difference.
-        let shown = if known.is_empty() { &assumed } else { &known };
-        let mut brokers_by_value = BTreeMap::<String, Vec<i32>>::new();
-        let mut sources = BTreeSet::new();
-        for &broker in shown {
-            let settings = configs_of(broker).inherited_topic_settings(broker, key);
-            let Some(setting) = settings.first() else { continue };
-
-            let value = match (setting.source, &setting.value) {
-                // This has the topic's key, which would be masked as an unknown key of a broker.
-                (ConfigSource::Default, Some(value)) => value.clone(),
-                _ => self.derived.broker_configs().display_value(setting).to_string(),
-            };
-            brokers_by_value.entry(value).or_default().push(broker);
-            sources.insert(match setting.source {
-                ConfigSource::Topic | ConfigSource::Broker => "per broker",
-                ConfigSource::ClusterDefault => "cluster default",
-                ConfigSource::Default if known.is_empty() => "assumed default",
-                ConfigSource::Default => "default",
-                _ if known.is_empty() => "assumed static",
-                ConfigSource::BrokerStatic | ConfigSource::File => "static",
-            });
-        }
-
-        let show = |value: &String| format_setting_value(key, &Value::Text(value.clone()));
-        let only_value = brokers_by_value.keys().exactly_one().ok();
-        let mut text = if let Some(value) = only_value {
-            format!("{} · {}", show(value), join_and(sources))
-        } else {
-            let groups = brokers_by_value.iter();
-            join_and(groups.map(|(value, ids)| {
-                format!("{} on {}", show(value), join_with_noun("broker", ids))
-            }))
-        };
-        if !known.is_empty() && !assumed.is_empty() {
-            text += &format!("; unknown on {}", join_with_noun("broker", &assumed));
-        }
-        Row::new(key, text).with_value(RowValue::config(key, only_value.cloned()))
+        let inherited =
+            self.derived.broker_configs().inherited_by_topics(key, brokers.iter().copied());
+        let text = inherited.describe(
+            |value| format_setting_value(key, &Value::Text(value.to_owned())),
+            |value, sources| format!("{value} · {sources}"),
+        );
+        Row::new(key, text).with_value(RowValue::config(key, inherited.only_value().cloned()))
     }
 
     /// A line for each partition, the worst first.

@@ -14,3 +14,5 @@ pub(crate) mod rules;
 pub(crate) mod server_log;
 #[cfg(feature = "cli")]
 mod static_configs;
+#[cfg(feature = "cli")]
+mod unread_configs;

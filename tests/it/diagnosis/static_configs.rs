@@ -4,7 +4,7 @@
 use super::server_log::read;
 use crate::assessed::{assess_path, finding};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
-use crate::support::project;
+use crate::support::{project, samples};
 use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::kafka::configs::checks::{Certainty, Check, Settings};
 use kraftlens::internal::log::ServerProperties;
@@ -344,4 +344,81 @@ fn values_in_messages_are_masked_as_in_the_file() {
     }
     let plain = "Invalid value 0 for configuration num.io.threads: Value must be at least 1";
     assert_eq!(read(plain)[0].text, plain);
+}
+
+// Kafka 3.9.1 exits with the error in this case's server.log.
+#[test]
+fn the_authorizer_of_zookeeper_stops_a_kraft_node_on_3_9() {
+    const CASE: &str = "authorizer-of-zookeeper";
+    assert_eq!(codes_with_file(CASE, "acl-authorizer"), ["server-properties"]);
+    assert_eq!(codes_with_file(CASE, "standard-authorizer"), [] as [&str; 0]);
+    let answer = audit_with_log(CASE, "acl-authorizer");
+    assert_eq!(answer["serverLog"]["cause"]["problem"]["code"], "server-properties");
+
+    for (name, status) in [("acl-authorizer", 1), ("standard-authorizer", 0)] {
+        let file = path(&format!("{CASE}/{name}.properties"));
+        assert_eq!(kraftlens(["audit", &file, "--release", "3.9"]).status, status);
+    }
+}
+
+/// The codes that `audit -v` gives for a real cluster of Kafka 4.4 with a file for each of its three
+/// brokers, and for those files alone. Each file ends with its entry of `lines`.
+fn codes_with_lines(lines: [&str; 3]) -> [BTreeSet<String>; 2] {
+    let temp = tempfile::tempdir().unwrap();
+    let template = samples().join("server-properties/broker-1.properties");
+    let template = fs::read_to_string(template).unwrap().replace("segment.ms", "log.roll.ms");
+    let mut files = Vec::new();
+    for (id, line) in (1..).zip(lines) {
+        let text =
+            format!("{template}node.id={id}\nlisteners=PLAINTEXT://broker-{id}:9092\n{line}");
+        files.push(write(temp.path(), &format!("{id}.properties"), &text));
+    }
+
+    let dir = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let mut with_log = vec!["audit", "-v", arg(&dir)];
+    let mut alone = vec!["audit"];
+    for file in &files {
+        with_log.extend(["--server-properties", arg(file)]);
+        alone.push(arg(file));
+    }
+
+    let code = |problem: &Value| problem["code"].as_str().unwrap().to_owned();
+    let cluster = only_cluster(&with_log);
+    [
+        items(&cluster["problems"]).iter().map(|cause| code(&cause["problem"])).collect(),
+        items(&run_json(&alone)["configFiles"]["problems"]).iter().map(code).collect(),
+    ]
+}
+
+#[test]
+fn files_get_the_checks_of_reported_configs() {
+    const POLICY: &str = "client.configs.policy.class.name=a.Policy";
+    let [usual, alone] = codes_with_lines([""; 3]);
+    assert_eq!(alone, BTreeSet::new());
+
+    for (lines, expected) in [
+        (["", "", "num.io.threads=16"], Some("static-config-drift")),
+        (["", "background.threads=5", ""], Some("static-config-drift")),
+        (["", "num.io.threads=0", ""], Some("server-properties")),
+        ([POLICY, POLICY, ""], Some("client-push-policy")),
+        (["message.max.bytes=5000000", "", ""], Some("config-mismatch")),
+        // The default, a secret, and the key of a plugin.
+        (["", "background.threads= 10", ""], None),
+        (["", "", "ssl.keystore.password=secret"], None),
+        (["example.threads=1", "example.threads=2", ""], None),
+    ] {
+        let [with_log, mut alone] = codes_with_lines(lines);
+        let mut new: BTreeSet<_> = with_log.difference(&usual).cloned().collect();
+        if expected == Some("server-properties") {
+            // The invalid value also differs from the others.
+            new.remove("static-config-drift");
+            alone.remove("static-config-drift");
+        }
+        assert_eq!(new, expected.into_iter().map(str::to_owned).collect(), "{lines:?}");
+        assert_eq!(alone, new, "{lines:?}");
+    }
+
+    // The cluster has a dynamic default for this key.
+    let [with_log, _] = codes_with_lines(["log.cleaner.threads=4", "", ""]);
+    assert_eq!(Vec::from_iter(with_log.difference(&usual)), ["shadowed-static-config"]);
 }

@@ -185,3 +185,30 @@ fn static_voters_are_listed_with_their_source() {
     );
     assert_eq!(rows(&["controllers", sample, "--where", "voter"], "id"), json!([[3001], [3002]]));
 }
+
+#[test]
+fn an_override_shows_what_would_apply_without_it() {
+    // Topic audit sets 1, over the cluster's 2, over 1 in the file of broker 2 and 2 in the others.
+    let without =
+        rows(&["configs", DEMO, "--where", "name = min.insync.replicas"], "type,withoutIt");
+    assert_eq!(
+        without,
+        json!([
+            ["TOPIC", "2 (cluster default)"],
+            ["BROKER", "1 on broker 2 and 2 on brokers 1 and 3"]
+        ])
+    );
+}
+
+#[test]
+fn a_key_that_the_release_has_dropped_is_not_read() {
+    let temp = tempfile::tempdir().unwrap();
+    let text = "process.roles=broker\nnode.id=1\nlog.message.downconversion.enable=false";
+    let file = write_file(temp.path(), "server.properties", text);
+    for (sample, source) in [("kafka-3.9.2-static", "file"), ("kafka-4.4.0-dynamic", "not-read")] {
+        let dir = format!("sample-snapshots/{sample}/controller-3001");
+        let filter = "broker = 1 and name ~ *downconversion*";
+        let args = ["effective-configs", &dir, "--server-properties", &file, "--where", filter];
+        assert_eq!(rows(&args, "source"), json!([[source]]), "{sample}");
+    }
+}

@@ -223,3 +223,13 @@ fn retirement_that_leaves_two_voters_is_noted() {
     assert!(is_noted("still-listed"));
     assert!(!is_noted("blocked"));
 }
+
+#[test]
+fn the_decommissioned_voter_is_blamed_and_not_the_node_that_was_read() {
+    let path = crate::support::samples().join("decommissioned-by-fork/dynamic-live-voter");
+    let cluster = crate::cli::only_cluster(&["audit", crate::cli::arg(&path)]);
+    let [problem] = crate::cli::problems(&cluster)[..] else { panic!("{cluster}") };
+    assert_eq!(problem["code"], "decommissioned-voter");
+    assert_eq!(problem["subjects"]["count"], 1);
+    assert_eq!(problem["subjects"]["objects"][0]["path"], "/image/cluster/controllers/3001");
+}

@@ -39,6 +39,8 @@ pub struct Context<'a> {
     pub overrides: &'a ClusterOverrides,
     /// The node's `server.properties`, if it was found or given.
     pub server_properties: Option<&'a ServerProperties>,
+    /// Whether the log is from the node that `server_properties` is for.
+    pub(crate) has_log_of_node: bool,
     /// The `server.properties` of all nodes, as far as they were found or given.
     pub node_configs: &'a [ServerProperties],
     /// The `quorum-state` with the highest epoch among all nodes, if they were compared.
@@ -77,8 +79,8 @@ pub struct Context<'a> {
     pub unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Current and past decommissions of controllers. Empty during the partition pass.
     pub decommissions: DecommissionHistory,
-    /// The static configs that brokers report, beside their dynamic ones.
-    pub(crate) broker_reported_configs: BrokerConfigs<'a>,
+    /// Each broker's static configs, from its registration or its file, beside its dynamic ones.
+    pub(crate) broker_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
     pub acls: AclSet,
     /// The changes that have begun and not ended. Empty during the partition pass.
@@ -109,11 +111,15 @@ impl<'a> Context<'a> {
         let unclean_elections =
             UncleanElectionPolicy::of_any_voter(state.image(), of_controllers, broker_file);
 
+        // Today's files do not show what a broker ran with at an earlier time.
+        let current_files = if overrides.is_past_state { &[] } else { node_configs };
+
         let identity = state.image().log().side_files().meta_properties.as_ref();
         Self {
             state,
             overrides,
             server_properties,
+            has_log_of_node: true,
             node_configs,
             newest_quorum_state: None,
             stopped_nodes: &[],
@@ -132,7 +138,7 @@ impl<'a> Context<'a> {
             shared_address_impact: PartitionImpact::default(),
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
-            broker_reported_configs: BrokerConfigs::new(state.image(), &[]),
+            broker_configs: BrokerConfigs::new(state.image(), current_files),
             acls: AclSet::default(),
             operations: Operations::default(),
             node_presence: None,

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::effective_configs::ConfigValue;
 
 pub(crate) const RULE: Rule = rule!("client-push-policy", Severity::Warning, Check::State(check), {
     title: "Brokers with a different client config policy",
@@ -18,14 +19,25 @@ pub(super) const CLIENT_CONFIGS_MAX_BYTES_KEY: &str = "client.configs.max.bytes"
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
 pub(super) fn client_config_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
-    let policy = |id: i32| match context.redacted_broker_config(id, CLIENT_CONFIGS_POLICY_KEY) {
-        Some((class, _)) => Some((id, class.filter(|class| !class.is_empty()))),
-        None if context.configs.knows_static_config(id, CLIENT_CONFIGS_POLICY_KEY) => {
-            Some((id, None))
+    let configs = &context.broker_configs;
+    let mut policies = Vec::new();
+    for id in configs.broker_ids() {
+        let policy = effective_value(context, id, CLIENT_CONFIGS_POLICY_KEY);
+        if policy.is_some() || configs.knows_static_value(id, CLIENT_CONFIGS_POLICY_KEY) {
+            policies.push((id, policy));
         }
-        None => None,
-    };
-    context.registered_brokers().filter_map(|broker| policy(broker.id)).collect()
+    }
+    policies
+}
+
+/// A broker's value as it may be shown; `None` if it is unknown, unset or empty.
+pub(super) fn effective_value(context: &Context<'_>, broker: i32, key: &str) -> Option<String> {
+    let configs = &context.broker_configs;
+    match configs.display_value(&configs.effective_setting(broker, key)?) {
+        ConfigValue::Null => None,
+        ConfigValue::Text(text) if text.is_empty() => None,
+        value => Some(value.to_string()),
+    }
 }
 
 /// Reports the brokers that differ from the most common value.

@@ -1,5 +1,5 @@
 use super::client_push_policy::{
-    CLIENT_CONFIGS_MAX_BYTES_KEY, client_config_policies, report_outliers,
+    CLIENT_CONFIGS_MAX_BYTES_KEY, client_config_policies, effective_value, report_outliers,
 };
 use crate::diagnosis::rules::framework::*;
 
@@ -17,17 +17,13 @@ pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let with_policy =
-        client_config_policies(context).into_iter().filter(|(_, policy)| policy.is_some());
-    let size = |broker| {
-        Some((
-            broker,
-            Some(format!(
-                "{} bytes",
-                context.redacted_broker_config(broker, CLIENT_CONFIGS_MAX_BYTES_KEY)?.0?
-            )),
-        ))
-    };
-    let sizes: Vec<_> = with_policy.filter_map(|(broker, _)| size(broker)).collect();
+    let mut sizes = Vec::new();
+    for (broker, policy) in client_config_policies(context) {
+        if policy.is_some()
+            && let Some(size) = effective_value(context, broker, CLIENT_CONFIGS_MAX_BYTES_KEY)
+        {
+            sizes.push((broker, Some(format!("{size} bytes"))));
+        }
+    }
     report_outliers(context, violations, &sizes);
 }

@@ -61,6 +61,21 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
+/// Whether a rule about all nodes' files decides if a difference in this key matters. Keys of
+/// listeners and of the quorum rightly differ with a node's roles and listeners.
+pub(super) fn is_judged_across_files(key: &str) -> bool {
+    const PREFIXES: [&str; 2] = ["controller.", "listener."];
+    const OTHERS: [&str; 4] = [
+        "inter.broker.listener.name",
+        "log.retention.hours",
+        "log.retention.minutes",
+        "remote.log.storage.system.enable",
+    ];
+    SHARED_CONFIGS.iter().any(|(name, _)| *name == key)
+        || OTHERS.contains(&key)
+        || PREFIXES.iter().any(|prefix| key.starts_with(prefix))
+}
+
 /// Brokers may use different listeners, as while these are changed, but all must offer each of
 /// them. Returns whether one does not.
 // Kafka: ReplicaManager.applyLocalFollowersDelta does not fetch from a leader without that

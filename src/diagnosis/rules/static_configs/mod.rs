@@ -10,3 +10,4 @@ pub(crate) mod shadowed_static_config;
 pub(crate) mod static_config_by_release;
 pub(crate) mod static_config_drift;
 pub(crate) mod tiered_storage_mismatch;
+pub(crate) mod unread_config;

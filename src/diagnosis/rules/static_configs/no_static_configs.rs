@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = rule!("no-static-configs", Severity::Info, Check::
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let reports = |id: i32| context.broker_reported_configs.reported_static_configs(id).is_some();
+    let reports = |id: i32| context.broker_configs.reported_static_configs(id).is_some();
     if !context.registered_brokers().any(|broker| reports(broker.id)) {
         return;
     }

@@ -20,7 +20,7 @@ pub(crate) const RULE: Rule = rule!("reported-secret", Severity::Warning, Check:
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for broker in context.registered_brokers() {
         for (key, setting) in
-            context.broker_reported_configs.reported_static_configs(broker.id).into_iter().flatten()
+            context.broker_configs.reported_static_configs(broker.id).into_iter().flatten()
         {
             // A bundle also masks values that only might be secret, so then the key alone decides.
             let is_secret = |value: &str| {

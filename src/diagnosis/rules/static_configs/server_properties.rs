@@ -89,11 +89,16 @@ fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<
     // These checks take the text of a value at its word, so they need to know it.
     let knows = |keys: &[&str]| !keys.iter().any(|key| is_masked_or_from_provider(file.get(key)));
     let knows_listeners = knows(&["listeners", "advertised.listeners"]);
+    let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
 
-    let mut all =
-        vec![check_node_id(context, file).or_else(|| check_no_meta_properties(context, file))];
-    if knows(&["metadata.log.dir", "log.dirs", "log.dir"]) {
-        all.push(check_metadata_dir(context, file));
+    let mut all = Vec::new();
+    if context.has_log_of_node {
+        all.push(check_node_id(context, file).or_else(|| check_no_meta_properties(context, file)));
+        if knows_dirs {
+            all.push(check_metadata_dir(context, file));
+        }
+    }
+    if knows_dirs {
         all.push(check_log_dir_count(context, file));
     }
 

@@ -1,5 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::definition;
+use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::model::nodes::ConfigRoute;
 use std::cell::LazyCell;
 
@@ -19,24 +20,19 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let configs = &context.broker_reported_configs;
+    let configs = &context.broker_configs;
     let keys: BTreeSet<_> =
         context.image().configs().for_brokers().flat_map(|(_, configs)| configs.keys()).collect();
-    let reports: Vec<_> = context
-        .registered_brokers()
-        .filter_map(|b| Some((b.id, configs.reported_static_configs(b.id)?)))
-        .collect();
     let mut per_broker = HashSet::new();
     for key in keys {
         let common =
             LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
-        for (broker, reported) in
-            reports.iter().filter_map(|(broker, report)| Some((*broker, report.get(key)?)))
-        {
-            let Some(text) = &reported.value else { continue };
+        for broker in configs.broker_ids() {
+            let Some(configured) = &configs.static_setting(broker, key) else { continue };
+            let Some(text) = &configured.value else { continue };
             let Some(effective) = configs.effective_setting(broker, key) else { continue };
 
-            let value = configs.display_value(reported);
+            let value = configs.display_value(configured);
             let effective_value = configs.display_value(&effective);
             // A value is deliberate if it differs from Kafka's default or from most other brokers.
             let is_default = definition(ConfigResourceType::BROKER, key)
@@ -46,13 +42,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                     .as_ref()
                     .is_some_and(|common| common.value != value && common.brokers.len() > 1)
             };
-            let is_same = if configs.should_redact(reported) {
-                effective.value == reported.value
+            let is_same = if configs.should_redact(configured) {
+                effective.value == configured.value
             } else {
                 value == effective_value
             };
             if is_same
-                || [reported, &effective].iter().any(|setting| setting.is_masked())
+                || is_masked_or_from_provider(Some(text))
+                || [configured, &effective].iter().any(|setting| setting.is_masked())
                 || is_default && !is_outlier()
             {
                 continue;
@@ -66,7 +63,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             };
             let detail =
                 format!("set to {value}, but the effective value is {effective_value}, from {by}");
-            violations.add(Id::StaticConfig(broker, key.clone()), reported.record, detail);
+            violations.add(Id::StaticConfig(broker, key.clone()), configured.record, detail);
         }
     }
     violations.add_fix_per_object("if you want server.properties to apply", |id| {
@@ -78,8 +75,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if name.is_none()
             && ConfigRoute::find(&change, context.image()) == ConfigRoute::NeedsElrDisabled
         {
-            let reported = configs.reported_static_configs(*broker)?;
-            let value = reported.get(key)?.value.as_deref()?.trim().parse::<u16>().ok()?;
+            let value = configs.static_setting(*broker, key)?.value?.trim().parse::<u16>().ok()?;
             let change = ConfigChange::set("brokers", None, key, &value.to_string());
             let action = format!(
                 "set the cluster-wide default of {key} to {value}, which changes it for all brokers"

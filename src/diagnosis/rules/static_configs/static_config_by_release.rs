@@ -8,8 +8,8 @@ pub(crate) const RULE: Rule = rule!("static-config-by-release",
         "config(s) {differs|differ} only between brokers on different releases",
     ),
     meaning:
-        "Brokers on the same release have the same value, so the difference comes from the release \
-         itself, usually a new default. A broker's release is inferred from the highest \
+        "Brokers on the same release have the same value, so the difference probably comes with the \
+         release, for example as a new default. A broker's release is inferred from the highest \
          metadata.version it supports.",
     advice:
         "No action is needed during an upgrade. If a value must not change, set it explicitly in \

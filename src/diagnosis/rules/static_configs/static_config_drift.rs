@@ -1,12 +1,10 @@
 use super::client_push_policy::{
     CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, other_brokers,
 };
+use super::config_mismatch;
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::secrets::is_secret_static_config;
-use crate::model::effective_configs::{
-    BrokersWithValue, ConfigAgreement, ConfigValue, KeyComparison,
-};
+use crate::model::effective_configs::{BrokersWithValue, ConfigAgreement, KeyComparison};
 use std::cmp::Reverse;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
@@ -15,60 +13,57 @@ pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Ch
         "static config(s) {differs|differ} from most other brokers",
     ),
     meaning:
-        "Each broker reports its static configs when it registers (RegisterBrokerRecord \
-         version 5, a draft). Only brokers on the same release are compared. Per-node configs \
-         (node.id, listeners, log.dirs, ...) and dynamically overridden ones are ignored, and \
-         secrets are not compared.",
+        "A broker's static configs are known from its server.properties, or because it reported \
+         them when it registered (RegisterBrokerRecord version 5, a draft). Only brokers on the \
+         same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
+         dynamically overridden ones are ignored, and secrets are not compared.",
     advice:
         "Correct server.properties before the next restart, or set a cluster-wide default with \
          kafka-configs.sh.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
-    properties: [ReliesOnAbsence],
+    properties: [ReliesOnAbsence, NeedsStaticConfigs],
 });
 
 /// For each release, its brokers grouped by value, the largest group first.
 type ValuesByRelease = BTreeMap<levels::NodeRelease, Vec<BrokersWithValue>>;
 
-/// The reported keys whose static values are in force and differ between brokers. Leaves out keys
-/// that are per node by nature, and those of client config push, which have their own rules.
+/// The keys whose static values are in force and differ between brokers. Leaves out keys that are
+/// per node by nature, and those that have their own rules.
 pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
-    let configs = &context.broker_reported_configs;
-    let reports: Vec<_> = context
-        .registered_brokers()
-        .filter_map(|broker| configs.reported_static_configs(broker.id))
-        .collect();
-    let keys: BTreeSet<&Arc<str>> = reports.iter().flat_map(|report| report.keys()).collect();
-    // Most keys are the same everywhere, which is much cheaper to see than a comparison.
-    let value = |report: usize, key: &str| reports[report].get(key).map(|setting| &setting.value);
-    let differs = |key: &str| (1..reports.len()).any(|report| value(report, key) != value(0, key));
-    // Secrets count as equal. A value that is masked only in a bundle would differ from the same
-    // one elsewhere.
-    let is_masked = |key: &str| {
-        let mut settings = reports.iter().filter_map(|report| report.get(key));
-        settings.any(|setting| setting.is_masked()) && !is_secret_static_config(key, "")
-    };
-    let keys = keys.into_iter().filter(|key| {
-        ![CLIENT_CONFIGS_POLICY_KEY, CLIENT_CONFIGS_MAX_BYTES_KEY].contains(&&***key)
-            && differs(key)
-            && !is_masked(key)
-    });
-    let comparisons = keys.map(|key| configs.compare(Arc::clone(key)));
-    let comparisons = comparisons.filter(|key| {
-        key.agreement != ConfigAgreement::PerNode && key.overriding_synonym.is_none()
-    });
-    comparisons
-        .map(|comparison| (Arc::clone(&comparison.key), split_by_release(context, &comparison)))
-        .collect()
+    let configs = &context.broker_configs;
+    let mut known = configs.broker_ids().filter(|id| configs.knows_static_configs(*id));
+    let has_all_files = known.all(|id| configs.properties_path(id).is_some());
+
+    let mut differing = Vec::new();
+    for key in configs.keys_with_unequal_static_values() {
+        let has_other_rule = [CLIENT_CONFIGS_POLICY_KEY, CLIENT_CONFIGS_MAX_BYTES_KEY]
+            .contains(&key)
+            || (has_all_files && config_mismatch::is_judged_across_files(key));
+        if has_other_rule || configs.has_hidden_static_value(key) {
+            continue;
+        }
+
+        let comparison = configs.compare(key.into());
+        if comparison.agreement != ConfigAgreement::PerNode
+            && comparison.overriding_synonym.is_none()
+            && !comparison.is_unread
+        {
+            differing.push((Arc::clone(&comparison.key), split_by_release(context, &comparison)));
+        }
+    }
+    differing
 }
 
 fn split_by_release(context: &Context<'_>, comparison: &KeyComparison) -> ValuesByRelease {
     let overridden: HashSet<&i32> = comparison.dynamic_overrides.values().flatten().collect();
     let mut releases = ValuesByRelease::new();
     for BrokersWithValue { value, brokers } in &comparison.static_groups {
-        if *value == ConfigValue::Unknown {
-            continue;
-        }
-        for &broker in brokers.iter().filter(|broker| !overridden.contains(broker)) {
+        for &broker in brokers {
+            if overridden.contains(&broker)
+                || !context.broker_configs.knows_static_value(broker, &comparison.key)
+            {
+                continue;
+            }
             let groups = releases.entry(context.node(broker).release).or_default();
             match groups.last_mut().filter(|group| group.value == *value) {
                 Some(group) => group.brokers.push(broker),
@@ -98,7 +93,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 for &broker in brokers {
                     is_reported |= violations.add_lazy(|| {
                         let id = Id::StaticConfig(broker, Arc::clone(&key));
-                        (id, context.broker_registration(broker), detail.clone())
+                        let setting = context.broker_configs.static_setting(broker, &key);
+                        (id, setting.and_then(|it| it.record), detail.clone())
                     });
                 }
             }

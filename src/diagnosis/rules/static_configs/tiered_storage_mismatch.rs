@@ -69,7 +69,7 @@ fn find_sign_of_use(context: &Context<'_>, is_off_on_broker: bool) -> Option<Str
         }
     }
     for broker in context.registered_brokers() {
-        let reported = context.broker_reported_configs.reported_static_configs(broker.id);
+        let reported = context.broker_configs.reported_static_configs(broker.id);
         if reported.and_then(|all| all.get(KEY)?.value.as_deref()).is_some_and(is_true) {
             return Some(format!("broker {} runs with it", broker.id));
         }

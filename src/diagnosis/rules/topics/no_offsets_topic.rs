@@ -61,7 +61,7 @@ fn factor(context: &Context<'_>, broker: i32, key: &str) -> Option<usize> {
         (_, Some(value)) => value,
         (Some(file), None) if file.is_complete() => "3",
         _ => {
-            let reported = context.broker_reported_configs.reported_static_configs(broker)?;
+            let reported = context.broker_configs.reported_static_configs(broker)?;
             reported.get(key)?.value.as_deref()?
         }
     };

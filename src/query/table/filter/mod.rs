@@ -95,6 +95,36 @@ impl Filter {
         three_valued_and(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
     }
 
+    /// The texts that the filter tests a field for, with `=` or `in`.
+    pub(super) fn texts_asked_of(&self, field_name: &str) -> Vec<&str> {
+        let mut values = Vec::new();
+        let mut pending = vec![&self.0];
+        while let Some(expression) = pending.pop() {
+            match expression {
+                Expression::All(parts) | Expression::Any(parts) => pending.extend(parts),
+                Expression::Predicate(Predicate::Compare(
+                    Operand::Field(field),
+                    Comparison::Equal,
+                    Operand::Literal(value),
+                )) if field.name == field_name => values.push(value),
+                Expression::Predicate(Predicate::OneOf(Operand::Field(field), listed))
+                    if field.name == field_name =>
+                {
+                    values.extend(listed);
+                }
+                _ => {}
+            }
+        }
+
+        let mut texts = Vec::new();
+        for value in values {
+            if let Value::Text(text) = value {
+                texts.push(text.as_str());
+            }
+        }
+        texts
+    }
+
     /// Whether a row passes the filter.
     pub(crate) fn matches<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         self.0.eval(table, object)

@@ -181,6 +181,8 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "joining-controller",
     "missing-inter-broker-user",
     "config-mismatch",
+    "unread-config",
+    "decommissioned-voter",
     "tiered-storage-mismatch",
     "failed-elections",
     "failed-starts",

@@ -93,10 +93,6 @@ fn files_written_by_kafka_have_no_serious_problem() {
     }
     let mut checked = 0;
     for path in paths {
-        // A decommission mark on a live voter violates a rule, although the bytes are intact.
-        if path.ends_with("marked-live-voter") {
-            continue;
-        }
         let report = report(&path);
         assert!(report.is_healthy(), "{}:\n{}", path.display(), describe(&report));
         assert!(report.batches > 0, "{}", path.display());

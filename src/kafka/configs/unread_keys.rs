@@ -1,0 +1,83 @@
+//! The keys of a `server.properties` that Kafka does not read. It accepts any key, because plugins
+//! take their settings from the same file, so a wrong name goes unnoticed.
+
+use super::{Scope, all, definition, exact_definition};
+use crate::kafka::codes::ConfigResourceType;
+use itertools::Itertools as _;
+
+/// What Kafka's own components and drafts read, outside the broker's list of configs. An entry that
+/// ends in a dot is a prefix.
+// Kafka: StandardAuthorizer, JmxReporter, AbstractConfig.instantiateConfigProviders and
+// TopicBasedRemoteLogMetadataManagerConfig.
+const COMPONENT_KEYS: [&str; 10] = [
+    "allow.everyone.if.no.acl.found",
+    "client.configs.max.bytes",
+    "client.configs.policy.class.name",
+    "config.providers.",
+    "metrics.context.",
+    "metrics.jmx.",
+    "remote.log.metadata.",
+    "rlmm.config.",
+    "rsm.config.",
+    "super.users",
+];
+
+/// With more typos, a key could as well be that of a plugin or of a later release.
+const MAX_TYPOS: usize = 2;
+/// Short keys are similar by chance, so they are allowed only one typo.
+const MAX_SHORT_KEY_LEN: usize = 10;
+
+/// What was meant by a key that Kafka does not read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum WrongKey {
+    /// It is a topic config. Its broker config has another name, or there is none.
+    TopicConfig { broker_key: Option<&'static str> },
+    /// The known keys that are closest to it.
+    Misspelled(Vec<&'static str>),
+}
+
+/// Whether any known release reads this key from a `server.properties`.
+pub(crate) fn is_read_from_file(key: &str) -> bool {
+    let matches = |known: &&str| key == *known || (known.ends_with('.') && key.starts_with(known));
+    definition(ConfigResourceType::BROKER, key).is_some() || COMPONENT_KEYS.iter().any(matches)
+}
+
+/// `None` if Kafka reads the key, or if it resembles none of Kafka's and so may be a plugin's.
+pub(crate) fn find_wrong_key(key: &str) -> Option<WrongKey> {
+    if is_read_from_file(key) {
+        return None;
+    }
+    if let Some(topic_config) = exact_definition(Scope::Topic, key) {
+        let broker_key = topic_config.broker_synonyms.first().copied();
+        return Some(WrongKey::TopicConfig { broker_key });
+    }
+
+    // Many broker configs are a topic config with this prefix, so people expect that of all.
+    let topic_config = key.strip_prefix("log.").and_then(|it| exact_definition(Scope::Topic, it));
+    let meant = match topic_config.and_then(|config| config.broker_synonyms.first()) {
+        Some(&broker_key) => vec![broker_key],
+        None => closest_keys(key),
+    };
+    if meant.is_empty() { None } else { Some(WrongKey::Misspelled(meant)) }
+}
+
+fn closest_keys(key: &str) -> Vec<&'static str> {
+    let key = key.to_ascii_lowercase().replace(['_', '-'], ".");
+    let max_typos = if key.len() <= MAX_SHORT_KEY_LEN { 1 } else { MAX_TYPOS };
+    let of_brokers = all().iter().filter(|it| it.scope == Scope::Broker).map(|it| it.name);
+    let of_components = COMPONENT_KEYS.into_iter().filter(|name| !name.ends_with('.'));
+
+    let mut candidates = Vec::new();
+    for name in of_brokers.chain(of_components) {
+        if name.len().abs_diff(key.len()) > max_typos {
+            continue;
+        }
+        let typos = strsim::osa_distance(&key, name);
+        if typos <= max_typos {
+            candidates.push((typos, name));
+        }
+    }
+
+    let closest = candidates.into_iter().min_set_by_key(|(typos, _)| *typos);
+    closest.into_iter().map(|(_, name)| name).collect()
+}

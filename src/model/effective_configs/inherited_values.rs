@@ -1,0 +1,120 @@
+//! What applies where a topic or a broker has no override, which may differ from broker to broker.
+
+use super::{BrokerConfigs, ConfigSource, EffectiveConfigs};
+use crate::base::text::{join_and, join_with_noun};
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The values that some brokers would use for a key, as they may be shown.
+#[derive(Debug, Default)]
+pub(crate) struct InheritedValues {
+    brokers_by_value: BTreeMap<String, Vec<i32>>,
+    /// Where the values come from, such as `cluster default`.
+    sources: BTreeSet<&'static str>,
+    /// The brokers whose value is unknown, while that of others is known.
+    unknown: Vec<i32>,
+}
+
+struct BrokerValue {
+    broker: i32,
+    value: String,
+    source: ConfigSource,
+    /// Whether a static config that would take precedence is unknown.
+    is_assumed: bool,
+}
+
+impl BrokerConfigs<'_> {
+    /// The value of a topic config on these brokers, for a topic that does not set it.
+    pub(crate) fn inherited_by_topics(
+        &self,
+        key: &str,
+        brokers: impl IntoIterator<Item = i32>,
+    ) -> InheritedValues {
+        let mut values = Vec::new();
+        for broker in brokers {
+            let configs = EffectiveConfigs::new(self.image, self.file(broker));
+            let settings = configs.inherited_topic_settings(broker, key);
+            let Some(setting) = settings.first() else { continue };
+
+            let value = match (setting.source, &setting.value) {
+                // This has the topic's key, which would be masked as an unknown key of a broker.
+                (ConfigSource::Default, Some(value)) => value.clone(),
+                _ => self.display_value(setting).to_string(),
+            };
+            let is_assumed = configs.is_inherited_setting_assumed(broker, key);
+            values.push(BrokerValue { broker, value, source: setting.source, is_assumed });
+        }
+        InheritedValues::new(values)
+    }
+
+    /// The value of a broker config on these brokers, without the dynamic config in `source` and
+    /// any that overrides it.
+    pub(crate) fn inherited_below(
+        &self,
+        source: ConfigSource,
+        key: &str,
+        brokers: impl IntoIterator<Item = i32>,
+    ) -> InheritedValues {
+        let mut values = Vec::new();
+        for broker in brokers {
+            let configs = EffectiveConfigs::new(self.image, self.file(broker));
+            let settings = configs.broker_settings(broker, key);
+            let Some(setting) = settings.iter().find(|it| it.source > source) else { continue };
+
+            let value = self.display_value(setting).to_string();
+            let is_assumed = setting.source == ConfigSource::Default
+                && !configs.knows_static_config(broker, key);
+            values.push(BrokerValue { broker, value, source: setting.source, is_assumed });
+        }
+        InheritedValues::new(values)
+    }
+}
+
+impl InheritedValues {
+    fn new(values: Vec<BrokerValue>) -> Self {
+        // Beside a value that is known, an assumed one would look like a difference.
+        let has_known = values.iter().any(|value| !value.is_assumed);
+
+        let mut inherited = Self::default();
+        for BrokerValue { broker, value, source, is_assumed } in values {
+            if is_assumed && has_known {
+                inherited.unknown.push(broker);
+                continue;
+            }
+            inherited.brokers_by_value.entry(value).or_default().push(broker);
+            inherited.sources.insert(match source {
+                ConfigSource::Topic | ConfigSource::Broker => "per broker",
+                ConfigSource::ClusterDefault => "cluster default",
+                ConfigSource::Default if is_assumed => "assumed default",
+                ConfigSource::Default => "default",
+                _ if is_assumed => "assumed static",
+                ConfigSource::BrokerStatic | ConfigSource::File => "static",
+            });
+        }
+        inherited
+    }
+
+    /// The value, if the brokers agree on it.
+    pub(crate) fn only_value(&self) -> Option<&String> {
+        self.brokers_by_value.keys().exactly_one().ok()
+    }
+
+    /// The one value with its sources, or else each value with its brokers. Empty if there is none.
+    pub(crate) fn describe(
+        &self,
+        format_value: impl Fn(&str) -> String,
+        add_sources: impl Fn(&str, &str) -> String,
+    ) -> String {
+        let mut text = if let Some(value) = self.only_value() {
+            add_sources(&format_value(value), &join_and(&self.sources))
+        } else {
+            join_and(self.brokers_by_value.iter().map(|(value, ids)| {
+                format!("{} on {}", format_value(value), join_with_noun("broker", ids))
+            }))
+        };
+        if !self.unknown.is_empty() {
+            text += &format!("; unknown on {}", join_with_noun("broker", &self.unknown));
+        }
+        text
+    }
+}
