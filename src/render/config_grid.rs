@@ -1,18 +1,34 @@
 //! The effective broker configs as a grid, for the browser and the report.
 //!
 //! ```text
-//!   key                 1, 6-50  2  3     5
-//! ! background.threads  10       5  10    ?
-//! ! num.io.threads      8        8  16 d  ?
+//!   key                 1, 6-50  2  3    5
+//! ! background.threads  10       5  10   ?
+//! ! num.io.threads      8        8  16*  ?
+//! ```
+//!
+//! If the columns do not fit, each key lists its exceptions instead.
+//!
+//! ```text
+//!   key                   most    except
+//! ! log.retention.ms      7 days  1 hour on 17, dynamic
+//! ! num.replica.fetchers  4       2 on 46-50
 //! ```
 
-use crate::base::text::{Thousands, counted};
-use crate::model::effective_configs::{ConfigAgreement, ConfigValue, KeyComparison};
+use crate::base::text::{
+    Thousands, counted, display_width, humanize_config_value, truncate_middle,
+};
+use crate::model::effective_configs::{ConfigAgreement, ConfigValue, KeyComparison, NOT_READ};
 use itertools::Itertools as _;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A longer list of IDs is counted in the heading of its column.
 const MAX_HEADING_WIDTH: usize = 14;
+/// The same for the brokers that share an exception.
+const MAX_EXCEPTION_IDS_WIDTH: usize = 30;
+/// What a terminal of 80 columns leaves beside the frame and the symbol of a row.
+pub(crate) const MAX_GRID_WIDTH: usize = 74;
+const COLUMN_GAP: usize = 2;
 
 pub(crate) struct ConfigGrid<'a> {
     /// The IDs of the nodes in each column, ascending. They agree on every key that is not
@@ -43,8 +59,16 @@ pub(crate) enum CellValue<'a> {
     Shared(&'a ConfigValue),
     /// Each node of the column has its own.
     PerNode,
-    /// The key is not compared on these nodes, which are controllers.
-    NotCompared,
+    /// The value of controllers, which need not equal that of the brokers.
+    NotCompared(&'a ConfigValue),
+}
+
+/// A row without columns. Its texts are not escaped.
+pub(crate) struct Exceptions {
+    /// The value of the largest group of nodes: `7 days`.
+    pub(crate) most: String,
+    /// The other values, the most common first: `1 hour on 17, dynamic`.
+    pub(crate) others: Vec<String>,
 }
 
 /// A node's effective value for a key, and whether a dynamic config sets it.
@@ -74,14 +98,21 @@ impl<'a> ConfigGrid<'a> {
 
     /// `1, 6-50`, or `1 and 24 more` if that would be long.
     pub(crate) fn headings(&self) -> impl Iterator<Item = String> {
-        self.columns.iter().map(|ids| {
-            let ranges = format_id_ranges(ids);
-            if ranges.len() > MAX_HEADING_WIDTH {
-                format!("{} and {} more", ids[0], Thousands(ids.len() as u64 - 1))
-            } else {
-                ranges
+        self.columns.iter().map(|ids| format_ids_within(ids, MAX_HEADING_WIDTH))
+    }
+
+    /// Whether the keys in which brokers differ can be shown with all columns and whole values.
+    pub(crate) fn fits(&self) -> bool {
+        let mut key_width = 0;
+        let mut widths: Vec<usize> = self.headings().map(|heading| heading.len()).collect();
+        for row in self.rows.iter().filter(|row| row.is_notable()) {
+            key_width = key_width.max(display_width(&row.comparison.key));
+            for (width, cell) in widths.iter_mut().zip(&row.cells) {
+                let sign_width = usize::from(cell.is_dynamic);
+                *width = (*width).max(display_width(&cell.text()) + sign_width);
             }
-        })
+        }
+        key_width + widths.iter().map(|width| width + COLUMN_GAP).sum::<usize>() <= MAX_GRID_WIDTH
     }
 
     /// `3 of 232 keys differ`.
@@ -115,8 +146,7 @@ impl<'a> ConfigRow<'a> {
             let mut of_nodes = ids.iter().map(|id| values.get(id).copied());
             let (value, is_dynamic) = match of_nodes.all_equal_value() {
                 Ok(Some(shared)) => shared,
-                Ok(None) => (CellValue::NotCompared, false),
-                Err(_) => (CellValue::PerNode, false),
+                _ => (CellValue::PerNode, false),
             };
             let is_odd = differs
                 && matches!(value, CellValue::Shared(it) if is_comparable(it) && Some(it) != usual);
@@ -131,9 +161,57 @@ impl<'a> ConfigRow<'a> {
         self.comparison.agreement <= ConfigAgreement::DiffersOverridden
     }
 
+    /// The row as the value of most nodes, and the nodes that have another. A value of
+    /// theirs that is wider than `max_width` loses its middle, so that their IDs stay in view.
+    pub(crate) fn exceptions(&self, max_width: usize) -> Exceptions {
+        let key = self.comparison;
+        if key.agreement == ConfigAgreement::PerNode {
+            return Exceptions { most: "per node".to_owned(), others: Vec::new() };
+        }
+
+        let mut nodes_by_value = BTreeMap::<_, Vec<i32>>::new();
+        for (id, (value, is_dynamic)) in values_by_node(key) {
+            if let CellValue::Shared(value) = value {
+                nodes_by_value.entry((value, is_dynamic)).or_default().push(id);
+            }
+        }
+        let mut groups = Vec::from_iter(nodes_by_value);
+        groups.sort_by_key(|(_, ids)| Reverse(ids.len()));
+
+        let mut exceptions = Exceptions { most: String::new(), others: Vec::new() };
+        for (index, ((value, is_dynamic), ids)) in groups.into_iter().enumerate() {
+            let value = self.describe_value(value);
+            let source = if is_dynamic { ", dynamic" } else { "" };
+            if index == 0 {
+                exceptions.most = format!("{value}{source}");
+            } else {
+                let value = truncate_middle(&value, max_width);
+                let ids = format_ids_within(&ids, MAX_EXCEPTION_IDS_WIDTH);
+                exceptions.others.push(format!("{value} on {ids}{source}"));
+            }
+        }
+        exceptions
+    }
+
+    /// `7 days`, unless another value of the key would be rounded to the same.
+    fn describe_value(&self, value: &ConfigValue) -> String {
+        if *value == ConfigValue::Unknown {
+            return "unknown".to_owned();
+        }
+
+        let amount =
+            |value: &ConfigValue| humanize_config_value(&self.comparison.key, &value.to_string());
+        let Some(rounded) = amount(value) else { return value.to_string() };
+        let mut groups = self.comparison.effective_groups.iter();
+        let is_ambiguous =
+            groups.any(|it| it.value != *value && amount(&it.value).as_ref() == Some(&rounded));
+        if is_ambiguous { value.to_string() } else { rounded }
+    }
+
     /// What the values do not show.
     pub(crate) fn remark(&self) -> String {
         match self.comparison.overriding_synonym {
+            _ if self.comparison.is_unread => NOT_READ.to_owned(),
             Some(synonym) => format!("overridden by {synonym}"),
             None if self.comparison.agreement == ConfigAgreement::DiffersOverridden => {
                 "static values differ".to_owned()
@@ -148,10 +226,13 @@ impl ConfigCell<'_> {
     pub(crate) fn text(&self) -> String {
         match self.value {
             CellValue::Shared(ConfigValue::Unknown) => "?".to_owned(),
-            CellValue::Shared(value) => value.to_string(),
+            CellValue::Shared(value) | CellValue::NotCompared(value) => value.to_string(),
             CellValue::PerNode => "per node".to_owned(),
-            CellValue::NotCompared => "-".to_owned(),
         }
+    }
+
+    pub(crate) fn is_compared(&self) -> bool {
+        !matches!(self.value, CellValue::NotCompared(_))
     }
 
     pub(crate) fn is_unknown(&self) -> bool {
@@ -171,7 +252,22 @@ fn values_by_node(key: &KeyComparison) -> BTreeMap<i32, NodeValue<'_>> {
             values.insert(*id, (CellValue::Shared(&group.value), dynamic.contains(id)));
         }
     }
+    for group in &key.controller_groups {
+        for id in &group.brokers {
+            values.insert(*id, (CellValue::NotCompared(&group.value), false));
+        }
+    }
     values
+}
+
+/// `1, 6-50`, or `1 and 24 more` if that would be wider.
+fn format_ids_within(ids: &[i32], max_width: usize) -> String {
+    let ranges = format_id_ranges(ids);
+    if ranges.len() > max_width {
+        format!("{} and {} more", ids[0], Thousands(ids.len() as u64 - 1))
+    } else {
+        ranges
+    }
 }
 
 /// `1, 2, 6-50`, for ascending IDs.

@@ -20,10 +20,15 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
         return html! { p.empty { "None found." } };
     }
 
+    let fits = grid.fits();
     let mut head = vec!["Key".to_owned()];
-    for ids in &grid.columns {
-        let noun = if ids.len() == 1 { "Node" } else { "Nodes" };
-        head.push(format!("{noun} {}", format_id_ranges(ids)));
+    if fits {
+        for ids in &grid.columns {
+            let noun = if ids.len() == 1 { "Node" } else { "Nodes" };
+            head.push(format!("{noun} {}", format_id_ranges(ids)));
+        }
+    } else {
+        head.extend(["Most nodes", "Except"].map(str::to_owned));
     }
     let has_remarks = notable.iter().any(|row| !row.remark().is_empty());
     if has_remarks {
@@ -33,16 +38,29 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
     let rows = notable.iter().take(MAX_ROWS).map(|row| {
         html! { tr.(severity_class(severity(row))) {
             td.what.key { (text_to_html(&row.comparison.key)) }
-            @for cell in &row.cells { td { (cell_to_html(cell)) } }
+            @if fits {
+                @for cell in &row.cells { td { (cell_to_html(cell)) } }
+            } @else {
+                (exceptions_to_html(row))
+            }
             @if has_remarks { td.intro { (row.remark()) } }
         } }
     });
     html! {
         p.intro {
-            "Effective values. Nodes that agree share a column, and odd values are highlighted."
+            "Effective values."
+            @if fits { " Nodes that agree share a column, and odd values are highlighted." }
         }
         (table(&head, rows))
         (truncation_note(notable.len(), "kraftlens list PATH config-differences"))
+    }
+}
+
+fn exceptions_to_html(row: &ConfigRow<'_>) -> Markup {
+    let exceptions = row.exceptions(usize::MAX);
+    html! {
+        td { (text_to_html(&exceptions.most)) }
+        td { @for other in &exceptions.others { div { (text_to_html(other)) } } }
     }
 }
 

@@ -2,24 +2,28 @@
 //! each value comes from.
 //!
 //! ```text
-//!    key                  1    2    3
-//!  ! num.io.threads       8    8    2
-//!    min.insync.replicas  2 d  2 d  2 d  static values differ
+//!    key                  1   2   3
+//!  ! num.io.threads       8   8   2
+//!    min.insync.replicas  2*  2*  2*  static values differ
 //! ```
 
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{counted, escape, humanize_config_value, join_and};
+use crate::base::text::{
+    counted, display_width, escape, humanize_config_value, join_and, truncate_middle,
+};
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::effective_configs::{
-    BrokerConfigs, ConfigLayer, ConfigSource, ConfigValue, KeyComparison, Setting,
+    BrokerConfigs, ConfigLayer, ConfigSource, ConfigValue, KeyComparison, NOT_READ, Setting,
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
-use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
+use crate::render::config_grid::{
+    ConfigCell, ConfigGrid, ConfigRow, MAX_GRID_WIDTH, format_id_ranges,
+};
 use crate::render::time_axis::{format_since, short_event_time, short_time};
 use crate::render::{self, Page, RowValue, Tone};
 use crate::tui::data::context::Context;
@@ -36,6 +40,12 @@ use std::collections::BTreeMap;
 const MAX_GROUPS_IN_DETAILS: usize = 6;
 /// The most values of a key that the copy menu offers.
 const MAX_COPIED_VALUES: usize = 3;
+/// The room that the most common value leaves for the exceptions, with the gaps between columns.
+const MIN_EXCEPTIONS_WIDTH: usize = 22;
+/// A longer value would push the IDs of its brokers out of the row.
+const MAX_ODD_VALUE_WIDTH: usize = 30;
+/// The most common value is never cut to less than this.
+const MIN_VALUE_WIDTH: usize = 10;
 
 pub(super) fn open() -> Box<dyn View> {
     ListView::open("Broker configs", vec![Column::key("key")], &[Command::ToggleShowAll], load)
@@ -58,18 +68,27 @@ fn grid_listing(
     rows: Vec<&ConfigRow<'_>>,
     layer_renderer: &ConfigLayerRenderer<'_>,
 ) -> Option<Listing> {
+    let fits = grid.fits();
     let mut columns = vec![Column::key("key")];
-    columns.extend(grid.headings().map(|heading| Column::value(&heading)));
-    columns.push(Column::text("remark").with_hidden_title());
+    if fits {
+        columns.extend(grid.headings().map(|heading| Column::value(&heading)));
+        columns.push(Column::text("remark").with_hidden_title());
+    } else {
+        columns.extend([Column::whole("most"), Column::wrapped("except")]);
+    }
 
+    let key_width = rows.iter().map(|row| display_width(&row.comparison.key)).max().unwrap_or(0);
+    let value_width =
+        MAX_GRID_WIDTH.saturating_sub(key_width + MIN_EXCEPTIONS_WIDTH).max(MIN_VALUE_WIDTH);
     let mut list_rows = Vec::new();
     for row in &rows {
         layer_renderer.progress.continue_unless_canceled()?;
-        list_rows.push(key_row(row, layer_renderer));
+        let cells = if fits { grid_cells(row) } else { exception_cells(row, value_width) };
+        list_rows.push(key_row(row, cells, layer_renderer));
     }
 
     let empty = "No broker reported its static configs. Pass their files with --server-properties.";
-    let legend = legend(&rows);
+    let legend = if fits { legend(&rows) } else { String::new() };
     Some(Listing { columns: Some(columns), legend, ..Listing::new(list_rows, empty) })
 }
 
@@ -78,10 +97,10 @@ fn legend(rows: &[&ConfigRow<'_>]) -> String {
     let mut cells = rows.iter().flat_map(|row| &row.cells);
     let mut parts = Vec::new();
     if !rows.is_empty() {
-        parts.push("columns are broker IDs");
+        parts.push("columns are node IDs");
     }
     if cells.clone().any(|cell| cell.is_dynamic) {
-        parts.push("d dynamic");
+        parts.push("* dynamic");
     }
     if cells.any(ConfigCell::is_unknown) {
         parts.push("? static value unknown");
@@ -89,13 +108,33 @@ fn legend(rows: &[&ConfigRow<'_>]) -> String {
     parts.join(" · ")
 }
 
-fn key_row(row: &ConfigRow<'_>, layer_renderer: &ConfigLayerRenderer<'_>) -> ListRow {
+fn grid_cells(row: &ConfigRow<'_>) -> Vec<Line<'static>> {
+    let mut cells: Vec<_> = row.cells.iter().map(value_cell).collect();
+    cells.push(Span::styled(row.remark(), theme::DIM).into());
+    cells
+}
+
+fn exception_cells(row: &ConfigRow<'_>, value_width: usize) -> Vec<Line<'static>> {
+    let exceptions = row.exceptions(MAX_ODD_VALUE_WIDTH);
+    let most = truncate_middle(&escape(&exceptions.most), value_width);
+
+    let mut others = exceptions.others;
+    others.push(row.remark());
+    others.retain(|text| !text.is_empty());
+    let style = if row.differs { theme::ODD_VALUE } else { theme::DIM };
+    vec![most.into(), Span::styled(escape(&others.join("; ")).into_owned(), style).into()]
+}
+
+fn key_row(
+    row: &ConfigRow<'_>,
+    cells: Vec<Line<'static>>,
+    layer_renderer: &ConfigLayerRenderer<'_>,
+) -> ListRow {
     let key = &*row.comparison.key;
     let status = if row.differs { Status::Warning } else { Status::Plain };
     let marks = layer_renderer.ctx.marks().map_or(&[][..], |marks| marks.of_broker_config(key));
     let mut list_row = ListRow::new(status.with_mark(marks.first()), [key]);
-    list_row.grid_row.cells.extend(row.cells.iter().map(value_cell));
-    list_row.grid_row.cells.push(Span::styled(row.remark(), theme::DIM).into());
+    list_row.grid_row.cells.extend(cells);
 
     let items = copy_items(row.comparison, layer_renderer);
     let mut details = Page::default();
@@ -112,7 +151,7 @@ fn copy_items(key: &KeyComparison, layer_renderer: &ConfigLayerRenderer<'_>) -> 
         let value = layer_renderer.plain_value(broker, &key.key);
         for mut item in config_items(&key.key, value.as_deref()) {
             if key.effective_groups.len() > 1 {
-                item.label += &format!(" on broker {broker}");
+                item.label += &format!(" on {} {broker}", layer_renderer.configs.role(broker));
             }
             items.push(item);
         }
@@ -123,13 +162,13 @@ fn copy_items(key: &KeyComparison, layer_renderer: &ConfigLayerRenderer<'_>) -> 
 fn value_cell(cell: &ConfigCell<'_>) -> Line<'static> {
     let style = if cell.is_odd {
         theme::ODD_VALUE
-    } else if cell.is_unknown() {
+    } else if cell.is_unknown() || !cell.is_compared() {
         theme::DIM
     } else {
         theme::TEXT
     };
     let value = Span::styled(escape(&cell.text()).into_owned(), style);
-    if cell.is_dynamic { value + Span::styled(" d", theme::DIM) } else { value.into() }
+    if cell.is_dynamic { value + Span::styled("*", theme::DIM) } else { value.into() }
 }
 
 /// `7 days (604800000)`. The number stays, since two that differ may be rounded alike.
@@ -208,15 +247,19 @@ impl<'w> ConfigLayerRenderer<'w> {
                 let has_id = |ids: &[i32]| ids.binary_search(id).is_ok();
                 let statics = key.static_groups.iter().position(|it| has_id(&it.brokers));
                 let dynamic = key.dynamic_overrides.values().position(|ids| has_id(ids));
-                groups.entry((index, statics, dynamic)).or_default().push(*id);
+                groups
+                    .entry((index, statics, dynamic, self.configs.role(*id)))
+                    .or_default()
+                    .push(*id);
             }
         }
+        let mut groups = sorted_by_key(groups.into_values(), Vec::len);
+        groups.truncate(MAX_GROUPS_IN_DETAILS);
+        groups.extend(key.controller_groups.iter().map(|group| group.brokers.clone()));
 
         let mut page = Page::default();
-        for ids in
-            sorted_by_key(groups.values(), |ids| ids.len()).iter().take(MAX_GROUPS_IN_DETAILS)
-        {
-            let mut heading = format!("On broker {}", ids[0]);
+        for ids in groups {
+            let mut heading = format!("On {} {}", self.configs.role(ids[0]), ids[0]);
             if ids.len() > 1 {
                 heading += &format!(" (the same on {})", format_id_ranges(&ids[1..]));
             }
@@ -271,6 +314,8 @@ impl<'w> ConfigLayerRenderer<'w> {
             let mut text = self.display_value(setting) + &origin;
             if setting.is_ignored_by_brokers() {
                 text += "; the broker ignores it";
+            } else if setting.source == ConfigSource::File && !self.configs.is_read(broker, key) {
+                text += &format!("; {NOT_READ}");
             }
             let row = render::Row::new(label, text)
                 .with_value(RowValue::config(key, self.unmasked_value(setting)))

@@ -16,7 +16,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::Id;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, NOT_READ, Setting};
 use crate::query::table::quote_value;
 use crate::query::tree::Node;
 use crate::render::{self, Page};
@@ -100,6 +100,9 @@ fn broker_row(
             setting,
             ConfigResourceType::BROKER,
         ),
+        None if !layer_renderer.configs.is_read(broker, key) => {
+            ListRow::new(Status::Inactive, [key, "-", NOT_READ])
+        }
         None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));

@@ -71,7 +71,7 @@ fn brokers_that_agree_share_a_column() {
     });
     assert_eq!(cells(&model, "  key  "), ["key", "1, 4, 6-50", "2", "3", "5"]);
     assert_eq!(cells(&model, "background.threads"), ["! background.threads", "10", "5", "10", "?"]);
-    assert_eq!(cells(&model, "num.io.threads  "), ["! num.io.threads", "8", "8", "16 d", "?"]);
+    assert_eq!(cells(&model, "num.io.threads  "), ["! num.io.threads", "8", "8", "16*", "?"]);
     assert_eq!(odd_values(&model, "background.threads"), "5");
     assert_eq!(odd_values(&model, "num.io.threads  "), "16");
 
@@ -81,13 +81,57 @@ fn brokers_that_agree_share_a_column() {
 }
 
 #[test]
+fn exceptions_are_listed_if_the_columns_do_not_fit() {
+    let dynamic = [dynamic_config("17", "log.retention.ms", "3600000")];
+    let model = open_configs(&dynamic, |id| match id {
+        3 => Some("log.retention.ms=604800000\nbackground.threads=5"),
+        8 => Some("log.retention.ms=604800000\nnum.io.threads=16"),
+        12 => Some("log.retention.ms=604800000\nmessage.max.bytes=1048576"),
+        23 => Some("log.retention.ms=604800000\nauto.create.topics.enable=false"),
+        31 => Some("log.retention.ms=604800000\ntransaction.state.log.replication.factor=2"),
+        40 => Some("log.retention.ms=604800000\nnum.network.threads=6"),
+        46..=50 => Some("log.retention.ms=604800000\nnum.replica.fetchers=2"),
+        _ => Some("log.retention.ms=604800000"),
+    });
+    for expected in [
+        ["! auto.create.topics.enable", "true", "false on 23"],
+        ["! background.threads", "10", "5 on 3"],
+        ["! log.retention.ms", "7 days", "1 hour on 17, dynamic"],
+        // Both are 1.0 MiB.
+        ["! message.max.bytes", "1048588", "1048576 on 12"],
+        ["! num.io.threads", "8", "16 on 8"],
+        ["! num.network.threads", "3", "6 on 40"],
+        ["! num.replica.fetchers", "1", "2 on 46-50"],
+        ["! transaction.state.log.replication.factor", "3", "2 on 31"],
+    ] {
+        assert_eq!(cells(&model, &format!("{}  ", expected[0])), expected, "{}", text(&model));
+    }
+}
+
+#[test]
+fn a_controller_shows_what_its_file_sets() {
+    // The later lines win, so broker 50 has no file, and controller 100 has one.
+    let mut model = open_configs(&[], |id| match id {
+        50 => Some("process.roles=controller\nnode.id=100\nnum.io.threads=2"),
+        _ => Some(""),
+    });
+    assert_eq!(cells(&model, "  key  "), ["key", "1-49", "50", "100"]);
+    assert_eq!(cells(&model, "process.roles  "), ["process.roles", "broker", "?", "controller"]);
+
+    // A controller needs fewer threads, so this is no difference.
+    assert_eq!(cells(&model, "num.io.threads  "), ["num.io.threads", "8", "?", "2"]);
+    keys(&mut model, "/num.io<Enter><Enter>");
+    line_with(&model, &["On controller 100"]);
+}
+
+#[test]
 fn one_known_value_is_no_difference() {
     let password = "listener.name.plaintext.ssl.keystore.password";
     let configs =
         [dynamic_config("1", password, "hunter2"), dynamic_config("1", "num.io.threads", "16")];
     let mut model = open_configs(&configs, |_| None);
-    assert_eq!(cells(&model, "  listener"), [password, "?", "[redacted] d"]);
-    assert_eq!(cells(&model, "num.io.threads"), ["num.io.threads", "?", "16 d"]);
+    assert_eq!(cells(&model, "  listener"), [password, "?", "[redacted]*"]);
+    assert_eq!(cells(&model, "num.io.threads"), ["num.io.threads", "?", "16*"]);
 
     keys(&mut model, "yv");
     assert_eq!(model.copied_texts, [] as [&str; 0]);
