@@ -56,6 +56,8 @@ pub struct Interval {
     pub not_before: Option<Timestamp>,
     /// Whether it was already the case where the log begins.
     pub began_before_log: bool,
+    /// Whether the files lack the state of older partitions, so that a total is a lower bound.
+    pub(crate) may_miss_partitions: bool,
     /// Whether it is still the case where the log ends.
     pub is_ongoing: bool,
 }

@@ -15,7 +15,7 @@ pub(super) fn log_events<'a>(
 ) -> Vec<ObjectEvent<'a>> {
     let snapshot = |file: &IgnoredFile| {
         let name = file.path.file_name()?.to_string_lossy();
-        let FileKind::Snapshot { snapshot_end, epoch } = FileKind::from_name(&name)? else {
+        let FileKind::Snapshot { snapshot_end, epoch } = FileKind::find_in_name(&name)? else {
             return None;
         };
         let text = format!("a snapshot was taken here: {snapshot_end}-{epoch}");

@@ -1,12 +1,13 @@
 //! The history of selected objects, record by record.
 
 use super::events::node_changes::{BrokerLife, controller_change};
+use super::events::unseen;
 use super::log_events::log_events;
 use super::{
     BrokerChange, ControllerChange, HistoryBounds, ObjectEvent, ObjectEventKind, TopicChange,
 };
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
-use crate::base::problem::Defect;
+use crate::base::problem::{Code, Defect};
 use crate::base::text::join_and;
 use crate::diff::{Action, describe_as_sentence, describe_setting_change, for_each_record_diff};
 use crate::image::{
@@ -34,6 +35,8 @@ pub struct ObjectHistory<'a, S> {
     empty_image: Image,
     reveals_secrets: bool,
     is_in_snapshot: bool,
+    /// Whether records may be about objects that the image does not have.
+    lacks_earlier_records: bool,
     broker_lives: HashMap<i32, BrokerLife>,
     /// The only topics whose partitions can be selected. `None` if every record has to be seen.
     watched_topics: Option<foldhash::HashSet<Uuid>>,
@@ -65,6 +68,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             empty_image: Image::empty(Arc::clone(log)),
             reveals_secrets: false,
             is_in_snapshot: false,
+            lacks_earlier_records: unseen::lacks_earlier_records(log),
             broker_lives: HashMap::new(),
             watched_topics: None,
             selector,
@@ -290,6 +294,32 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
     }
 
+    /// Emits the event of a record about an object that was created before the files begin.
+    fn emit_unseen(&mut self, record_ref: RecordRef) {
+        let Some(record) = RecordResolver::from_log(self.log).read(record_ref) else { return };
+        let (kind, title) = match &record {
+            MetadataRecord::Partition(_) => (ObjectEventKind::Created, None),
+            MetadataRecord::PartitionChange(change) => {
+                (ObjectEventKind::Changed, Some(unseen::describe_partition_change(change)))
+            }
+            _ => match unseen::describe_broker_step(&record, &mut self.broker_lives) {
+                Some(title) if matches!(record, MetadataRecord::UnregisterBroker(_)) => {
+                    (ObjectEventKind::Removed, Some(title))
+                }
+                Some(title) => (ObjectEventKind::Changed, Some(title)),
+                None => {
+                    let Some(title) = unseen::describe_removal(&record) else { return };
+                    (ObjectEventKind::Removed, Some(title))
+                }
+            },
+        };
+
+        let subject = self.topic_names.record_subject(&record);
+        if self.selector.matches(&subject) {
+            self.emit(kind, record_ref, subject, EventDetails { title, ..EventDetails::default() });
+        }
+    }
+
     /// Emits events for records that had no effect.
     fn emit_unapplied(&mut self, kind: ObjectEventKind, held_records: &[RecordRef], note: &str) {
         let records = RecordResolver::from_log(self.log);
@@ -494,6 +524,10 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     }
 
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
+        if self.lacks_earlier_records && unseen::changes_nothing(change) {
+            return self.emit_unseen(record_ref);
+        }
+
         let records = RecordResolver::from_log(self.log);
         let mut step = None;
         match change {
@@ -530,6 +564,16 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     }
 
     fn on_conflict(&mut self, record_ref: RecordRef, defect: &Defect, applied: bool) {
+        if self.lacks_earlier_records {
+            if unseen::is_about_unknown_object(defect) {
+                return self.emit_unseen(record_ref);
+            }
+            // It was applied without effect, and has its event already.
+            if defect.code == Code::RemovesAbsentObject {
+                return;
+            }
+        }
+
         let kind =
             if applied { ObjectEventKind::AppliedWithWarning } else { ObjectEventKind::Refused };
         if let Some(record) = RecordResolver::from_log(self.log).read(record_ref) {

@@ -4,6 +4,7 @@ use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_and};
 use crate::diff::{describe_setting_change, format_ids};
 use crate::history::events::effects::{Effect, MAX_KEPT_NAMES};
 use crate::history::events::fold::node_id;
+use crate::history::events::unseen::describe_topic_deletion;
 use crate::history::{
     AffectedPartitions, BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed, Interval,
     IntervalKind, PartitionEffects, Reassignment, ReleaseChange, TopicChange,
@@ -92,6 +93,12 @@ impl ClusterEvent {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 self.node_title(std::slice::from_ref(self)) + &elapsed
             }
+            Kind::Topic { change: TopicChange::Deleted, id, .. } if self.is_object_unseen => {
+                describe_topic_deletion(*id)
+            }
+            Kind::Topic { change, id, partition_count, .. } if self.is_object_unseen => {
+                change.describe(&format!("ID {id}"), *partition_count)
+            }
             Kind::Topic { change, name, partition_count, .. } => {
                 change.describe(name, *partition_count)
             }
@@ -100,6 +107,7 @@ impl ClusterEvent {
             Kind::MissingOffsets { first, last } => {
                 format!("offsets {first}-{last} are missing or damaged")
             }
+            Kind::VotersSet(ids) => format!("the voters are now {}", join_and(ids)),
             Kind::Reset(reset) => reset.to_string(),
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
             Kind::RollingRestart => {
@@ -219,6 +227,9 @@ impl ClusterEvent {
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
+            Kind::Topic { change: TopicChange::Deleted, .. } if self.is_object_unseen => {
+                details.push("its name and partitions are not in these files".to_owned());
+            }
             // In a gap, it may have got configs before it was deleted.
             Kind::Topic { change: TopicChange::Deleted, .. } if self.not_before.is_none() => {
                 details.push(
@@ -316,6 +327,7 @@ impl PartitionEffects {
             phrase(Effect::LeaderChange, "gets a new leader", "get a new leader"),
             self.describe_unclean_elections(),
             phrase(Effect::IsrShrink, "loses an in-sync replica", "lose an in-sync replica"),
+            phrase(Effect::UnknownIsrChange, "gets a new ISR", "get a new ISR"),
             phrase(Effect::ReassignmentBegun, "begins a reassignment", "begin a reassignment"),
             phrase(Effect::ReassignmentEnded, "ends a reassignment", "end a reassignment"),
             phrase(
@@ -335,6 +347,14 @@ impl PartitionEffects {
             count if count <= MAX_KEPT_NAMES as u64 => names.len() as u64,
             count => count,
         };
+        if let Some(topics) = self.unnamed_topics(effect) {
+            let partitions = format_partition_count(count);
+            let text = match topics.as_slice() {
+                [id] if count <= MAX_KEPT_NAMES as u64 => format!("{partitions} of topic ID {id}"),
+                _ => partitions,
+            };
+            return (text, count == 1);
+        }
         let text = match self.only_topic() {
             _ if count <= MAX_LISTED_NAMES as u64 => join_and(&names),
             Some(topic) => format!("{} of {topic}", format_partition_count(count)),
@@ -403,7 +423,11 @@ impl Interval {
                 affected.describe("refusing writes with acks=all")
             }
             IntervalKind::UnderReplicated { peak_partition_count } => {
-                format!("up to {} under-replicated", format_partition_count(*peak_partition_count))
+                let bound = if self.may_miss_partitions { "at least" } else { "up to" };
+                format!(
+                    "{bound} {} under-replicated",
+                    format_partition_count(*peak_partition_count)
+                )
             }
             IntervalKind::Reassignment(reassignment) => {
                 reassignment.partitions.describe("being reassigned")

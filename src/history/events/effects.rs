@@ -23,6 +23,8 @@ pub struct PartitionEffects {
     pub unclean_elections: u64,
     /// Lost an in-sync replica. Only counted when no broker event explains it.
     pub unexplained_isr_shrinks: u64,
+    /// Got another ISR, where the files do not have the earlier one.
+    pub unknown_isr_changes: u64,
     /// Began a reassignment.
     pub reassignments_begun: u64,
     /// Completed or canceled a reassignment.
@@ -45,18 +47,20 @@ pub(super) enum Effect {
     BackOnline,
     UncleanElection,
     IsrShrink,
+    UnknownIsrChange,
     ReassignmentBegun,
     ReassignmentEnded,
     DirectoryMove,
 }
 
 impl Effect {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::LeaderChange,
         Self::WentOffline,
         Self::BackOnline,
         Self::UncleanElection,
         Self::IsrShrink,
+        Self::UnknownIsrChange,
         Self::ReassignmentBegun,
         Self::ReassignmentEnded,
         Self::DirectoryMove,
@@ -94,6 +98,7 @@ impl PartitionEffects {
             Effect::BackOnline => self.back_online,
             Effect::UncleanElection => self.unclean_elections,
             Effect::IsrShrink => self.unexplained_isr_shrinks,
+            Effect::UnknownIsrChange => self.unknown_isr_changes,
             Effect::ReassignmentBegun => self.reassignments_begun,
             Effect::ReassignmentEnded => self.reassignments_ended,
             Effect::DirectoryMove => self.directory_moves,
@@ -107,6 +112,7 @@ impl PartitionEffects {
             Effect::BackOnline => &mut self.back_online,
             Effect::UncleanElection => &mut self.unclean_elections,
             Effect::IsrShrink => &mut self.unexplained_isr_shrinks,
+            Effect::UnknownIsrChange => &mut self.unknown_isr_changes,
             Effect::ReassignmentBegun => &mut self.reassignments_begun,
             Effect::ReassignmentEnded => &mut self.reassignments_ended,
             Effect::DirectoryMove => &mut self.directory_moves,
@@ -163,6 +169,19 @@ impl PartitionEffects {
     pub(crate) fn partition_names(&self) -> Vec<String> {
         let partitions = self.named.iter().map(|(_, partition)| partition).unique();
         partitions.take(MAX_KEPT_NAMES).map(ToString::to_string).collect()
+    }
+
+    /// The IDs of the topics with this effect, if the files have the name of none of them.
+    pub(super) fn unnamed_topics(&self, effect: Effect) -> Option<Vec<Uuid>> {
+        let mut ids = Vec::new();
+        for (_, partition) in self.named.iter().filter(|(its, _)| *its == effect) {
+            // The ID takes the place of an unknown name.
+            if *partition.topic_name != partition.topic.to_string() {
+                return None;
+            }
+            ids.push(partition.topic);
+        }
+        Some(ids.into_iter().unique().collect())
     }
 
     /// The name of the topic, if all partitions belong to one.

@@ -62,6 +62,8 @@ pub struct ClusterEvent {
     /// Whether its own object is selected. It may be reported anyway, for its effects or its
     /// children.
     pub(crate) is_object_selected: bool,
+    /// Whether it is about a topic that was created before the files begin.
+    pub(crate) is_object_unseen: bool,
 }
 
 /// What kind of event it is.
@@ -80,6 +82,8 @@ pub(crate) enum ClusterEventKind {
     Broker(i32, BrokerChange),
     /// A step in the life of the controller with this id.
     Controller(i32, ControllerChange),
+    /// A record set these voters, and the files do not have the earlier ones.
+    VotersSet(Vec<i32>),
     /// A broker registered with other static configs than before (KIP-1326). Each key is a child.
     StaticConfigChange { broker: i32 },
     /// The children are the configs that were created or deleted with the topic.
@@ -214,6 +218,7 @@ impl ClusterEvent {
             release_change: None,
             overlap: None,
             is_object_selected: true,
+            is_object_unseen: false,
         }
     }
 
@@ -245,6 +250,7 @@ impl ClusterEvent {
             K::Election { .. } => "election",
             K::Broker(_, change) => change.name(),
             K::Controller(_, change) => change.name(),
+            K::VotersSet(_) => "voters-set",
             K::StaticConfigChange { .. } => "broker-reconfigured",
             K::Topic { change, .. } => change.name(),
             K::OtherPartitionChanges => "partitions-changed",
@@ -271,7 +277,11 @@ impl ClusterEvent {
             K::Topic { id, name, .. } => return Some(ObjectKey::new(&Id::Topic(*id), Some(name))),
             K::OtherObject(update) => update.id.clone(),
             K::OtherPartitionChanges => return self.effects.object_key(),
-            K::MissingOffsets { .. } | K::Reset(_) | K::RollingRestart | K::Group => {
+            K::VotersSet(_)
+            | K::MissingOffsets { .. }
+            | K::Reset(_)
+            | K::RollingRestart
+            | K::Group => {
                 return None;
             }
         };

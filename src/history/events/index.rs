@@ -216,6 +216,7 @@ impl HistoryIndex {
                 let definition = self.entries.definitions.get(&update.id).copied();
                 recorder.selects_defined_object(&update.id, definition)
             }
+            K::VotersSet(ids) => ids.iter().any(|id| recorder.selects_object(Id::Voter(*id))),
             K::MissingOffsets { .. } | K::Reset(_) => true,
             K::OtherPartitionChanges | K::Restart { .. } | K::RollingRestart | K::Group => false,
         }

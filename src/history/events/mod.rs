@@ -13,11 +13,13 @@ mod partitions;
 mod reassignments;
 mod refused_writes;
 pub(super) mod subject;
+pub(super) mod unseen;
 
 use super::Coverage;
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
+use crate::base::problem::Defect;
 use crate::diff::{
     Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff,
 };
@@ -39,6 +41,7 @@ use refused_writes::RefusalTracker;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use subject::EventSubject;
+use unseen::UnseenPartitions;
 
 impl ClusterHistory {
     /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history.
@@ -109,6 +112,9 @@ pub(crate) struct HistoryRecorder {
     partitions: PartitionTracker,
     reassignments: ReassignmentTracker,
     refusals: RefusalTracker,
+    /// Whether records may be about objects that the image does not have.
+    lacks_earlier_records: bool,
+    unseen_partitions: UnseenPartitions,
     unread_snapshot_batches: usize,
     /// `None` unless an index is being built.
     index_entries: Option<IndexEntries>,
@@ -139,6 +145,8 @@ impl HistoryRecorder {
             partitions: PartitionTracker::default(),
             reassignments: ReassignmentTracker::default(),
             refusals,
+            lacks_earlier_records: unseen::lacks_earlier_records(log),
+            unseen_partitions: UnseenPartitions::default(),
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
             index_entries: None,
         }
@@ -308,6 +316,7 @@ impl HistoryRecorder {
             end: start,
             not_before: gap.map(|gap| gap.from),
             began_before_log: self.is_loading_initial_state,
+            may_miss_partitions: self.lacks_earlier_records,
             is_ongoing: true,
         });
         self.intervals.len() - 1
@@ -493,8 +502,17 @@ impl Observer for HistoryRecorder {
         self.track_refused_writes(image);
     }
 
+    fn on_conflict(&mut self, record_ref: RecordRef, defect: &Defect, _applied: bool) {
+        if self.lacks_earlier_records && unseen::is_about_unknown_object(defect) {
+            self.unseen_object_changed(record_ref);
+        }
+    }
+
     #[deny(clippy::wildcard_enum_match_arm, reason = "every kind of change must be handled")]
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
+        if self.lacks_earlier_records && unseen::changes_nothing(change) {
+            return self.unseen_object_changed(record_ref);
+        }
         self.refusals.note_change(record_ref, change, &self.empty_image);
 
         match change {
@@ -517,6 +535,7 @@ impl Observer for HistoryRecorder {
             }
             Change::QuorumLeader { after } => self.leader_changed(after),
             Change::Voters { after, .. } => {
+                self.unseen_voters_changed(record_ref, after);
                 self.voters_changed(
                     record_ref,
                     after.voters.iter().map(|voter| voter.id).collect(),

@@ -10,7 +10,7 @@ use crate::model::nodes::{FeatureRangeRewrite, max_metadata_version};
 pub(crate) struct BrokerLife {
     /// `None` while it is not registered.
     pub(crate) phase: Option<BrokerPhase>,
-    has_been_up: bool,
+    pub(super) has_been_up: bool,
 }
 
 impl BrokerLife {
@@ -42,7 +42,11 @@ impl BrokerLife {
         let change = match (before, after, state) {
             _ if is_initial_state => None,
             (None, None, _) => Some(BrokerChange::UnknownIdUnregistered),
-            (None, ..) => Some(BrokerChange::FirstRegistered),
+            // If the files lack its earlier registration, other records may have shown the broker.
+            // One that registers unfenced has not restarted.
+            (None, ..) if old_state.is_none() || state == Some(BrokerPhase::Up) => {
+                Some(BrokerChange::FirstRegistered)
+            }
             (_, None, _) | (.., None) => Some(BrokerChange::Unregistered),
             _ if has_started && old_state == Some(BrokerPhase::Up) && !is_inferred => {
                 Some(BrokerChange::StartedUncleanly)

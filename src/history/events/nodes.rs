@@ -23,7 +23,7 @@ const BROKER_STATE_EXPIRY_MS: i64 = 60_000;
 #[derive(Debug, Default)]
 pub(super) struct NodeTracker {
     brokers: BTreeMap<i32, TrackedBroker>,
-    broker_lives: BTreeMap<i32, BrokerLife>,
+    pub(super) broker_lives: BTreeMap<i32, BrokerLife>,
     leader: Option<Leadership>,
     /// `None` until a record names them.
     voters: Option<BTreeSet<NodeId>>,
@@ -43,6 +43,12 @@ struct Leadership {
     id: Option<NodeId>,
     interval_index: usize,
     election_event_index: Option<usize>,
+}
+
+impl NodeTracker {
+    pub(super) fn has_voters(&self) -> bool {
+        self.voters.is_some()
+    }
 }
 
 impl HistoryRecorder {
@@ -81,7 +87,12 @@ impl HistoryRecorder {
     }
 
     /// Ends the broker's interval, and begins the next one with `event`.
-    fn enter_broker_phase(&mut self, id: i32, state: Option<BrokerPhase>, event: Option<usize>) {
+    pub(super) fn enter_broker_phase(
+        &mut self,
+        id: i32,
+        state: Option<BrokerPhase>,
+        event: Option<usize>,
+    ) {
         let start = self.event_start(event);
         let mut downtime_event_index = None;
         if let Some(tracked) = self.nodes.brokers.remove(&id) {

@@ -50,12 +50,14 @@ pub(super) struct PartitionTracker {
 /// A notable change of one partition.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PartitionTransition {
-    old_leader: NodeId,
-    new_leader: NodeId,
-    is_unclean: bool,
-    has_isr_shrunk: bool,
-    has_changed_directory: bool,
-    reassigning_changed_to: Option<bool>,
+    pub(super) old_leader: NodeId,
+    pub(super) new_leader: NodeId,
+    pub(super) is_unclean: bool,
+    pub(super) has_isr_shrunk: bool,
+    /// The ISR has changed, and the files do not have the earlier one.
+    pub(super) has_unknown_isr_change: bool,
+    pub(super) has_changed_directory: bool,
+    pub(super) reassigning_changed_to: Option<bool>,
 }
 
 /// A transition, with its partition and its record.
@@ -87,9 +89,9 @@ impl PartitionTransition {
 
 /// Which of the fields of a partition are selected.
 pub(super) struct SelectedFields {
-    leader: bool,
+    pub(super) leader: bool,
     pub(super) isr: bool,
-    replicas: bool,
+    pub(super) replicas: bool,
 }
 
 /// The partitions that one event took offline.
@@ -156,7 +158,7 @@ impl HistoryRecorder {
         SelectedFields { leader, isr, replicas }
     }
 
-    fn topic_event_kind(
+    pub(super) fn topic_event_kind(
         &self,
         change: TopicChange,
         id: Uuid,
@@ -247,7 +249,11 @@ impl HistoryRecorder {
 
     /// Counts new partitions under the creation of their topic, or as an event of their own.
     /// Returns the event.
-    fn add_partitions_to_event(&mut self, id: Uuid, partitions: &[Partition]) -> Option<usize> {
+    pub(super) fn add_partitions_to_event(
+        &mut self,
+        id: Uuid,
+        partitions: &[Partition],
+    ) -> Option<usize> {
         self.flush_transitions();
         let first = partitions.first()?.creation_record();
         let last = self.log_point_of(partitions.last()?.creation_record());
@@ -289,6 +295,7 @@ impl HistoryRecorder {
             has_isr_shrunk: selected.isr
                 && keeps_replicas
                 && after.isr_count() < before.isr_count(),
+            has_unknown_isr_change: false,
             has_changed_directory: selected.replicas && self.has_changed_directory(before, after),
             reassigning_changed_to: (selected.replicas && !keeps_replicas)
                 .then_some(after.is_reassigning()),
@@ -306,8 +313,20 @@ impl HistoryRecorder {
             self.index_step(topic, after.id(), record, step);
             self.track_under_replicated(!is_under_replicated, is_under_replicated, record);
         }
-        if change.has_isr_shrunk || change.does_more_than_shrink_isr() {
-            self.partitions.pending_transitions.push(change.at(topic, after.id(), record));
+        self.queue_transition(change, topic, after.id(), record);
+    }
+
+    /// Lets a notable change wait for its cause.
+    pub(super) fn queue_transition(
+        &mut self,
+        change: PartitionTransition,
+        topic: Uuid,
+        partition: i32,
+        record: RecordRef,
+    ) {
+        let has_new_isr = change.has_isr_shrunk || change.has_unknown_isr_change;
+        if has_new_isr || change.does_more_than_shrink_isr() {
+            self.partitions.pending_transitions.push(change.at(topic, partition, record));
             self.partitions.pending_since =
                 self.partitions.pending_since.or(self.current_batch_end);
         }
@@ -403,6 +422,7 @@ impl HistoryRecorder {
                 (Effect::DirectoryMove, change.has_changed_directory),
                 (Effect::UncleanElection, change.is_unclean),
                 (Effect::IsrShrink, change.has_isr_shrunk && !has_cause),
+                (Effect::UnknownIsrChange, change.has_unknown_isr_change),
                 (Effect::ReassignmentBegun, change.reassigning_changed_to == Some(true)),
                 (Effect::ReassignmentEnded, change.reassigning_changed_to == Some(false)),
             ];
@@ -456,7 +476,7 @@ impl HistoryRecorder {
         }
     }
 
-    fn mark_online(&mut self, topic: Uuid, partition: i32, point: PointInTime) {
+    pub(super) fn mark_online(&mut self, topic: Uuid, partition: i32, point: PointInTime) {
         let Some(index) = self.partitions.outage_by_partition.remove(&(topic, partition)) else {
             return;
         };
@@ -475,7 +495,7 @@ impl HistoryRecorder {
         }
     }
 
-    fn record_offline_count(&mut self, point: PointInTime) {
+    pub(super) fn record_offline_count(&mut self, point: PointInTime) {
         let counts = &mut self.partitions.offline_counts;
         let count = self.partitions.outage_by_partition.len() as u64;
         counts.pop_if(|(last, _)| *last == point);

@@ -163,6 +163,7 @@ impl Timeline {
                 start: event.start,
                 end: event.start,
                 began_before_log: false,
+                may_miss_partitions: false,
                 is_ongoing: false,
             };
             lanes.entry(Lane::AccessChanges).or_default().push(LaneInterval {

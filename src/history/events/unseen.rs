@@ -1,0 +1,416 @@
+//! Events about objects that were created before the files begin, as in segments without their
+//! snapshot. The image cannot apply such a record, but the record still says what happened.
+
+use super::HistoryRecorder;
+use super::event::{ClusterEventKind, ObjectUpdate, TopicChange};
+use super::node_changes::BrokerLife;
+use super::partitions::PartitionTransition;
+use super::subject::EventSubject;
+use crate::base::ids::{NodeId, Uuid};
+use crate::base::problem::{Code, Defect};
+use crate::diff::Action;
+use crate::history::{BrokerChange, BrokerPhase, ControllerChange};
+use crate::image::{Change, Partition, RecordResolver, VoterSet};
+use crate::kafka::codes::{
+    ConfigResourceType, ScramMechanism, fencing_change, leader_recovery, shutdown_change,
+};
+use crate::log::Log;
+use crate::model::{Id, ObjectKey, TopicNames};
+use crate::record::{MetadataRecord, PartitionChangeRecord};
+use crate::source::RecordRef;
+use foldhash::HashMap;
+use std::sync::Arc;
+
+// Kafka: PartitionChangeBuilder and LeaderConstants.
+const NO_LEADER_CHANGE: i32 = -2;
+const NO_LEADER: NodeId = NodeId(-1);
+/// Stands for a leader that no record has named.
+const UNKNOWN_LEADER: NodeId = NodeId(i32::MAX);
+
+/// What the records so far have shown of the partitions that are not in the image.
+#[derive(Debug, Default)]
+pub(super) struct UnseenPartitions {
+    fields: HashMap<(Uuid, i32), KnownFields>,
+    /// The broker records of the batch with this index.
+    batch_index: Option<usize>,
+    broker_records: Vec<(RecordRef, i32, BrokerRecord)>,
+}
+
+/// `None` until a record sets the field.
+#[derive(Clone, Debug, Default)]
+struct KnownFields {
+    leader: Option<NodeId>,
+    isr_count: Option<usize>,
+    directories: Option<Vec<Uuid>>,
+}
+
+/// What a record says about a broker, whatever its state was.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum BrokerRecord {
+    Registers,
+    Unfences,
+    BeginsShutdown,
+    Fences,
+    LosesDirectory,
+    Unregisters,
+}
+
+impl BrokerRecord {
+    fn of(record: &MetadataRecord<'_>) -> Option<(i32, Self)> {
+        use MetadataRecord as R;
+        let change = match record {
+            R::RegisterBroker(r) => return Some((r.broker_id, Self::Registers)),
+            R::UnregisterBroker(r) => return Some((r.broker_id, Self::Unregisters)),
+            R::FenceBroker(r) => return Some((r.id, Self::Fences)),
+            R::UnfenceBroker(r) => return Some((r.id, Self::Unfences)),
+            R::BrokerRegistrationChange(change) => change,
+            _ => return None,
+        };
+
+        let kind = if change.fenced.value() == fencing_change::FENCE {
+            Self::Fences
+        } else if change.fenced.value() == fencing_change::UNFENCE {
+            Self::Unfences
+        } else if change.in_controlled_shutdown.value() == shutdown_change::IN_CONTROLLED_SHUTDOWN {
+            Self::BeginsShutdown
+        } else if !change.log_dirs.value().is_empty() {
+            Self::LosesDirectory
+        } else {
+            return None;
+        };
+        Some((change.broker_id, kind))
+    }
+}
+
+/// Whether the files of `log` lack the records before them.
+pub(crate) fn lacks_earlier_records(log: &Log) -> bool {
+    let mut defects = log.defects().stored().iter();
+    defects.any(|defect| matches!(defect.code, Code::PartialLog | Code::NoBaseSnapshot))
+}
+
+/// Whether a record had no effect, as when it removes an object that is not in the image.
+pub(crate) fn changes_nothing(change: &Change) -> bool {
+    matches!(
+        change,
+        Change::None
+            | Change::Broker { before: None, after: None, .. }
+            | Change::Controller { before: None, after: None, .. }
+    )
+}
+
+/// Whether a record was refused only because its object is not in the image.
+pub(crate) fn is_about_unknown_object(defect: &Defect) -> bool {
+    matches!(
+        defect.code,
+        Code::UnknownTopic | Code::UnknownPartition | Code::UnknownBroker | Code::UnknownAcl
+    )
+}
+
+/// What happened, if a record removes an object other than a broker. It has no more than the key.
+pub(crate) fn describe_removal(record: &MetadataRecord<'_>) -> Option<String> {
+    use MetadataRecord as R;
+    Some(match record {
+        R::RemoveTopic(r) => describe_topic_deletion(r.topic_id),
+        R::RemoveAccessControlEntry(r) => format!("ACL removed: ID {}", r.id),
+        R::RemoveDelegationToken(r) => format!("token {}: removed", r.token_id.to_str()),
+        R::RemoveUserScramCredential(r) => {
+            let mechanism = ScramMechanism(r.mechanism).display_name();
+            format!("user {} can no longer log in with {mechanism}", r.name.to_str())
+        }
+        R::UnregisterController(r) => {
+            format!("controller {} {}", r.controller_id, ControllerChange::Unregistered.label())
+        }
+        R::Config(r) if r.value.is_none() => {
+            let kind = ConfigResourceType(r.resource_type).display_name().to_lowercase();
+            let resource = match &*r.resource_name.to_str() {
+                "" => format!("of every {kind}"),
+                name if r.resource_type == ConfigResourceType::TOPIC.0 => name.to_owned(),
+                name => format!("{kind} {name}"),
+            };
+            format!("config {resource}: {} no longer set", r.name.to_str())
+        }
+        R::ClientQuota(r) if r.remove => {
+            let id = TopicNames::default().record_subject(record).id?;
+            format!("quota {} no longer set", id.name(None))
+        }
+        _ => return None,
+    })
+}
+
+pub(super) fn describe_topic_deletion(id: Uuid) -> String {
+    format!("topic ID {id} deleted")
+}
+
+impl BrokerLife {
+    /// Like [`Self::advance`], for a record about a broker that is not in the image.
+    fn advance_unseen(&mut self, record: BrokerRecord) -> Option<BrokerChange> {
+        use BrokerPhase as P;
+        let (phase, change) = match (record, self.phase) {
+            (BrokerRecord::Registers, _) => return None,
+            (BrokerRecord::LosesDirectory, _) => return Some(BrokerChange::DirectoryFailed),
+            (BrokerRecord::Unregisters, _) => {
+                *self = Self::default();
+                return Some(BrokerChange::Unregistered);
+            }
+            (BrokerRecord::Unfences, None) => (P::Up, BrokerChange::FirstUp),
+            (BrokerRecord::Unfences, _) => (P::Up, BrokerChange::UpAgain),
+            (BrokerRecord::BeginsShutdown, _) => (P::ShuttingDown, BrokerChange::ShuttingDown),
+            (BrokerRecord::Fences, Some(P::ShuttingDown | P::StoppedCleanly)) => {
+                (P::StoppedCleanly, BrokerChange::StoppedCleanly)
+            }
+            (BrokerRecord::Fences, _) => (P::Down, BrokerChange::Down),
+        };
+
+        self.has_been_up = true;
+        let is_repeated = self.phase.replace(phase) == Some(phase);
+        if is_repeated { None } else { Some(change) }
+    }
+}
+
+/// What happened, if a record is about a broker that is not in the image.
+pub(crate) fn describe_broker_step(
+    record: &MetadataRecord<'_>,
+    lives: &mut std::collections::HashMap<i32, BrokerLife>,
+) -> Option<String> {
+    let (id, kind) = BrokerRecord::of(record)?;
+    let change = lives.entry(id).or_default().advance_unseen(kind)?;
+    Some(format!("broker {id} {}", change.label()))
+}
+
+/// What a record sets in a partition that is not in the image.
+pub(crate) fn describe_partition_change(record: &PartitionChangeRecord<'_>) -> String {
+    let mut parts = Vec::new();
+    match record.leader.value() {
+        NO_LEADER_CHANGE => {}
+        leader if NodeId(leader) == NO_LEADER => parts.push("goes offline".to_owned()),
+        leader => parts.push(format!("gets leader {leader}")),
+    }
+    for (name, ids) in [("ISR", record.isr.value()), ("replicas", record.replicas.value())] {
+        if let Some(ids) = ids {
+            parts.push(format!("gets {name} {:?}", Vec::from_iter(ids)));
+        }
+    }
+    if parts.is_empty() {
+        parts.push("changes".to_owned());
+    }
+
+    let PartitionChangeRecord { partition_id, topic_id, .. } = record;
+    format!("partition {partition_id} of topic ID {topic_id} {}", parts.join(" and "))
+}
+
+impl HistoryRecorder {
+    /// Adds the event of a record that the image could not apply.
+    pub(super) fn unseen_object_changed(&mut self, record_ref: RecordRef) {
+        if self.is_loading_initial_state {
+            return;
+        }
+        let log = Arc::clone(self.empty_image.log());
+        let Some(record) = RecordResolver::from_log(&log).read(record_ref) else { return };
+
+        if let Some((id, kind)) = BrokerRecord::of(&record) {
+            return self.unseen_broker_changed(record_ref, id, kind);
+        }
+        match &record {
+            MetadataRecord::PartitionChange(change) => {
+                self.unseen_partition_changed(record_ref, change);
+            }
+            MetadataRecord::Partition(new) => {
+                let Ok(partition) = Partition::from_record(record_ref, new) else { return };
+                let fields = KnownFields {
+                    leader: Some(partition.leader()),
+                    isr_count: Some(partition.isr_count()),
+                    directories: None,
+                };
+                self.unseen_partitions.fields.insert((new.topic_id, partition.id()), fields);
+                if let Some(event) = self.add_partitions_to_event(new.topic_id, &[partition]) {
+                    self.events[event].is_object_unseen = true;
+                }
+            }
+            MetadataRecord::RemoveTopic(removal) => {
+                self.unseen_topic_deleted(record_ref, removal.topic_id);
+            }
+            MetadataRecord::UnregisterController(removal) => {
+                self.flush_transitions();
+                let id = removal.controller_id;
+                let kind = ClusterEventKind::Controller(id, ControllerChange::Unregistered);
+                self.push_event(kind, record_ref, self.selects_object(Id::Controller(id)));
+            }
+            _ => self.unseen_object_removed(record_ref, &record),
+        }
+    }
+
+    /// The first set of voters in the files does not show who joined or left.
+    pub(super) fn unseen_voters_changed(&mut self, record_ref: RecordRef, voters: &VoterSet) {
+        if self.lacks_earlier_records && !self.is_loading_initial_state && !self.nodes.has_voters()
+        {
+            let mut ids: Vec<i32> = voters.voters.iter().map(|voter| voter.id.0).collect();
+            ids.sort_unstable();
+            let is_selected = ids.iter().any(|id| self.selects_object(Id::Voter(*id)));
+            self.push_event(ClusterEventKind::VotersSet(ids), record_ref, is_selected);
+        }
+    }
+
+    fn unseen_broker_changed(&mut self, record_ref: RecordRef, id: i32, record: BrokerRecord) {
+        let life = self.nodes.broker_lives.entry(id).or_default();
+        let old_phase = life.phase;
+        let Some(change) = life.advance_unseen(record) else { return };
+        let phase = life.phase;
+
+        let kind = ClusterEventKind::Broker(id, change);
+        let event = self.push_event(kind, record_ref, self.selects_object(Id::Broker(id)));
+        self.flush_transitions();
+        if phase != old_phase {
+            self.enter_broker_phase(id, phase, Some(event));
+        }
+    }
+
+    fn unseen_topic_deleted(&mut self, record_ref: RecordRef, id: Uuid) {
+        self.flush_transitions();
+        let point = self.log_point_of(record_ref);
+        let deleted = self.unseen_partitions.fields.extract_if(|(topic, _), _| *topic == id);
+        let mut partitions: Vec<i32> = deleted.map(|((_, partition), _)| partition).collect();
+        partitions.sort_unstable();
+        for partition in partitions {
+            self.mark_online(id, partition, point);
+            self.end_reassignment(id, partition, record_ref);
+        }
+        self.record_offline_count(point);
+
+        let kind = self.topic_event_kind(TopicChange::Deleted, id, 0);
+        let event = self.push_event(kind, record_ref, self.selects_object(Id::Topic(id)));
+        self.events[event].is_object_unseen = true;
+    }
+
+    fn unseen_object_removed(&mut self, record_ref: RecordRef, record: &MetadataRecord<'_>) {
+        let Some(description) = describe_removal(record) else { return };
+        let Some(id) = TopicNames::default().record_subject(record).id else { return };
+        let is_selected = self.selects_defined_object(&id, Some(record_ref));
+
+        let mut subject = EventSubject::new(ObjectKey::new(&id, None), Some(record));
+        if let Id::Scram(_, user) = &id {
+            subject.principal = Some(format!("User:{user}"));
+        }
+        let action = Action::Removed;
+        let update = ObjectUpdate { id, subject, action, description, before: None, after: None };
+        self.flush_transitions();
+        self.push_event(ClusterEventKind::OtherObject(Box::new(update)), record_ref, is_selected);
+    }
+
+    fn unseen_partition_changed(
+        &mut self,
+        record_ref: RecordRef,
+        change: &PartitionChangeRecord<'_>,
+    ) {
+        let key = (change.topic_id, change.partition_id);
+        let before = self.unseen_partitions.fields.remove(&key).unwrap_or_default();
+        let mut after = before.clone();
+        if change.leader.value() != NO_LEADER_CHANGE {
+            after.leader = Some(NodeId(change.leader.value()));
+        }
+        if let Some(isr) = change.isr.value() {
+            after.isr_count = Some(isr.len());
+        }
+        if let Some(directories) = change.directories.value() {
+            after.directories = Some(directories.iter().collect());
+        }
+
+        // Where the earlier value is unknown, the broker record of the same batch may show it.
+        let cause = self.find_cause_in_batch(record_ref, change);
+        let new_leader = after.leader.unwrap_or(UNKNOWN_LEADER);
+        let old_leader = match (before.leader, cause) {
+            (Some(leader), _) => leader,
+            _ if after.leader.is_none() => new_leader,
+            (None, Some((_, BrokerRecord::Unfences))) => NO_LEADER,
+            (None, Some((broker, _))) => NodeId(broker),
+            (None, None) => UNKNOWN_LEADER,
+        };
+        let is_first_isr = before.isr_count.is_none() && after.isr_count.is_some();
+        let has_isr_shrunk = match cause {
+            Some((_, kind)) if is_first_isr => kind != BrokerRecord::Unfences,
+            _ => after.isr_count < before.isr_count,
+        };
+
+        let selected = self.selected_fields(change.topic_id, change.partition_id);
+        let reassigning_changed_to = if selected.replicas {
+            self.track_unseen_reassignment(record_ref, change)
+        } else {
+            None
+        };
+        let keeps_replicas = change.replicas.value().is_none() && reassigning_changed_to.is_none();
+        let is_isr_selected = selected.isr && keeps_replicas;
+        let transition = PartitionTransition {
+            old_leader: if selected.leader { old_leader } else { new_leader },
+            new_leader,
+            is_unclean: selected.leader
+                && change.leader_recovery_state.value() == leader_recovery::RECOVERING,
+            has_isr_shrunk: is_isr_selected && has_isr_shrunk,
+            has_unknown_isr_change: is_isr_selected
+                && is_first_isr
+                && cause.is_none()
+                && old_leader == new_leader,
+            has_changed_directory: selected.replicas
+                && keeps_replicas
+                && has_moved_directory(&before, &after),
+            reassigning_changed_to,
+        };
+        self.unseen_partitions.fields.insert(key, after);
+        self.queue_transition(transition, change.topic_id, change.partition_id, record_ref);
+    }
+
+    /// Returns whether the partition is being reassigned, if the record says so.
+    fn track_unseen_reassignment(
+        &mut self,
+        record_ref: RecordRef,
+        change: &PartitionChangeRecord<'_>,
+    ) -> Option<bool> {
+        let lists = [change.adding_replicas.value(), change.removing_replicas.value()];
+        if lists.iter().flatten().any(|ids| !ids.is_empty()) {
+            self.begin_reassignment(change.topic_id, change.partition_id, record_ref);
+            return Some(true);
+        }
+        if lists.iter().all(Option::is_none) && change.replicas.value().is_none() {
+            return None;
+        }
+        self.end_reassignment(change.topic_id, change.partition_id, record_ref);
+        Some(false)
+    }
+
+    /// The broker record that led to a change. A controlled shutdown precedes its changes, and the
+    /// others follow theirs.
+    fn find_cause_in_batch(
+        &mut self,
+        record_ref: RecordRef,
+        change: &PartitionChangeRecord<'_>,
+    ) -> Option<(i32, BrokerRecord)> {
+        let batch = self.empty_image.log().batch_of_record(record_ref)?;
+        let UnseenPartitions { batch_index, broker_records, .. } = &mut self.unseen_partitions;
+        if batch_index.replace(batch.index) != Some(batch.index) {
+            broker_records.clear();
+            for record in batch.records().map_while(Result::ok) {
+                let decoded = self.empty_image.records().read(record.reference);
+                if let Some((id, kind)) = decoded.as_ref().and_then(BrokerRecord::of) {
+                    broker_records.push((record.reference, id, kind));
+                }
+            }
+        }
+
+        let index = broker_records.partition_point(|it| it.0.position() < record_ref.position());
+        let (earlier, later) = broker_records.split_at(index);
+        let shutdown = earlier.last().filter(|it| it.2 == BrokerRecord::BeginsShutdown);
+        let next = later.first().filter(|it| it.2 != BrokerRecord::BeginsShutdown);
+        let leader = change.leader.value();
+        let is_in_isr =
+            |id: i32| change.isr.value().is_some_and(|isr| isr.iter().any(|it| it == id));
+        let mut candidates = shutdown.into_iter().chain(next).map(|&(_, id, kind)| (id, kind));
+        candidates.find(|&(id, kind)| match kind {
+            BrokerRecord::Unfences => leader == id,
+            _ => NodeId(leader) == NO_LEADER || (leader != id && !is_in_isr(id)),
+        })
+    }
+}
+
+/// A replica's first assignment to a directory is no move, and neither is the failure of its disk.
+fn has_moved_directory(before: &KnownFields, after: &KnownFields) -> bool {
+    let mut pairs = before.directories.iter().flatten().zip(after.directories.iter().flatten());
+    pairs.any(|(old, new)| old != new && !old.is_reserved() && !new.is_reserved())
+}
