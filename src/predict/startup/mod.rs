@@ -10,6 +10,7 @@ use crate::base::problem::{Code, DataLoss, Defect, Defects, Problem, Severity, S
 use crate::evidence::{LogEnd, Node};
 use crate::image::State;
 use crate::log::{Batch, FileKind, Log, file_name};
+use crate::record::MirrorTopicStateChangeRecord;
 use serde::Serialize;
 use std::collections::HashSet;
 use std::path::Path;
@@ -472,10 +473,12 @@ fn predict_replay(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     if let Some(defect) = all().find(is_by_release) {
         let place = describe_offset(defect);
         let description = if defect.code == Code::DraftVersion {
-            format!(
-                "Kafka would stop at {place} unless it knows the draft format, like the build \
-                 that wrote it."
-            )
+            let record = log.find_at_location(&defect.location).and_then(|(_, record)| record);
+            let kip = match record.and_then(|record| record.api_key()) {
+                Some(MirrorTopicStateChangeRecord::API_KEY) => "KIP-1279",
+                _ => "KIP-1326",
+            };
+            format!("Only a build with {kip} can start. Released Kafka would stop at {place}.")
         } else {
             format!("A controller would stop at {place} unless its release supports that record.")
         };

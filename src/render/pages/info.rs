@@ -14,7 +14,7 @@ use crate::history::BrokerPhase;
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
 use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
-use crate::log::Log;
+use crate::log::{Log, has_metadata_dir_name};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
@@ -55,6 +55,8 @@ struct Summary {
     loss: Vec<Row>,
     steps: Vec<Row>,
     facts: Vec<(Priority, Row)>,
+    /// Whoever opens a snapshot wants to know what is in it, so the advice gives way to the facts.
+    keeps_facts: bool,
     other_problems: Vec<Row>,
     /// What could not be read, or was read in a special way.
     notes: Vec<Row>,
@@ -85,6 +87,7 @@ impl Summary {
             loss: loss_on_start_rows(assessment),
             steps,
             facts: ranked_cluster_rows(assessment),
+            keeps_facts: is_only_a_snapshot(cluster.best_node()),
             other_problems: other_problem_rows(assessment),
             notes,
         }
@@ -94,6 +97,10 @@ impl Summary {
     fn shrink(&mut self) -> bool {
         /// The place, and what Kafka would do.
         const MAIN_EVIDENCE_ROWS: usize = 2;
+        if self.keeps_facts && !self.steps.is_empty() {
+            self.steps.clear();
+            return true;
+        }
         if self.drop_fact(Priority::Low) {
             return true;
         }
@@ -116,6 +123,9 @@ impl Summary {
     }
 
     fn drop_fact(&mut self, priority: Priority) -> bool {
+        if self.keeps_facts {
+            return false;
+        }
         let index = self.facts.iter().rposition(|(other, _)| *other == priority);
         index.map(|index| self.facts.remove(index)).is_some()
     }
@@ -444,13 +454,24 @@ pub(crate) fn roles(profile: NodeProfile) -> Vec<&'static str> {
 
 /// `node 1 (controller and broker), up to offset 118`
 fn describe_node(node: &Node, profile: NodeProfile) -> String {
-    let name = match (node.id(), roles(profile).as_slice()) {
+    let is_snapshot = is_only_a_snapshot(node);
+    let mut name = match (node.id(), roles(profile).as_slice()) {
         (Some(id), []) => format!("node {id}"),
         (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
         (None, _) if node.log.is_recovery_plan() => "the state after the recovery plan".to_owned(),
-        (None, _) if node.metadata_dir().is_none() => describe_given_files(&node.log),
+        (None, _) if is_snapshot || node.metadata_dir().is_none() => {
+            describe_given_files(&node.log)
+        }
         (None, _) => "node ID unknown (cannot read meta.properties)".to_owned(),
     };
+    if is_snapshot {
+        if node.id().is_some() {
+            name = format!("a snapshot of {name}");
+        }
+        if let Some(time) = node.log.snapshot().and_then(|file| file.last_contained_time) {
+            name += &format!(", taken at {}", HumanTime(time));
+        }
+    }
     let name = if node.log.is_masked() { format!("{name}, masked") } else { name };
     let name = if node.is_running() { format!("{name}, running") } else { name };
     let age = node
@@ -466,6 +487,15 @@ fn describe_node(node: &Node, profile: NodeProfile) -> String {
         _ if last.0 < 0 => name,
         _ => format!("{name}, up to offset {last}{age}"),
     }
+}
+
+/// Whether a snapshot was given without a log, rather than a node that has lost its log.
+fn is_only_a_snapshot(node: &Node) -> bool {
+    let log = &node.log;
+    log.snapshot().is_some_and(|file| !file.kind.is_bootstrap())
+        && log.segments().is_empty()
+        && !log.is_recovery_plan()
+        && !log.dir().is_some_and(has_metadata_dir_name)
 }
 
 /// What was given in place of a directory: `a snapshot`, `3 segments`.

@@ -24,8 +24,10 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
             "These are {count} copies of one node, and {} is the newest intact one.",
             cluster.path_label(cluster.best_node_index)
         )
+    } else if cluster.non_overlapping_pairs.len() == count * (count - 1) / 2 && count > 1 {
+        "These files do not overlap, so they were not compared.".to_owned()
     } else if !cluster.non_overlapping_pairs.is_empty() {
-        format!("The {count} copies show no differences, but some have no offsets in common.")
+        "Some of these files do not overlap, so they were not compared.".to_owned()
     } else if cluster.forks.is_empty() {
         format!("The metadata is consistent across {node_count} nodes.")
     } else {

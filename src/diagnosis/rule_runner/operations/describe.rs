@@ -99,6 +99,12 @@ impl Operation {
             K::Broker { id, phase: BrokerPhase::ShuttingDown, .. } => {
                 format!("broker {id} has been shutting down for {elapsed}")
             }
+            // Only a snapshot shows it, and no log follows that.
+            K::Broker { id, phase: BrokerPhase::StoppedCleanly, .. }
+                if !self.start.is_exact && self.elapsed_ms == 0 =>
+            {
+                format!("broker {id} was shut down before this snapshot")
+            }
             K::Broker { id, phase: BrokerPhase::StoppedCleanly, .. } => {
                 format!("broker {id} was shut down {elapsed} ago")
             }
