@@ -192,6 +192,11 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
             "look for __cluster_metadata-0 in the node's metadata.log.dir, or in the first of \
              its log.dirs. If the volume is empty, it is unformatted or not mounted"
         }
+        ErrorKind::SnapshotWithoutOffset => {
+            "rename it to OFFSET-EPOCH.checkpoint, exactly as it is called in \
+             __cluster_metadata-0 on the node (20 digits, then 10). Until then, you can pass the \
+             snapshot or the segments by themselves"
+        }
         ErrorKind::InvalidSchema(_) => {
             "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, \
              or record schemas as .json files"

@@ -20,6 +20,7 @@ use crate::base::text::{HumanTime, TimeZone, escape_keeping_shell_quotes};
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
+use crate::source::Storage;
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
 use args::input_path;
@@ -33,7 +34,7 @@ use output::pager::Pager;
 use output::pipe::DiscardingWriter;
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, LazyLock};
@@ -222,18 +223,42 @@ impl Cli {
             }
         }
 
+        self.global.expects_segments =
+            matches!(self.command, Some(Command::Verify(_) | Command::Recover(_)));
+
         // The two paths of `diff` are always two states.
+        let mut paths = Vec::new();
         if !matches!(self.command, Some(Command::Diff(_))) {
-            let paths =
-                ["path", "paths", "more"].into_iter().flat_map(|id| given_paths(matches, id));
-            self.global.file_groups = Arc::new(FileGroups::find(paths));
+            paths = self.given_inputs(matches);
+            let mut groups = FileGroups::find(&Storage::Disk, &paths);
+            for path in self.global.take_server_properties(&paths)? {
+                groups.add_server_properties(path);
+            }
+            self.global.file_groups = Arc::new(groups);
         }
 
-        let path = match &self.command {
-            Some(Command::List(args)) => args.operands.path(),
+        let first = match &self.command {
+            Some(Command::List(args)) => args.operands.path(&self.global)?,
             _ => input_path::resolve(first_path(matches)),
         };
-        self.resolve_at_flag(&path)
+        // The first path may be only one of the files of a log.
+        if self.global.file_groups.contains(&first) {
+            paths.retain(|path| !Storage::Disk.is_missing(path));
+            if let Some(input) = self.global.file_groups.distinct_inputs(&paths).first() {
+                return self.resolve_at_flag(input);
+            }
+        }
+        self.resolve_at_flag(&first)
+    }
+
+    /// The operands that may be paths.
+    fn given_inputs(&self, matches: &ArgMatches) -> Vec<PathBuf> {
+        if let Some(Command::List(args)) = &self.command {
+            return args.operands.paths();
+        }
+        let operands =
+            ["path", "paths", "more"].into_iter().flat_map(|id| given_paths(matches, id));
+        operands.map(input_path::resolve).collect()
     }
 
     /// Resolves `--at`.

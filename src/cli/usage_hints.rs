@@ -108,7 +108,9 @@ fn hint_with_path_check(
 
     let arg = second?;
     let path = third.filter(|third| exists(third))?;
-    if !exists(arg) && first != "whatif" {
+    // If all its operands are paths, one that does not exist is only mistyped.
+    let takes_only_paths = program.find_subcommand(first)?.get_positionals().count() == 1;
+    if !exists(arg) && first != "whatif" && !takes_only_paths {
         let path = shell_quote(path);
         let arg = shell_quote(arg);
         return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
@@ -133,6 +135,8 @@ mod tests {
             ("info DIR DIR", ""),
             ("growth DIR DIR", "growth takes one PATH; `verify` takes several"),
             ("diff DIR DIR", ""),
+            ("diff nowhere DIR", ""),
+            ("audit nowhere DIR", ""),
             ("report DIR DIR", ""),
             ("export DIR DIR", ""),
             ("bundle DIR DIR", ""),

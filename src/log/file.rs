@@ -3,6 +3,7 @@
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
 use crate::source::{BufferId, Bytes};
+use itertools::Itertools as _;
 use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
@@ -47,7 +48,40 @@ impl FileKind {
     /// Parses the name of a finished snapshot; `None` for other files.
     pub(crate) fn from_finished_snapshot_path(path: &Path) -> Option<Self> {
         let name = path.file_name()?.to_string_lossy();
-        Self::from_name(&name).filter(|kind| kind.is_snapshot() && name.ends_with(".checkpoint"))
+        let kind = Self::from_name(&name);
+        if kind.is_some() && name.ends_with(".checkpoint") {
+            return kind.filter(|kind| kind.is_snapshot());
+        }
+        if path.parent().is_some_and(has_metadata_dir_name) || describe_leftover(&name).is_some() {
+            return None;
+        }
+        Self::find_in_name(&name).filter(|kind| kind.is_snapshot())
+    }
+
+    /// Finds Kafka's name of a file wherever it stands in `name`, as in
+    /// `kafka-0_00000000000000000158-0000000001 (1).checkpoint`. `None` if there is none, or more
+    /// than one.
+    pub(crate) fn find_in_name(name: &str) -> Option<Self> {
+        if let Some(kind) = Self::from_name(name) {
+            return Some(kind);
+        }
+
+        let parse = |text: &str| {
+            let (offset, rest) = split_digits(text, 20)?;
+            if rest.starts_with(".log") {
+                return Some(Self::Segment { base_offset: Offset(offset) });
+            }
+            let (epoch, rest) = split_digits(rest.strip_prefix('-')?, 10)?;
+            // A Unix time after the name of a segment has ten digits too.
+            if rest.starts_with(|c: char| c.is_ascii_digit()) || rest.contains(".log") {
+                return None;
+            }
+            let epoch = Epoch(i32::try_from(epoch).ok()?);
+            Some(Self::Snapshot { snapshot_end: Offset(offset), epoch })
+        };
+        let non_digits = name.char_indices().filter(|(_, c)| !c.is_ascii_digit());
+        let suffixes = non_digits.filter_map(|(index, c)| name.get(index + c.len_utf8()..));
+        std::iter::once(name).chain(suffixes).filter_map(parse).exactly_one().ok()
     }
 
     /// Parses a file name, including `.deleted` and `.part` names.
@@ -120,6 +154,20 @@ pub(super) fn split_digits(text: &str, count: usize) -> Option<(i64, &str)> {
     let (number, rest) = text.split_at_checked(count)?;
     number.bytes().all(|b| b.is_ascii_digit()).then_some(())?;
     Some((number.parse().ok()?, rest))
+}
+
+/// Why Kafka would not read a segment or snapshot of this name, if it is one of its own leftovers.
+pub(crate) fn describe_leftover(name: &str) -> Option<&'static str> {
+    const UNFINISHED: &str = "being written when the node stopped";
+    if name == "bootstrap.checkpoint.tmp" {
+        return Some(UNFINISHED);
+    }
+    name.split('.').skip(1).find_map(|extension| match extension {
+        "deleted" => Some("to be deleted"),
+        "part" => Some(UNFINISHED),
+        "swap" | "cleaned" => Some("left over from a compaction, which metadata logs never have"),
+        _ => None,
+    })
 }
 
 /// The file name of a segment.

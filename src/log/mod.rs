@@ -33,19 +33,19 @@ pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub(crate) use batch::torn_tail::Tail;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
-pub(crate) use discovery::listing::DirListing;
 pub use discovery::listing::IgnoredFile;
+pub(crate) use discovery::listing::{DirListing, has_kafka_name};
 pub(crate) use discovery::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
     BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, SINGLE_FILES_SUFFIX,
-    contains_metadata, discover, is_discovery_marker,
+    STRAY_FILE_REASON, contains_metadata, discover, is_discovery_marker,
 };
 pub(crate) use file::{
-    BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, parse_log_file_offset,
+    BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, has_metadata_dir_name,
+    parse_log_file_offset,
 };
 pub use file::{FileKind, LogFile};
 pub use file_selection::file_groups::FileGroups;
-pub(crate) use file_selection::file_groups::has_kafka_name;
 pub(crate) use file_selection::joined::{
     BatchSource, BridgedGap, DatedProperties, JoinedBatch, JoinedParts,
 };
@@ -68,7 +68,7 @@ pub(crate) use side_files::{
     METADATA_DIR_SIDE_FILES, SideFileError, enclosing_metadata_dir, is_valid_side_file,
 };
 
-use crate::base::error::Result;
+use crate::base::error::{Error, Result};
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Defects, Severity};
 use crate::record::schema::Schemas;
@@ -104,6 +104,9 @@ pub struct LogOptions {
     pub trust: TrustMode,
     /// Which snapshot of a directory is the base of the state.
     pub base: BaseSnapshot,
+    /// Whether a folder of snapshots without any segment counts as a log that has lost its end, as
+    /// it must if Kafka is to start on it. `__cluster_metadata-0` always does.
+    pub expects_segments: bool,
     /// The schemas to decode records with; `None` means the built-in ones.
     pub schemas: Option<Arc<Schemas>>,
     /// Whether to apply a record of an unknown newer version if the highest known layout consumes
@@ -217,7 +220,12 @@ impl LogOptions {
     /// Resolves a path to the disk or an archive.
     pub(crate) fn open_storage(&self, path: &Path) -> Result<Storage> {
         let options = self.archive_options();
-        let resolve = |path| Storage::for_path(path, &self.archives, options);
+        let resolve = |path: &Path| {
+            let storage = Storage::for_path(path, &self.archives, options)?;
+            // A compressed first segment stands for the files beside it, not only for its content.
+            let is_group = self.file_groups.is_group(path) && storage.is_dir(path);
+            Ok::<_, Error>(if is_group { Storage::Disk } else { storage })
+        };
         let Some(overlay) = &self.overlay else { return resolve(path) };
         // The path may exist only in the overlay.
         let base = path.ancestors().find_map(|path| resolve(path).ok()).unwrap_or_default();
@@ -237,6 +245,7 @@ impl Default for LogOptions {
             at: None,
             trust: TrustMode::default(),
             base: BaseSnapshot::default(),
+            expects_segments: false,
             schemas: None,
             accepts_newer_record_versions: false,
             follow: false,
@@ -287,6 +296,8 @@ pub struct Log {
     reencoded_values: Arc<batch::reencoded::ReencodedValues>,
     last_record_lookup: Arc<Mutex<batch::record_at_location::LastLookup>>,
     unreadable_dirs: Vec<PathBuf>,
+    /// Segments and snapshots that a search found outside the metadata directory.
+    stray_files: Vec<PathBuf>,
     defects: Defects,
     side_files: SideFiles,
     is_masked: OnceLock<bool>,
@@ -433,12 +444,17 @@ impl Log {
     }
 
     /// The index of a path in [`Log::files`]. It is a binary search, since an archive can hold very
-    /// many segments.
+    /// many segments. Only renamed ones may be out of order.
     pub(crate) fn file_index(&self, path: &Path) -> Option<usize> {
         match self.snapshot() {
             Some(snapshot) if *snapshot.path == *path => Some(0),
             snapshot => {
-                let index = self.segments().binary_search_by(|file| (*file.path).cmp(path)).ok()?;
+                let segments = self.segments();
+                let index = match segments.binary_search_by(|file| (*file.path).cmp(path)) {
+                    Ok(index) => index,
+                    Err(_) if self.dir.is_some() => return None,
+                    Err(_) => segments.iter().position(|file| *file.path == *path)?,
+                };
                 Some(index + usize::from(snapshot.is_some()))
             }
         }
@@ -457,6 +473,18 @@ impl Log {
     /// Segments and snapshots that were found but ignored.
     pub fn ignored_files(&self) -> &[IgnoredFile] {
         &self.ignored_files
+    }
+
+    /// A sentence for each file that the user may expect to be part of this log, but is not.
+    pub(crate) fn describe_unused_files(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        for file in self.ignored_files.iter().filter(|file| file.needs_note) {
+            notes.push(format!("ignored {}: {}", file.path.display(), file.reason));
+        }
+        for path in &self.stray_files {
+            notes.push(format!("ignored {}: {STRAY_FILE_REASON}", path.display()));
+        }
+        notes
     }
 
     /// The finished snapshots of the directory, the base first.

@@ -106,7 +106,10 @@ impl Storage {
 
     /// Whether the file is a compressed archive member.
     pub(crate) fn is_compressed(&self, path: &Path) -> bool {
-        self.archive().is_some_and(|archive| archive.is_compressed(path))
+        match self.resolve(path) {
+            ResolvedPath::ArchiveMember(archive, member) => archive.is_compressed(&member),
+            _ => false,
+        }
     }
 
     /// Whether only an [`Excerpt`] of the file was kept.

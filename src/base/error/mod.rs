@@ -82,6 +82,9 @@ pub enum ErrorKind {
     /// No metadata directory was found.
     #[error("no metadata log or snapshot found here or in any subdirectory")]
     NoMetadata,
+    /// There are segments, and the name of their snapshot does not say where it ends.
+    #[error("this snapshot was renamed, so it is unknown where the segments continue it")]
+    SnapshotWithoutOffset,
     /// Several metadata directories are available and the command takes one.
     #[error("found {} metadata directories; choose one", .dirs.len())]
     MultipleMetadataDirs {

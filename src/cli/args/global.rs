@@ -3,13 +3,12 @@
 use crate::base::error::Result;
 use crate::base::text::{Escaped, Rfc3339, TimeZone, join_and, shell_quote};
 use crate::cli::accepts_flag;
-use crate::cli::args::server_properties::read_all_server_properties;
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
 use crate::cli::output::progress::ReadingBar;
 use crate::evidence::series::Catalog;
 use crate::log::{
-    CopySeries, FileGroups, LogOptions, Moment, MomentRange, ReadDepth, ServerProperties,
+    CopySeries, FileGroups, Log, LogOptions, Moment, MomentRange, ReadDepth, ServerProperties,
     SystemProbe, TrustMode, file_name,
 };
 use crate::query::tree::Secrets;
@@ -35,11 +34,11 @@ pub(crate) struct GlobalArgs {
     #[arg(long, short, global = true)]
     pub(crate) quiet: bool,
 
-    /// A node's server.properties; repeat it for several nodes
+    /// A node's server.properties, or a directory of them (repeatable)
     ///
     /// It supplies the static configs, which are not in the log. A file beside the log directory
     /// is found without this option.
-    #[arg(long = "server-properties", global = true, value_name = "FILE")]
+    #[arg(long = "server-properties", global = true, value_name = "PATH")]
     pub(crate) properties_paths: Vec<PathBuf>,
 
     /// Exit with status 2 when any data is damaged or unknown
@@ -135,6 +134,10 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(crate) file_groups: Arc<FileGroups>,
 
+    /// Whether the command asks if Kafka could start on the files.
+    #[arg(skip)]
+    pub(crate) expects_segments: bool,
+
     /// The schemas loaded from `--schema`.
     #[arg(skip)]
     schemas: Option<Arc<Schemas>>,
@@ -184,6 +187,7 @@ impl GlobalArgs {
             },
             at: self.at,
             trust: self.trust(),
+            expects_segments: self.expects_segments,
             schemas: self.schemas.clone(),
             accepts_newer_record_versions: self.assume_compatible,
             partition_depth: if self.deep { ReadDepth::EveryBatch } else { ReadDepth::SegmentEnds },
@@ -204,12 +208,6 @@ impl GlobalArgs {
         } else {
             TrustMode::VerifiedOnly
         }
-    }
-
-    /// Reads `--server-properties`. That happens only once, since a file may be a pipe.
-    pub(crate) fn load_server_properties(&mut self) -> Result<()> {
-        self.server_properties = read_all_server_properties(&self.properties_paths)?;
-        Ok(())
     }
 
     /// Loads `--schema`. Must be called before any log is opened.
@@ -236,6 +234,19 @@ impl GlobalArgs {
     /// Queues a note for stderr, unless it is a duplicate.
     pub(crate) fn queue_note(&self, message: String) {
         self.notes.push_unique(message);
+    }
+
+    /// Names the files that the user may expect to be part of `log`, but are not.
+    pub(crate) fn note_unused_files(&self, log: &Log) {
+        const MAX_NOTES: usize = 10;
+        let mut notes = log.describe_unused_files();
+        if let more @ 2.. = notes.len().saturating_sub(MAX_NOTES) {
+            notes.truncate(MAX_NOTES);
+            notes.push(format!("ignored {more} more files in {}", log.path().display()));
+        }
+        for note in notes {
+            self.queue_note(note);
+        }
     }
 
     /// For another thread, so that the order of the messages does not depend on which thread is

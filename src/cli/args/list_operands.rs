@@ -1,7 +1,9 @@
 //! The PATH and KIND of `list`. PATH comes first as in every command, but users of kubectl type
 //! the kind first, so both orders are accepted.
 
+use super::global::GlobalArgs;
 use super::input_path;
+use super::operands::only_input;
 use crate::base::text::{Escaped, distance_if_similar};
 use crate::cli::exit_status::Failure;
 use crate::model::{Kind, Selector};
@@ -11,29 +13,43 @@ use clap::{Arg, Args, Command};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-/// The operands as they were typed: either may be the kind.
+/// The operands as they were typed: the first or the last may be the kind.
 #[derive(Debug, Args)]
 pub(crate) struct ListOperands {
-    /// Directory, file or archive to read, or - for stdin
+    /// Directory, archive or the files of one log, or - for stdin
     #[arg(id = "path", value_name = "PATH")]
     first: Option<PathBuf>,
 
     /// A kind, or objects such as acl:topic:payments [default: count all]
-    #[arg(value_name = "KIND", value_parser = KindCompleter, hide_possible_values = true)]
-    second: Option<PathBuf>,
+    #[arg(id = "more", value_name = "KIND")]
+    #[arg(value_parser = KindCompleter, hide_possible_values = true)]
+    rest: Vec<PathBuf>,
 }
 
 impl ListOperands {
     /// The input, which is the working directory if none was given.
-    pub(crate) fn path(&self) -> PathBuf {
-        let path = if self.is_kind_first() { &self.second } else { &self.first };
-        input_path::resolve(path.as_deref().unwrap_or(Path::new(".")))
+    pub(crate) fn path(&self, global: &GlobalArgs) -> Result<PathBuf, Failure> {
+        let paths = self.paths();
+        if paths.is_empty() {
+            return Ok(input_path::resolve(Path::new(".")));
+        }
+        only_input(&paths, global)
+    }
+
+    /// All operands but the kind.
+    pub(crate) fn paths(&self) -> Vec<PathBuf> {
+        let mut operands: Vec<&PathBuf> = self.first.iter().chain(&self.rest).collect();
+        if let Some(index) = self.kind_index() {
+            operands.remove(index);
+        }
+        operands.into_iter().map(|path| input_path::resolve(path)).collect()
     }
 
     /// The kind and which of its objects to list, or None if only PATH was given. Fails for an
     /// unknown kind.
     pub(crate) fn kind(&self) -> Result<Option<(Kind, Selector)>, Failure> {
-        let operand = if self.is_kind_first() { &self.first } else { &self.second };
+        let mut operands = self.first.iter().chain(&self.rest);
+        let operand = self.kind_index().and_then(|index| operands.nth(index));
         let Some(operand) = operand else { return Ok(None) };
 
         let text = operand.to_string_lossy();
@@ -49,18 +65,28 @@ impl ListOperands {
         Err(Failure::Other { message, hint: Some(hint) })
     }
 
+    /// Which operand is meant as the kind.
+    fn kind_index(&self) -> Option<usize> {
+        if self.is_kind_first() {
+            return Some(0);
+        }
+        let last = self.rest.last()?;
+        let is_file = exists(last) && parse_kind(&last.to_string_lossy()).is_none();
+        if is_file { None } else { Some(self.rest.len()) }
+    }
+
     fn is_kind_first(&self) -> bool {
         let Some(first) = &self.first else { return false };
         let name = first.to_string_lossy();
         let is_kind = parse_kind(&name).is_some();
 
-        match &self.second {
+        match self.rest.last() {
             None => !exists(first) && (is_kind || nearest_kind(&name).is_some()),
             // A directory may have the name of a kind, such as `brokers`.
-            Some(second) if parse_kind(&second.to_string_lossy()).is_some() => {
-                is_kind && !exists(first) && exists(second)
+            Some(last) if parse_kind(&last.to_string_lossy()).is_some() => {
+                is_kind && !exists(first) && exists(last)
             }
-            Some(second) => is_kind || !exists(first) && exists(second),
+            Some(last) => is_kind || !exists(first) && exists(last),
         }
     }
 }

@@ -8,6 +8,7 @@ pub(crate) mod input_path;
 pub(crate) mod list_operands;
 pub(crate) mod max_age;
 pub(crate) mod open_input;
+pub(crate) mod operands;
 pub(crate) mod period;
 pub(crate) mod selection;
 pub(crate) mod server_properties;

@@ -188,6 +188,7 @@ impl GlobalArgs {
             checked.map_err(|message| Error::io(std::io::Error::other(message), &manifest))?;
         }
         self.check_offset_in_range(&log)?;
+        self.note_unused_files(&log);
         // Two inputs may each have such a note.
         let mut damage_note = log.damage_handling_note();
         if self.include_damaged {
@@ -244,13 +245,14 @@ impl GlobalArgs {
 
 /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
 pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut read_errors, .. } = global.catalog(paths).collect_newest(
-        &[],
-        &crate::log::LogOptions {
-            partition_depth: crate::log::ReadDepth::Listing,
-            ..global.with_moment(None).log_options()
-        },
-    );
+    let Evidence { mut clusters, mut read_errors, non_kafka_path_errors, .. } =
+        global.catalog(paths).collect_newest(
+            &[],
+            &crate::log::LogOptions {
+                partition_depth: crate::log::ReadDepth::Listing,
+                ..global.with_moment(None).log_options()
+            },
+        );
     if clusters.iter().any(|cluster| cluster.best_node().has_records()) {
         clusters.retain(|cluster| cluster.best_node().has_records());
     }
@@ -276,6 +278,9 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
                 ));
             }
             read_errors.iter().for_each(|error| global.queue_note(format!("not read: {error}")));
+            for error in &non_kafka_path_errors {
+                global.queue_note(format!("ignored {error}"));
+            }
             return Ok(path);
         }
         all => {

@@ -4,8 +4,9 @@ use super::global::GlobalArgs;
 use crate::base::error::{Error, Result};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
-use crate::log::{LogOptions, ReadDepth, discover};
+use crate::log::{LogOptions, ReadDepth, discover, file_name, has_kafka_name};
 use crate::log::{ServerProperties, parse_voter_ids};
+use crate::source::{STDIN, Storage, default_to_current_dir};
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug)]
@@ -34,30 +35,151 @@ fn read_server_properties(path: &Path) -> Result<ServerProperties> {
     Err(Error::io(error, path))
 }
 
-/// Reads one `server.properties` per node.
-pub(crate) fn read_all_server_properties(paths: &[PathBuf]) -> Result<Vec<ServerProperties>> {
-    let mut files: Vec<ServerProperties> = Vec::new();
-    for path in paths {
-        let file = read_server_properties(path)?;
-        if let Some(other) = files
-            .iter()
-            .find(|other| other.node_id().is_some() && other.node_id() == file.node_id())
-        {
-            let message = format!(
-                "it has the same node.id as {}; pass one file per node",
-                other.path.display()
-            );
-            return Err(Error::io(
-                std::io::Error::new(std::io::ErrorKind::InvalidData, message),
-                path,
-            ));
-        }
-        files.push(file);
+/// Reads a file if its content shows that it is the configuration of a node.
+pub(crate) fn read_if_config(path: &Path) -> Result<Option<ServerProperties>> {
+    // A pipe can be read only once.
+    if !Storage::Disk.is_file(path) {
+        return Ok(None);
     }
-    Ok(files)
+    let is_named = path.extension().is_some_and(|extension| extension == "properties");
+    if !is_named && !is_text(path) {
+        return Ok(None);
+    }
+
+    let file = match ServerProperties::read_from_disk(path) {
+        Ok(file) => file,
+        Err(error) if is_named => return Err(error),
+        Err(_) => return Ok(None),
+    };
+
+    // Nearly every text parses as properties, and meta.properties has the node's ID too.
+    let mut known_count = 0;
+    for (key, _) in file.entries() {
+        let is_id = matches!(key, "node.id" | "broker.id");
+        known_count += usize::from(!is_id && definition(ConfigResourceType::BROKER, key).is_some());
+    }
+    let is_config = known_count * 2 > file.entries().count() || (is_named && known_count > 0);
+    Ok(is_config.then_some(file))
+}
+
+/// Segments, snapshots and archives have zero bytes. Parsing one as text would only waste time.
+fn is_text(path: &Path) -> bool {
+    ServerProperties::read_bytes(&Storage::Disk, path).is_ok_and(|bytes| !bytes.contains(&0))
+}
+
+/// Like [`read_if_config`] for a file among others. The configs of clients share keys with those of
+/// a broker, but have neither an ID nor roles.
+fn read_if_node_config(path: &Path) -> Result<Option<ServerProperties>> {
+    let file = read_if_config(path)?;
+    Ok(file.filter(|file| file.node_id().is_some() || file.get("process.roles").is_some()))
+}
+
+/// Whether a search of `dir` finds the file `config` anyway.
+fn is_found_beside(config: &Path, dir: &Path) -> bool {
+    let storage = Storage::Disk;
+    if !config.ends_with("server.properties") || !storage.is_dir(dir) {
+        return false;
+    }
+
+    let place = storage.canonical(default_to_current_dir(config.parent().unwrap_or(config)));
+    let dir = storage.canonical(dir);
+    let is_beside = dir.parent() == Some(&place) && storage.is_file(&dir.join("meta.properties"));
+    is_beside || place.starts_with(&dir)
 }
 
 impl GlobalArgs {
+    /// Reads `--server-properties`. That happens only once, since a file may be a pipe.
+    pub(crate) fn load_server_properties(&mut self) -> Result<()> {
+        for path in self.properties_paths.clone() {
+            if Storage::Disk.is_dir(&path) {
+                self.load_server_properties_dir(&path)?;
+            } else {
+                self.add_server_properties(read_server_properties(&path)?)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the files in a directory, and the `server.properties` in each of its subdirectories.
+    fn load_server_properties_dir(&mut self, dir: &Path) -> Result<()> {
+        let storage = Storage::Disk;
+        let mut paths = storage.list(dir).map_err(|error| Error::io(error, dir))?;
+        // A mounted ConfigMap has each file a second time, in a hidden directory.
+        paths.retain(|path| !file_name(path).starts_with('.'));
+        paths.sort();
+
+        let mut has_config = false;
+        for mut path in paths {
+            if storage.is_dir(&path) {
+                path.push("server.properties");
+            }
+            if let Some(file) = read_if_node_config(&path)? {
+                self.add_server_properties(file)?;
+                has_config = true;
+            } else if read_if_config(&path)?.is_some() {
+                let path = path.display();
+                self.queue_note(format!("ignored {path}: it has no node.id or process.roles"));
+            }
+        }
+        if has_config {
+            return Ok(());
+        }
+        let message = "there is no server.properties in this directory";
+        Err(Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), dir))
+    }
+
+    /// Takes the configs of nodes among `paths` as if they came with `--server-properties`, and
+    /// returns their paths. If there is nothing else, they are what the command is about.
+    pub(crate) fn take_server_properties<'a>(
+        &mut self,
+        paths: &'a [PathBuf],
+    ) -> Result<Vec<&'a Path>> {
+        if paths.len() < 2 {
+            return Ok(Vec::new());
+        }
+
+        let mut files = Vec::new();
+        let mut has_other_input = false;
+        for path in paths {
+            if has_kafka_name(path) {
+                has_other_input = true;
+            } else if let Some(file) = read_if_node_config(path)? {
+                files.push((path.as_path(), file));
+            } else if read_if_config(path)?.is_none() {
+                has_other_input |= !Storage::Disk.is_missing(path) || path.starts_with(STDIN);
+            }
+        }
+        if !has_other_input {
+            return Ok(Vec::new());
+        }
+
+        // `NODE/*` must mean the same as `NODE`.
+        files.retain(|(config, _)| !paths.iter().any(|dir| is_found_beside(config, dir)));
+        let mut taken = Vec::new();
+        for (path, file) in files {
+            self.add_server_properties(file)?;
+            taken.push(path);
+        }
+        Ok(taken)
+    }
+
+    /// Fails if the node has another file already.
+    fn add_server_properties(&mut self, file: ServerProperties) -> Result<()> {
+        let mut known = self.server_properties.iter();
+        let Some(other) = known.find(|it| it.node_id().is_some() && it.node_id() == file.node_id())
+        else {
+            self.server_properties.push(file);
+            return Ok(());
+        };
+        if Storage::Disk.canonical(&other.path) == Storage::Disk.canonical(&file.path) {
+            return Ok(());
+        }
+
+        let message =
+            format!("it has the same node.id as {}; pass one file per node", other.path.display());
+        Err(Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), &file.path))
+    }
+
     /// The files of `--server-properties`, and those beside the log directories of other nodes at
     /// `path`.
     pub(crate) fn find_server_properties(&self, path: &Path) -> Vec<ServerProperties> {

@@ -37,7 +37,7 @@ use std::sync::Arc;
 #[command(
     disable_help_flag = true,
     verbatim_doc_comment,
-    override_usage = "kraftlens list [OPTIONS] [PATH] [KIND]",
+    override_usage = "kraftlens list [OPTIONS] [PATH]... [KIND]",
     after_help = after_help()
 )]
 pub(crate) struct ListArgs {
@@ -111,7 +111,7 @@ pub(crate) fn run(
     }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
-    let path = &args.operands.path();
+    let path = &args.operands.path(global)?;
     let mut replicas = Vec::new();
     let (state, unlisted) = match kind {
         Kind::Replica => {
@@ -204,7 +204,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
         return Err(usage_error("--where, --sort, --columns and --count-by need a KIND"));
     }
 
-    let path = &args.operands.path();
+    let path = &args.operands.path(global)?;
     let files = &global.server_properties;
     let (state, caveats) = global.read_state_for(path, &|_| true)?;
     let state = global.leak_if_exiting(state);

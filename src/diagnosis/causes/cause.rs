@@ -306,7 +306,7 @@ impl Cause {
             && (!matches!(problem.code, Code::BadSideFile | Code::DuplicateDirectory)
                 || has_same_fix);
         let is_same_file = problem.location.file.as_ref().is_some_and(|file| {
-            let kind = FileKind::from_name(&file_name(file));
+            let kind = FileKind::find_in_name(&file_name(file));
             problem.location.file == other.location.file
                 && (problem.location == other.location || kind.is_some_and(FileKind::is_snapshot))
         });

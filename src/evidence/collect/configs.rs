@@ -88,6 +88,25 @@ impl Collector<'_> {
         belongs.then_some(config)
     }
 
+    /// The one of `found` that is in the same folder as the segments and snapshots of a node without
+    /// a log directory.
+    pub(super) fn config_among_files(
+        &self,
+        node: &Node,
+        found: &[PathBuf],
+    ) -> Option<ServerProperties> {
+        if !node.log_dirs.is_empty() {
+            return None;
+        }
+        let storage = node.log.storage();
+        let place = node.log.dir().unwrap_or(node.log.path());
+        let folder = if storage.is_file(place) { place.parent()? } else { place };
+
+        let path = found.iter().find(|path| path.parent() == Some(folder))?;
+        let config = ServerProperties::load(storage, path).ok()?;
+        node.id().is_none_or(|id| config.node_id() == Some(id.0)).then_some(config)
+    }
+
     /// The file of a node whose log directory was restored into the configured one, and not in its
     /// place.
     fn config_above(&self, node: &Node) -> Option<ServerProperties> {

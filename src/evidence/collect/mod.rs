@@ -14,7 +14,9 @@ use crate::base::problem::{Code, Defect};
 use crate::base::sort::sort_by;
 use crate::base::text::parse_time;
 use crate::evidence::log_dirs::LogDir;
-use crate::log::{DiscoveredPaths, Log, LogOptions, ReadDepth, ServerProperties, discover};
+use crate::log::{
+    DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON, ServerProperties, discover,
+};
 use crate::source::Storage;
 use equal_logs::EqualLogs;
 use itertools::Itertools as _;
@@ -38,7 +40,7 @@ pub struct Evidence {
     /// Paths that may hold a node, but could not be read. They could contradict any conclusion
     /// about the others.
     pub read_errors: Vec<Error>,
-    /// Given paths that hold nothing of Kafka's, each with the reason.
+    /// Given paths that hold nothing of Kafka's, and stray files, each with the reason.
     pub non_kafka_path_errors: Vec<Error>,
 }
 
@@ -209,6 +211,10 @@ impl Collector<'_> {
             .iter()
             .map(|dir| Error::io(io::ErrorKind::PermissionDenied.into(), dir));
         self.evidence.read_errors.extend(denied);
+        for path in &found.stray_files {
+            let error = Error::io(io::Error::other(STRAY_FILE_REASON), path);
+            self.evidence.non_kafka_path_errors.push(error);
+        }
         let mut logs = self.deduplicate(
             [found.metadata_dirs, found.empty_metadata_dirs, found.single_files].concat(),
         );
@@ -246,6 +252,9 @@ impl Collector<'_> {
 
         for node in &mut nodes {
             node.config = self.find_config(node);
+            if node.config.is_none() {
+                node.config = self.config_among_files(node, &found.server_properties_files);
+            }
         }
         for path in found.server_properties_files {
             nodes.extend(self.load_unformatted_node(&path, &nodes));

@@ -276,7 +276,7 @@ impl Harvest {
     }
 
     fn note_snapshots(&mut self, copy: &LogCopy, log: &Log) {
-        if log.dir().is_none() {
+        if log.dir().is_none() && log.segments().is_empty() {
             let end = copy.period.end().offset.plus(1);
             self.snapshots.entry(end).or_default().push(copy.path.as_path().into());
             return;

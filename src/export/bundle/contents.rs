@@ -228,9 +228,10 @@ impl BundleContents {
         let place = dir.with_file_name(format!("{}{SINGLE_FILES_SUFFIX}", file_name(&dir)));
 
         // Standard input has no name, and a search finds a single file by its extension.
-        let extension = if file.kind.is_snapshot() { ".checkpoint" } else { ".log" };
-        let unused = log.ignored_files().iter().map(|file| &file.path);
-        for path in log.files().iter().map(|file| &file.path).chain(unused) {
+        let used = log.files().iter().map(|file| (&file.path, file.kind.is_snapshot()));
+        let unused = log.ignored_files().iter().map(|file| (&file.path, file.is_snapshot()));
+        for (path, is_snapshot) in used.chain(unused) {
+            let extension = if is_snapshot { ".checkpoint" } else { ".log" };
             let suffix = if may_be_log_file(path) { "" } else { extension };
             let name = format!("{}{suffix}", file_name(path));
             self.source_path_by_part

@@ -350,7 +350,7 @@ impl Packer<'_> {
             Ok(LoadedFile::Log(content, file)) => {
                 self.advance_progress(file.size as usize)?;
                 let is_metadata = file.entries.iter().any(BatchEntry::is_valid_v2);
-                let is_named = FileKind::from_name(&file_name(path)).is_some();
+                let is_named = FileKind::find_in_name(&file_name(path)).is_some();
                 if reveal && is_metadata {
                     return Ok(self.archive.add_file(name, permissions, file.bytes())?);
                 }

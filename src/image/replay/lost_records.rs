@@ -95,7 +95,7 @@ fn is_unused_file_needed(defect: &Defect, path: &Path, log: &Log) -> bool {
     }
 
     let path = defect.suggested_rename.as_ref().map_or(path, |(_, correct)| correct);
-    match FileKind::from_name(&file_name(path)) {
+    match FileKind::find_in_name(&file_name(path)) {
         Some(FileKind::Segment { base_offset }) => Some(base_offset) >= log.segments_end(),
         Some(snapshot) => snapshot.snapshot_end() > Some(log.end_offset().unwrap_or_default()),
         // These are about files that never have records.

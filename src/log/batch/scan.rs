@@ -85,7 +85,7 @@ impl ScannedFile {
         };
         let base_offset = file.entries.first().map_or(Offset(0), |first| first.base_offset);
         file.kind =
-            FileKind::from_name(&file_name(path)).unwrap_or(FileKind::Segment { base_offset });
+            FileKind::find_in_name(&file_name(path)).unwrap_or(FileKind::Segment { base_offset });
         file.last_contained_time = file.read_snapshot_time();
         file.has_footer = file.ends_with_footer();
         file

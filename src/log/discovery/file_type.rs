@@ -6,13 +6,16 @@ use super::search::{
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
 use crate::log::batch::entry::BatchEntry;
-use crate::log::batch::header::HEADER_SIZE;
+use crate::log::batch::header::{BatchHeader, HEADER_SIZE};
 use crate::log::batch::records::Record;
 use crate::log::batch::scan::ScannedFile;
 use crate::log::file::{FileKind, file_name, has_metadata_dir_name};
 use crate::log::side_files::is_data_partition;
 use crate::record::Frame;
-use crate::source::{RetainDecision, Storage};
+use crate::source::{
+    RetainDecision, Storage, decompress_head, decompressed_name, is_compressed_stream,
+};
+use std::io;
 use std::path::Path;
 
 pub(crate) const ZIP_DESCRIPTION: &str = "a zip archive";
@@ -54,7 +57,7 @@ impl FileContent {
 pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
     let name = file_name(&file.path);
     let bytes = file.bytes();
-    let is_named = FileKind::from_name(&name).is_some();
+    let is_named = FileKind::find_in_name(&name).is_some();
     let is_snapshot = file.kind.is_snapshot() || name.ends_with(".checkpoint");
     let by_name = if is_snapshot { FileContent::Snapshot } else { FileContent::Segment };
     if bytes.is_empty() {
@@ -86,13 +89,62 @@ pub(crate) fn classify(storage: &Storage, file: &ScannedFile) -> FileContent {
         })
 }
 
+/// Enough for the first batches of nearly any log.
+const SNIFF_BYTES: u64 = 256 << 10;
+
 /// Classifies a file by its first bytes.
 pub(crate) fn sniff_content(storage: &Storage, path: &Path) -> Result<FileContent> {
-    /// Enough for the first batches of any log.
-    const SNIFF_BYTES: u64 = 256 << 10;
     let (bytes, _) =
         storage.head_and_size(path, SNIFF_BYTES).map_err(|error| Error::io(error, path))?;
     Ok(classify(storage, &ScannedFile::probe(path, bytes, SNIFF_BYTES)))
+}
+
+/// What the first bytes of a file show, if its name is not Kafka's.
+pub(super) struct RenamedFile {
+    pub(super) content: FileContent,
+    /// Its offsets, from Kafka's name within its own, or else from its first batch.
+    pub(super) kind: FileKind,
+    pub(super) is_compressed: bool,
+}
+
+/// Classifies a file whose name is not Kafka's, looking through gzip and zstd. It was not asked for
+/// by itself, so it counts as metadata only with an intact batch, or a name that says so.
+pub(super) fn sniff_renamed_file(storage: &Storage, path: &Path) -> io::Result<RenamedFile> {
+    // Kafka: KafkaRaftClient.MAX_BATCH_SIZE_BYTES is half of this.
+    const MAX_FIRST_BATCH_BYTES: u64 = 16 << 20;
+    let (start, _) = storage.head_and_size(path, HEADER_SIZE as u64)?;
+    // An archive within an archive cannot be opened.
+    let is_compressed = is_compressed_stream(&start) && storage.archive().is_none();
+    let read_head = |limit: u64| {
+        if !is_compressed {
+            return storage.head_and_size(path, limit).map(|(head, _)| head);
+        }
+        let (head, _) = storage.head_and_size(path, limit.saturating_add(SNIFF_BYTES))?;
+        Ok(decompress_head(&head, limit))
+    };
+
+    // Most files show within a few bytes that they are something else.
+    let start = if is_compressed { read_head(HEADER_SIZE as u64)? } else { start };
+    let limit = match BatchHeader::parse(&start) {
+        Ok(header) if header.magic == 2 => {
+            u64::from(header.length).min(MAX_FIRST_BATCH_BYTES).saturating_add(SNIFF_BYTES)
+        }
+        _ if may_be_log_file(path) => SNIFF_BYTES,
+        _ => HEADER_SIZE as u64,
+    };
+    let head = if limit > HEADER_SIZE as u64 { read_head(limit)? } else { start };
+    let name = if is_compressed { decompressed_name(path) } else { (*file_name(path)).into() };
+    let file = ScannedFile::probe(&path.with_file_name(&name), head, MAX_FIRST_BATCH_BYTES);
+
+    let name = file_name(&name);
+    let is_credible = file.entries.iter().any(BatchEntry::is_valid_v2)
+        || may_be_log_file(path) && FileKind::find_in_name(&name).is_some()
+        || name.ends_with(".checkpoint");
+    let content = match classify(storage, &file) {
+        FileContent::Segment | FileContent::Snapshot if !is_credible => FileContent::Unknown,
+        content => content,
+    };
+    Ok(RenamedFile { content, kind: file.kind, is_compressed })
 }
 
 /// Decides from its name and first bytes whether to keep a file that can be read only once.

@@ -1,11 +1,23 @@
-//! The names in a metadata directory: which of them are segments and snapshots, and which are
-//! skipped.
+//! Decides which files are segments and snapshots, and which are skipped. Directories, archives and
+//! files that were given one by one all go through here.
+//!
+//! In a metadata directory the names decide, as they do for Kafka. Anywhere else, a file that does
+//! not have one of Kafka's names is recognized by its content.
 
+use super::file_type::{FileContent, may_be_log_file, sniff_content, sniff_renamed_file};
+use super::search::LOG_DIR_ONLY_FILES;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset};
-use crate::base::sort::sort_by;
-use crate::log::file::{FileKind, file_name};
-use crate::source::Storage;
+use crate::base::sort::{sort_by, sort_by_key};
+use crate::base::text::without_errno;
+use crate::log::file::{
+    FileKind, describe_leftover, file_name, has_metadata_dir_name, parse_log_file_offset,
+};
+use crate::log::side_files::{METADATA_DIR_SIDE_FILES, is_data_partition};
+use crate::source::{Archive, Storage};
+use std::cell::LazyCell;
+use std::cmp::Reverse;
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -18,6 +30,8 @@ pub struct IgnoredFile {
     pub kind: String,
     /// Why it is ignored, for display.
     pub reason: String,
+    /// Whether the user may expect it to be read, unlike an older snapshot or Kafka's leftovers.
+    pub(crate) needs_note: bool,
 }
 
 impl IgnoredFile {
@@ -27,8 +41,15 @@ impl IgnoredFile {
     const REASON_REDUNDANT: &str = "an older one and the log give the same state";
 
     pub(crate) fn new(path: &Path, reason: &str) -> Self {
-        let kind = if file_name(path).contains(".checkpoint") { "checkpoint" } else { "segment" };
-        Self { path: path.into(), kind: kind.into(), reason: reason.into() }
+        let name = file_name(path);
+        let is_snapshot = name.contains(".checkpoint")
+            || FileKind::find_in_name(&name).is_some_and(FileKind::is_snapshot);
+        let kind = if is_snapshot { "checkpoint" } else { "segment" };
+        Self { path: path.into(), kind: kind.into(), reason: reason.into(), needs_note: false }
+    }
+
+    pub(crate) fn with_note(path: &Path, reason: &str) -> Self {
+        Self { needs_note: true, ..Self::new(path, reason) }
     }
 
     pub(crate) fn is_snapshot(&self) -> bool {
@@ -38,7 +59,8 @@ impl IgnoredFile {
     /// Updates the reason for a new last offset of the state.
     pub(crate) fn update_cutoff_reason(&mut self, cutoff: Option<Offset>) {
         if self.reason == Self::REASON_AFTER_CUTOFF || self.reason == Self::REASON_REDUNDANT {
-            let end = FileKind::from_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
+            let end =
+                FileKind::find_in_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
             let is_later = cutoff.is_some_and(|until| end > Some(until.plus(1)));
             self.reason = if is_later { Self::REASON_AFTER_CUTOFF } else { Self::REASON_REDUNDANT }
                 .to_owned();
@@ -46,7 +68,7 @@ impl IgnoredFile {
     }
 }
 
-/// The files of a directory.
+/// The files of a directory, or some that were given one by one.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct DirListing {
     /// All of them, sorted.
@@ -55,54 +77,222 @@ pub(crate) struct DirListing {
     pub(crate) segments: Vec<(Offset, PathBuf)>,
     /// The greatest (epoch, end offset) first.
     pub(crate) snapshots: Vec<(Epoch, Offset, PathBuf)>,
+    /// Only its name says where a snapshot ends, and these have lost that.
+    pub(crate) snapshots_without_id: Vec<PathBuf>,
+    /// Files at the same offset as one of `segments` or `snapshots`.
+    pub(crate) duplicates: Vec<PathBuf>,
+    /// The segments and snapshots that are in gzip or zstd.
+    pub(crate) compressed_files: HashSet<PathBuf>,
+    /// Whether Kafka could not read these files as they are, so that they are no metadata
+    /// directory.
+    pub(crate) is_loose: bool,
     pub(crate) ignored_files: Vec<IgnoredFile>,
 }
 
 impl DirListing {
     pub(crate) fn load(storage: &Storage, dir: &Path) -> Result<Self> {
-        let mut paths = storage.list(dir).map_err(|error| Error::io(error, dir))?;
-        sort_by(&mut paths, |a, b| a.as_os_str().cmp(b.as_os_str()));
-        let mut listing = Self::default();
-        paths.iter().for_each(|path| listing.add_file(storage, path));
-        sort_by(&mut listing.snapshots, |a, b| b.cmp(a));
-        Ok(Self { paths, ..listing })
+        let paths = storage.list(dir).map_err(|error| Error::io(error, dir))?;
+        Ok(Self::of_dir(storage, dir, paths))
     }
 
-    fn add_file(&mut self, storage: &Storage, path: &Path) {
+    /// `paths` are the files in `dir`.
+    pub(super) fn of_dir(storage: &Storage, dir: &Path, mut paths: Vec<PathBuf>) -> Self {
+        sort_by(&mut paths, |a, b| a.as_os_str().cmp(b.as_os_str()));
+        let do_names_decide =
+            LazyCell::new(|| has_metadata_dir_name(dir) || is_data_partition(storage, dir));
+
+        let mut listing = Self::default();
+        for path in &paths {
+            if listing.add_by_name(storage, path) {
+                continue;
+            }
+            if *do_names_decide {
+                listing.ignore_misnamed(path);
+            } else {
+                listing.add_by_content(storage, path);
+            }
+        }
+        listing.finish(storage);
+        // Its only member may have Kafka's name, but it is still one file.
+        listing.is_loose |= storage.archive().is_some_and(Archive::is_compressed_file);
+        Self { paths, ..listing }
+    }
+
+    /// Whoever names a `*.deleted` segment wants it read.
+    pub(crate) fn of_given_files(storage: &Storage, paths: &[&Path]) -> Self {
+        let mut listing = Self::default();
+        for path in paths {
+            let name = file_name(path);
+            if let Some(FileKind::Segment { base_offset }) = FileKind::from_name(&name)
+                && name.ends_with(".log.deleted")
+            {
+                listing.segments.push((base_offset, path.into()));
+            } else if !listing.add_by_name(storage, path) {
+                listing.add_by_content(storage, path);
+            }
+        }
+        listing.finish(storage);
+        Self { is_loose: true, ..listing }
+    }
+
+    /// Returns whether the name says what the file is.
+    fn add_by_name(&mut self, storage: &Storage, path: &Path) -> bool {
         let name = file_name(path);
         if !name.contains(".log") && !name.contains(".checkpoint") {
-            return;
+            return has_kafka_name(path)
+                || LOG_DIR_ONLY_FILES.contains(&&*name)
+                || name == ".lock"
+                || name.ends_with(".properties");
         }
-        let extension = name.rsplit('.').next().unwrap_or_default();
-        let reason = match (FileKind::from_name(&name), extension) {
-            (_, "deleted") => "to be deleted",
-            _ if extension == "part" || name == "bootstrap.checkpoint.tmp" => {
-                "being written when the node stopped"
-            }
-            (_, "swap" | "cleaned") => {
-                "left over from a compaction, which metadata logs never have"
-            }
-            (Some(FileKind::Bootstrap), _) => {
+
+        let reason = match (describe_leftover(&name), FileKind::from_name(&name)) {
+            (Some(reason), _) => reason,
+            _ if name.contains("bootstrap.checkpoint") => {
                 "bootstrap records for the first leader, not cluster state"
             }
-            // Opening a pipe could block forever.
-            (Some(_), _) if storage.is_non_regular(path) => "it is not a regular file",
-            (Some(FileKind::Segment { base_offset }), "log") => {
-                return self.segments.push((base_offset, path.into()));
+            (None, Some(kind)) if has_exact_name(path) => {
+                // Opening a pipe could block forever.
+                if !storage.is_non_regular(path) {
+                    self.add(kind, path);
+                    return true;
+                }
+                "it is not a regular file"
             }
-            (Some(FileKind::Snapshot { snapshot_end, epoch }), "checkpoint") => {
-                return self.snapshots.push((epoch, snapshot_end, path.into()));
-            }
-            (_, "log" | "checkpoint") => {
-                "it is not named like a segment or snapshot; open it directly"
-            }
-            _ => return,
+            _ => return false,
         };
         self.ignored_files.push(IgnoredFile::new(path, reason));
+        true
     }
 
-    /// Whether the directory directly holds segments or snapshots.
+    fn ignore_misnamed(&mut self, path: &Path) {
+        if !may_be_log_file(path) {
+            return;
+        }
+        let mut file = IgnoredFile::new(path, "Kafka does not read a file of this name");
+        // With one of Kafka's extensions, its name is a problem of its own.
+        file.needs_note = path.extension().is_none_or(|it| it != "log" && it != "checkpoint");
+        self.ignored_files.push(file);
+    }
+
+    fn add_by_content(&mut self, storage: &Storage, path: &Path) {
+        if !storage.is_file(path) {
+            return;
+        }
+        let named =
+            if may_be_log_file(path) { FileKind::find_in_name(&file_name(path)) } else { None };
+        let file = match (sniff_renamed_file(storage, path), named) {
+            (Ok(file), _) => file,
+            // Reading it reports the error.
+            (Err(_), Some(kind)) => return self.add(kind, path),
+            (Err(error), None) => return self.ignore_if_log_file(path, &without_errno(&error)),
+        };
+
+        match file.content {
+            FileContent::Snapshot if !file.kind.is_snapshot() => {
+                self.snapshots_without_id.push(path.into());
+            }
+            FileContent::Segment | FileContent::Snapshot => self.add(file.kind, path),
+            FileContent::Empty if named.is_some() => self.add(file.kind, path),
+            // Such as a server log, a checksum, or the output of kafka-dump-log.
+            FileContent::OtherKnownType(_) => return,
+            other => {
+                return self.ignore_if_log_file(path, &format!("it is {}", other.description()));
+            }
+        }
+        if file.is_compressed {
+            self.compressed_files.insert(path.into());
+        }
+    }
+
+    fn ignore_if_log_file(&mut self, path: &Path, reason: &str) {
+        if may_be_log_file(path) {
+            self.ignored_files.push(IgnoredFile::with_note(path, reason));
+        }
+    }
+
+    fn add(&mut self, kind: FileKind, path: &Path) {
+        match kind {
+            FileKind::Segment { base_offset } => self.segments.push((base_offset, path.into())),
+            FileKind::Snapshot { snapshot_end, epoch } => {
+                self.snapshots.push((epoch, snapshot_end, path.into()));
+            }
+            FileKind::Bootstrap | FileKind::SnapshotWithoutId { .. } => {}
+        }
+    }
+
+    /// Sorts the files, and keeps one for each offset.
+    fn finish(&mut self, storage: &Storage) {
+        let Self { segments, snapshots, duplicates, .. } = self;
+        // Kafka's own file is preferred to a copy, and a longer copy to a shorter one.
+        let rank = |path: &Path| (!has_exact_name(path), Reverse(storage.size(path)));
+        let mut keep_better = |other: &mut PathBuf, kept: &mut PathBuf| {
+            if rank(other) < rank(kept) {
+                std::mem::swap(other, kept);
+            }
+            duplicates.push(other.clone());
+            true
+        };
+
+        sort_by_key(segments, |(base_offset, _)| *base_offset);
+        segments.dedup_by(|a, b| a.0 == b.0 && keep_better(&mut a.1, &mut b.1));
+        sort_by_key(snapshots, |(epoch, end, _)| Reverse((*epoch, *end)));
+        snapshots.dedup_by(|a, b| (a.0, a.1) == (b.0, b.1) && keep_better(&mut a.2, &mut b.2));
+
+        let has_renamed_file = self.log_files().any(|path| !has_exact_name(path));
+        self.is_loose = has_renamed_file || self.lacks_snapshot_id();
+    }
+
+    /// The segments, and the snapshots whose offsets are known.
+    pub(crate) fn log_files(&self) -> impl Iterator<Item = &PathBuf> {
+        let segments = self.segments.iter().map(|(_, path)| path);
+        segments.chain(self.snapshots.iter().map(|(.., path)| path))
+    }
+
+    /// Whether there are snapshots, and none has an offset.
+    pub(crate) fn lacks_snapshot_id(&self) -> bool {
+        self.snapshots.is_empty() && !self.snapshots_without_id.is_empty()
+    }
+
+    /// Whether there are segments, or snapshots whose offsets are known.
     pub(crate) fn has_log_files(&self) -> bool {
         !self.segments.is_empty() || !self.snapshots.is_empty()
     }
+
+    /// Whether the files of `dir` are metadata, and not the data of a topic. A file that the user
+    /// may not read counts, so that opening the directory reports it.
+    pub(super) fn holds_metadata(&self, storage: &Storage, dir: &Path) -> bool {
+        if self.is_loose {
+            return self.has_log_files() || self.lacks_snapshot_id();
+        }
+        if !self.has_log_files() || is_data_partition(storage, dir) {
+            return false;
+        }
+
+        let snapshot = self.snapshots.first().map(|(.., path)| path);
+        let mut first = snapshot.into_iter().chain(self.segments.first().map(|(_, path)| path));
+        has_metadata_dir_name(dir)
+            || first.any(|path| match sniff_content(storage, path) {
+                Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),
+                Err(error) => error.as_permission_denied().is_some(),
+            })
+    }
+}
+
+/// Whether this is exactly what Kafka calls a segment or a finished snapshot.
+pub(crate) fn has_exact_name(path: &Path) -> bool {
+    let name = file_name(path);
+    let extension = name.split_once('.').map(|(_, extension)| extension);
+    matches!(extension, Some("log" | "checkpoint")) && FileKind::from_name(&name).is_some()
+}
+
+/// Whether Kafka keeps a file of this name in a metadata directory.
+pub(crate) fn has_kafka_name(path: &Path) -> bool {
+    let name = file_name(path);
+    let name = name.strip_suffix(".deleted").unwrap_or(&name);
+    let is_snapshot = matches!(FileKind::from_name(name), Some(FileKind::Snapshot { .. }))
+        && (name.ends_with(".checkpoint") || name.ends_with(".part"));
+
+    is_snapshot
+        || METADATA_DIR_SIDE_FILES.contains(&name)
+        || parse_log_file_offset(name).is_some_and(|offset| offset.is_ok())
 }

@@ -1,8 +1,8 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives
 //! alike.
 
-use super::file_type::{FileContent, may_be_log_file, sniff_content};
-use super::listing::DirListing;
+use super::file_type::may_be_log_file;
+use super::listing::{DirListing, has_exact_name};
 use crate::base::error::{Error, Result};
 use crate::base::sort::sort_by;
 use crate::log::file::{
@@ -47,9 +47,15 @@ pub(crate) const SINGLE_FILES_SUFFIX: &str = ".single-files";
 
 const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
 
+/// Why one of [`DiscoveredPaths::stray_files`] is not used.
+pub(crate) const STRAY_FILE_REASON: &str =
+    "it holds metadata, but is not part of the copies beside it; pass it by itself to read it";
+
 /// Support bundles are deep, but a search that was started at `/` has to end.
 const MAX_DIRECTORIES: usize = 50_000;
 const MAX_DEPTH: u32 = 32;
+/// As in `monday/node-1/data`.
+const MAX_COPY_DEPTH: u32 = 3;
 
 /// Whether a search draws conclusions from an entry of this name.
 pub(crate) fn is_discovery_marker(name: &str) -> bool {
@@ -66,27 +72,16 @@ pub(crate) fn is_discovery_marker(name: &str) -> bool {
         || name.ends_with(SINGLE_FILES_SUFFIX)
 }
 
-/// Whether a directory directly contains metadata segments or snapshots, by its name or by the
-/// content of one of them. A file that the user may not read counts, so that opening the directory
-/// reports it.
+/// Whether a directory directly contains metadata segments or snapshots under Kafka's names. No
+/// file of another name is opened.
 pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {
-    let Ok(listing) = DirListing::load(storage, dir) else { return false };
-    if !listing.has_log_files() || is_data_partition(storage, dir) {
-        return false;
-    }
-    let snapshot = listing.snapshots.first().map(|(.., path)| path);
-    let mut first = snapshot.into_iter().chain(listing.segments.first().map(|(_, path)| path));
-    has_metadata_dir_name(dir)
-        || first.any(|path| match sniff_content(storage, path) {
-            Ok(content) => matches!(content, FileContent::Segment | FileContent::Snapshot),
-            Err(error) => error.as_permission_denied().is_some(),
-        })
+    let Ok(mut paths) = storage.list(dir) else { return false };
+    paths.retain(|path| has_exact_name(path));
+    DirListing::of_dir(storage, dir, paths).holds_metadata(storage, dir)
 }
 
 /// Whether this is a directory of backups, some of which are bare snapshots.
 fn has_snapshots_beside_copies(storage: &Storage, dir: &Path, entries: &[DirEntry]) -> bool {
-    /// As in `monday/node-1/data`.
-    const MAX_COPY_DEPTH: u32 = 3;
     let is_from_a_node = entries.iter().any(|entry| {
         let name = file_name(&entry.path);
         name == "quorum-state"
@@ -123,9 +118,13 @@ pub(crate) struct DiscoveredPaths {
     pub empty_metadata_dirs: Vec<PathBuf>,
     /// Directories as `log.dirs` names them.
     pub log_dirs: Vec<PathBuf>,
-    /// Snapshots outside all of these, and the files that went into a bundle one by one.
+    /// Snapshots outside all of these, folders whose renamed files are one log, and the files that
+    /// went into a bundle one by one.
     pub single_files: Vec<PathBuf>,
-    /// Files that are named like archives. They were not searched.
+    /// Metadata that is not read: loose files among the directories of nodes, and nodes inside a
+    /// folder that has a log itself.
+    pub stray_files: Vec<PathBuf>,
+    /// Files that are named like archives, and compressed snapshots. They were not searched.
     pub archives: Vec<PathBuf>,
     /// Files named `server.properties`.
     pub server_properties_files: Vec<PathBuf>,
@@ -136,12 +135,13 @@ pub(crate) struct DiscoveredPaths {
 }
 
 impl DiscoveredPaths {
-    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 8] {
+    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 9] {
         [
             &mut self.metadata_dirs,
             &mut self.empty_metadata_dirs,
             &mut self.log_dirs,
             &mut self.single_files,
+            &mut self.stray_files,
             &mut self.archives,
             &mut self.server_properties_files,
             &mut self.manifests,
@@ -174,22 +174,37 @@ impl DiscoveredPaths {
         if file_name(dir).ends_with(SINGLE_FILES_SUFFIX) {
             let mut paths: Vec<_> = entries.into_iter().map(|entry| entry.path).collect();
             paths.retain(|path| may_be_log_file(path));
-            let groups = FileGroups::find(paths.iter().map(PathBuf::as_path));
-            self.single_files.extend(groups.distinct_inputs(&paths));
+            self.single_files.extend(FileGroups::find(storage, &paths).distinct_inputs(&paths));
             return Vec::new();
         }
-        if entries.iter().any(|entry| FileKind::from_name(&file_name(&entry.path)).is_some())
-            && contains_metadata(storage, dir)
-            && !has_snapshots_beside_copies(storage, dir, &entries)
-        {
+        if has("server.properties") && !has_metadata_dir_name(dir) {
+            let path = dir.join("server.properties");
+            if !storage.is_dir(&path) {
+                self.server_properties_files.push(path);
+            }
+        }
+
+        let files = entries.iter().filter(|entry| entry.kind != EntryKind::Dir);
+        let listing = DirListing::of_dir(storage, dir, files.map(|it| it.path.clone()).collect());
+        let holds_metadata = listing.holds_metadata(storage, dir);
+        let is_loose = holds_metadata && listing.is_loose;
+        if holds_metadata && !is_loose && !has_snapshots_beside_copies(storage, dir, &entries) {
             self.metadata_dirs.push(dir.into());
+            if !has_metadata_dir_name(dir) {
+                for entry in entries.iter().filter(|entry| entry.kind == EntryKind::Dir) {
+                    if may_be_copy(storage, entry, MAX_COPY_DEPTH) {
+                        self.stray_files.push(entry.path.clone());
+                    }
+                }
+            }
             return Vec::new();
         }
         // Kafka: KafkaRaftLog.createLog makes a segment before quorum-state is written.
-        if dir.ends_with(METADATA_DIR) || has("quorum-state") {
+        if dir.ends_with(METADATA_DIR) || has("quorum-state") && !is_loose {
             self.empty_metadata_dirs.push(dir.into());
             return Vec::new();
         }
+
         // `rm -rf *` leaves .lock behind.
         let markers = ["lost+found", ".lock"].into_iter().filter(|name| has(name)).count();
         let is_new_disk = markers > 0 && markers == entries.len();
@@ -205,22 +220,16 @@ impl DiscoveredPaths {
                 && !file_name(&entry.path).starts_with(crate::log::BACKUP_DIR_PREFIX)
         });
         let count = dirs.len();
-        dirs.retain(|entry| {
-            // A broker has thousands of partitions, so the name and one lookup have to do.
-            let is_partition =
-                has_partition_dir_name(&entry.path) && !has_metadata_dir_name(&entry.path) && {
-                    let has = |file| storage.is_file(&entry.path.join(file));
-                    if has_own_files {
-                        !has("quorum-state")
-                            && !has("meta.properties")
-                            && !storage.is_dir(&entry.path.join(METADATA_DIR))
-                    } else {
-                        is_data_partition(storage, &entry.path)
-                    }
-                };
-            !is_partition && !entry.path.ends_with(BUNDLED_PARTITIONS_DIR)
-        });
-        let is_log_dir = has_own_files || is_new_disk || dirs.len() < count;
+        dirs.retain(|entry| !is_partition_data(storage, &entry.path, has_own_files));
+        let is_of_a_node =
+            dirs.len() < count || dirs.iter().any(|entry| has_metadata_dir_name(&entry.path));
+        // Small files beside loose ones do not make a log directory.
+        let is_log_dir =
+            dirs.len() < count || is_new_disk || has_own_files && (is_of_a_node || !holds_metadata);
+        if holds_metadata {
+            self.add_loose_files(storage, dir, listing, &dirs, is_log_dir);
+        }
+
         if is_log_dir {
             self.log_dirs.push(dir.to_owned());
             // Its owner could otherwise add any other node on this machine to a plan or a bundle.
@@ -230,15 +239,8 @@ impl DiscoveredPaths {
         }
         for entry in files {
             let name = file_name(&entry.path);
-            if name == "server.properties" {
-                self.server_properties_files.push(entry.path);
-            } else if BUNDLE_TOP_FILES.contains(&&*name) {
+            if BUNDLE_TOP_FILES.contains(&&*name) {
                 self.manifests.push(dir.join(BUNDLE_MANIFEST));
-            } else if !is_log_dir
-                && name.ends_with(".checkpoint")
-                && matches!(sniff_content(storage, &entry.path), Ok(FileContent::Snapshot))
-            {
-                self.single_files.push(entry.path);
             } else if !is_log_dir
                 && storage.archive().is_none()
                 && ARCHIVE_SUFFIXES.iter().any(|end| name.ends_with(end))
@@ -248,6 +250,51 @@ impl DiscoveredPaths {
         }
         dirs
     }
+
+    /// Records the segments and snapshots of a directory that is no metadata directory.
+    fn add_loose_files(
+        &mut self,
+        storage: &Storage,
+        dir: &Path,
+        listing: DirListing,
+        subdirs: &[DirEntry],
+        is_log_dir: bool,
+    ) {
+        // The path of a folder with nodes in it means those nodes.
+        let has_nodes =
+            || is_log_dir || subdirs.iter().any(|it| may_be_copy(storage, it, MAX_COPY_DEPTH));
+        if !listing.segments.is_empty() && !has_nodes() {
+            self.single_files.push(dir.to_owned());
+            return;
+        }
+
+        self.stray_files.extend(listing.segments.into_iter().map(|(_, path)| path));
+        self.stray_files.extend(listing.duplicates);
+        let snapshots = listing.snapshots.into_iter().map(|(.., path)| path);
+        for path in snapshots.chain(listing.snapshots_without_id) {
+            if is_log_dir {
+                self.stray_files.push(path);
+            } else if listing.compressed_files.contains(&path) {
+                self.archives.push(path);
+            } else {
+                self.single_files.push(path);
+            }
+        }
+    }
+}
+
+/// Whether a directory is that of a topic's partition, or takes the place of those in a bundle. A
+/// broker has thousands, so the name and one lookup have to do.
+fn is_partition_data(storage: &Storage, dir: &Path, is_in_log_dir: bool) -> bool {
+    if !has_partition_dir_name(dir) || has_metadata_dir_name(dir) {
+        return dir.ends_with(BUNDLED_PARTITIONS_DIR);
+    }
+    if !is_in_log_dir {
+        return is_data_partition(storage, dir);
+    }
+
+    let has = |file| storage.is_file(&dir.join(file));
+    !has("quorum-state") && !has("meta.properties") && !storage.is_dir(&dir.join(METADATA_DIR))
 }
 
 /// Searches a directory and everything below it. Links are followed, but a path without one is

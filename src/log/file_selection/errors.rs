@@ -48,11 +48,11 @@ pub(super) fn no_metadata_dir_error(
     archive: &Archive,
     path: &Path,
     files: &[PathBuf],
-    metadata_files: &[&PathBuf],
+    metadata_files: &[PathBuf],
 ) -> Error {
     const MAX_LISTED: usize = 5;
     const ARCHIVE_SUFFIXES: [&str; 6] = [".tar", ".gz", ".tgz", ".zip", ".xz", ".zst"];
-    let list = |paths: &[&PathBuf]| {
+    let list = |paths: &[PathBuf]| {
         let names: Vec<_> =
             paths.iter().take(MAX_LISTED).map(|path| path.to_string_lossy()).collect();
         names.join(", ") + if paths.len() > MAX_LISTED { ", ..." } else { "" }
@@ -60,7 +60,7 @@ pub(super) fn no_metadata_dir_error(
     let is_archive = |file: &&PathBuf| {
         ARCHIVE_SUFFIXES.iter().any(|suffix| file.to_string_lossy().ends_with(suffix))
     };
-    let nested: Vec<_> = files.iter().filter(is_archive).collect();
+    let nested: Vec<_> = files.iter().filter(is_archive).cloned().collect();
     let hint = if !metadata_files.is_empty() {
         format!("pass one of the files in it: {}", list(metadata_files))
     } else if !nested.is_empty() {

@@ -1,11 +1,9 @@
-//! Segments that were named one by one, as a shell does for `DIR/*.log`. Those of one directory
-//! are one log.
+//! Files that were named one by one, as a shell does for `DIR/*`. The segments of a directory and
+//! the snapshots that were given with them are one log.
 
-use crate::log::discovery::file_type::may_be_log_file;
-use crate::log::discovery::listing::DirListing;
+use crate::log::discovery::listing::{DirListing, has_exact_name, has_kafka_name};
 use crate::log::discovery::search::SINGLE_FILES_SUFFIX;
-use crate::log::file::{FileKind, file_name, parse_log_file_offset};
-use crate::log::side_files::METADATA_DIR_SIDE_FILES;
+use crate::log::file::file_name;
 use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -23,54 +21,92 @@ pub struct FileGroups {
 }
 
 impl FileGroups {
-    /// Groups the segments of each directory with the other files that were given of it. Snapshots
-    /// without a segment stay separate, as copies from different times.
-    pub(crate) fn find<'a>(paths: impl IntoIterator<Item = &'a Path>) -> Self {
-        let mut paths_by_dir: BTreeMap<PathBuf, Vec<&Path>> = BTreeMap::new();
-        for path in paths.into_iter().filter(|path| has_kafka_name(path)) {
-            let dir = default_to_current_dir(path.parent().unwrap_or(path));
-            paths_by_dir.entry(Storage::Disk.canonical(dir)).or_default().push(path);
+    /// Groups the segments of each directory with the other files that were given of it. If only one
+    /// directory has segments, it gets the snapshots from elsewhere too. Snapshots without a segment
+    /// stay separate, as copies from different times.
+    pub(crate) fn find(storage: &Storage, paths: &[PathBuf]) -> Self {
+        let mut groups = Self::default();
+        if paths.len() < 2 {
+            return groups;
         }
 
-        let mut groups = Self::default();
-        for (dir, paths) in &paths_by_dir {
-            if is_whole_dir(dir, paths) {
-                let members = paths.iter().map(|path| (path.to_path_buf(), dir.clone()));
-                groups.whole_dir_by_member.extend(members);
-            } else if paths.len() > 1 {
-                groups.add(paths);
+        let mut paths_by_dir: BTreeMap<PathBuf, Vec<&Path>> = BTreeMap::new();
+        for path in paths {
+            let dir = default_to_current_dir(path.parent().unwrap_or(path));
+            paths_by_dir.entry(storage.canonical(dir)).or_default().push(path);
+        }
+
+        let mut with_segments = Vec::new();
+        let mut without_segments = Vec::new();
+        for (dir, paths) in paths_by_dir {
+            if is_whole_dir(&dir, &paths) {
+                for path in paths.into_iter().filter(|path| has_kafka_name(path)) {
+                    groups.whole_dir_by_member.insert(path.to_owned(), dir.clone());
+                }
+                continue;
             }
+
+            let listing = list_files(storage, &paths);
+            if listing.segments.is_empty() {
+                without_segments.extend(paths);
+            } else {
+                with_segments.push((paths, listing));
+            }
+        }
+
+        if let [(paths, listing)] = with_segments.as_mut_slice()
+            && !without_segments.is_empty()
+        {
+            paths.append(&mut without_segments);
+            *listing = list_files(storage, paths);
+        }
+        for (paths, listing) in with_segments {
+            groups.add(storage, &paths, listing);
         }
         groups
     }
 
-    fn add(&mut self, paths: &[&Path]) {
-        let segments = paths.iter().filter(|path| is_segment(path));
-        let Some(&first) = segments.min_by_key(|path| path.file_name()) else { return };
+    fn add(&mut self, storage: &Storage, paths: &[&Path], mut listing: DirListing) {
+        let Some((_, first)) = listing.segments.first().cloned() else { return };
 
-        // The directory may be spelled differently in each path.
-        let names = paths.iter().filter_map(|path| path.file_name()).sorted().dedup();
-        let mut listing = DirListing::default();
-        for path in names.map(|name| first.with_file_name(name)) {
-            let name = file_name(&path);
-            match FileKind::from_name(&name) {
-                Some(FileKind::Segment { base_offset }) if is_segment(&path) => {
-                    listing.segments.push((base_offset, path));
-                }
-                Some(FileKind::Snapshot { snapshot_end, epoch })
-                    if name.ends_with(".checkpoint") =>
-                {
-                    listing.snapshots.push((epoch, snapshot_end, path));
-                }
-                _ => {}
-            }
+        // A second copy of a file stays an input of its own, and so does anything that is not
+        // Kafka's.
+        let used = listing.log_files().chain(&listing.snapshots_without_id);
+        let used: HashSet<PathBuf> = used.map(|path| storage.canonical(path)).collect();
+        let duplicates = std::mem::take(&mut listing.duplicates);
+        let mut others = paths.to_vec();
+        others.retain(|path| {
+            *path != first
+                && duplicates.iter().all(|duplicate| duplicate != path)
+                && (has_kafka_name(path) || used.contains(&storage.canonical(path)))
+        });
+        if others.is_empty() {
+            return;
         }
-        listing.segments.dedup_by_key(|(base_offset, _)| *base_offset);
-        listing.snapshots.sort_by(|a, b| b.cmp(a));
 
-        let others = paths.iter().filter(|path| **path != first);
-        self.other_members.extend(others.map(|path| path.to_path_buf()));
-        self.listing_by_first_segment.insert(first.to_owned(), Arc::new(listing));
+        listing.ignored_files.retain(|file| has_kafka_name(&file.path));
+        for file in &mut listing.ignored_files {
+            file.needs_note = true;
+        }
+        self.other_members.extend(others.into_iter().map(Path::to_owned));
+        self.listing_by_first_segment.insert(first, Arc::new(listing));
+    }
+
+    /// Notes that a path is read along with the others, and is no input by itself.
+    pub(crate) fn add_server_properties(&mut self, path: &Path) {
+        self.other_members.insert(path.to_owned());
+    }
+
+    /// Whether `path` is the first segment of a group, and so stands for it.
+    pub(crate) fn is_group(&self, path: &Path) -> bool {
+        self.listing_by_first_segment.contains_key(path)
+    }
+
+    /// Whether `path` is read together with another.
+    pub(crate) fn contains(&self, path: &Path) -> bool {
+        self.is_group(path)
+            || self.other_members.contains(path)
+            || self.whole_dir_by_member.contains_key(path)
     }
 
     /// The same files in as few paths as possible, for a command that the user can paste.
@@ -81,9 +117,9 @@ impl FileGroups {
 
     /// One path for each input: also without the files that are read with another.
     pub(crate) fn distinct_inputs(&self, paths: &[PathBuf]) -> Vec<PathBuf> {
-        let mut own = paths.to_vec();
-        own.retain(|path| !self.other_members.contains(path));
-        self.without_repeats(&own)
+        let mut inputs = paths.to_vec();
+        inputs.retain(|path| !self.other_members.contains(path));
+        self.without_repeats(&inputs)
     }
 
     /// The files that `path` stands for, if it is the first segment of a group. A bundle keeps a
@@ -97,15 +133,21 @@ impl FileGroups {
         }
 
         let siblings = storage.list(path.parent()?).ok()?;
-        let log_files = siblings.iter().map(PathBuf::as_path).filter(|path| may_be_log_file(path));
-        Self::find(log_files).listing_by_first_segment.remove(path)
+        Self::find(storage, &siblings).listing_by_first_segment.remove(path)
     }
+}
+
+/// The same file may be given twice, and spelled differently.
+fn list_files(storage: &Storage, paths: &[&Path]) -> DirListing {
+    let distinct = paths.iter().copied().sorted().unique_by(|path| storage.canonical(path));
+    DirListing::of_given_files(storage, &distinct.collect_vec())
 }
 
 /// Whether `paths` are all of Kafka's files in a metadata directory.
 fn is_whole_dir(dir: &Path, paths: &[&Path]) -> bool {
     let names: HashSet<_> = paths.iter().map(|path| file_name(path)).collect();
-    if !names.contains("quorum-state") || !paths.iter().any(|path| is_segment(path)) {
+    let is_segment = |path: &&Path| has_exact_name(path) && file_name(path).ends_with(".log");
+    if !names.contains("quorum-state") || !paths.iter().any(is_segment) {
         return false;
     }
 
@@ -116,23 +158,4 @@ fn is_whole_dir(dir: &Path, paths: &[&Path]) -> bool {
 /// Whether a file was packed into a bundle without the rest of its directory.
 pub(super) fn is_bundled_single_file(path: &Path) -> bool {
     path.parent().is_some_and(|dir| file_name(dir).ends_with(SINGLE_FILES_SUFFIX))
-}
-
-/// Other suffixes, such as `.log.bak`, are those of a second copy.
-fn is_segment(path: &Path) -> bool {
-    let name = file_name(path);
-    matches!(FileKind::from_name(&name), Some(FileKind::Segment { .. }))
-        && (name.ends_with(".log") || name.ends_with(".log.deleted"))
-}
-
-/// Whether Kafka keeps a file of this name in a metadata directory.
-pub(crate) fn has_kafka_name(path: &Path) -> bool {
-    let name = file_name(path);
-    let name = name.strip_suffix(".deleted").unwrap_or(&name);
-    let is_snapshot = matches!(FileKind::from_name(name), Some(FileKind::Snapshot { .. }))
-        && (name.ends_with(".checkpoint") || name.ends_with(".part"));
-
-    is_snapshot
-        || METADATA_DIR_SIDE_FILES.contains(&name)
-        || parse_log_file_offset(name).is_some_and(|offset| offset.is_ok())
 }

@@ -32,7 +32,7 @@ use std::sync::{Arc, OnceLock};
 /// A log that is being opened. It has no files until [`LogLoader::finish`].
 pub(super) struct LogLoader {
     pub(super) log: Log,
-    limits: DecompressionLimits,
+    pub(super) limits: DecompressionLimits,
 }
 
 /// The result of reading a file of a directory.
@@ -71,6 +71,7 @@ impl LogLoader {
             reencoded_values: Arc::default(),
             last_record_lookup: Arc::default(),
             unreadable_dirs: Vec::new(),
+            stray_files: Vec::new(),
             defects: storage.archive_defects(dir.unwrap_or(path)),
             side_files: SideFiles::default(),
             is_masked: OnceLock::new(),
@@ -315,7 +316,8 @@ impl LogLoader {
         } else if !log.is_recovery_plan() {
             // They say whose files these are. What is wrong with them was not asked.
             let mut defects = Defects::default();
-            log.side_files = SideFiles::load(&log.storage, None, &log.path, &mut defects);
+            let file = segments.first().map_or(&*log.path, |first| &*first.path);
+            log.side_files = SideFiles::load(&log.storage, None, file, &mut defects);
             if log.path.ends_with("bootstrap.checkpoint") {
                 log.defects.extend(defects);
             }

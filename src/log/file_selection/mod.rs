@@ -1,6 +1,7 @@
 //! Opens a path as a [`Log`]: finds the directory or file that is meant, reads the segments,
 //! selects the snapshot, and runs the checks.
 
+mod compressed_files;
 mod deleted_files;
 mod errors;
 pub(super) mod file_groups;
@@ -11,29 +12,31 @@ pub(super) mod snapshot_probe;
 mod snapshot_selection;
 
 use super::checks::{file_names, missing_end};
-use super::discovery::file_type::{FileContent, may_be_log_file, sniff_content};
+use super::discovery::file_type::FileContent;
 use super::discovery::listing::DirListing;
 use super::discovery::search::{DiscoveredPaths, discover};
+use super::file::has_metadata_dir_name;
 use super::salvage::trust_mode;
 use super::side_files::{MetaProperties, SideFiles};
-use super::{Log, LogOptions, ScannedFile, TrustMode};
+use super::{IgnoredFile, Log, LogOptions, ScannedFile, TrustMode};
 use crate::base::error::{Error, ErrorKind, Location, Result};
-use crate::base::ids::Position;
+use crate::base::ids::{Offset, Position};
 use crate::base::problem::Severity;
 use crate::source::Storage;
 use loader::{LoadOutcome, LogLoader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// How many times to list a directory when files vanish before they can be opened.
 pub(super) const MAX_READ_ATTEMPTS: u32 = 3;
 
 impl Log {
     /// Opens a metadata directory, a directory or archive that contains one, or a single segment or
-    /// snapshot. Files are classified by content first and name second.
+    /// snapshot. Outside `__cluster_metadata-0`, the files may be renamed or compressed.
     ///
     /// # Errors
     /// On an I/O error, or when the file is not metadata, there is not exactly one metadata
-    /// directory, or the directory keeps changing.
+    /// directory, or the directory keeps changing. Also when there are segments, and the name of
+    /// their snapshot has lost its offset.
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
         if let Some(log) = options.usable_series().and_then(|series| series.open(path, options)) {
             let mut log = log?;
@@ -96,17 +99,24 @@ pub(crate) fn scan_and_salvage_file(
 fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
     if !storage.is_dir(path) {
         return match options.file_groups.listing_for(storage, path) {
-            Some(listing) => {
-                load_files(LogLoader::new(storage, path, None, options), &mut (*listing).clone())
-            }
+            Some(listing) => open_loose_files(storage, path, (*listing).clone(), options),
             None => open_file(storage, path, options),
         };
     }
-    if DirListing::load(storage, path)?.has_log_files() {
+    let listing = DirListing::load(storage, path)?;
+    if listing.has_log_files() && !listing.is_loose {
         return open_dir(storage, path, path, options);
     }
+
     let DiscoveredPaths {
-        metadata_dirs, empty_metadata_dirs, mut log_dirs, unreadable_dirs, ..
+        metadata_dirs,
+        empty_metadata_dirs,
+        mut log_dirs,
+        single_files,
+        stray_files,
+        archives,
+        unreadable_dirs,
+        ..
     } = discover(storage, path)?;
     log_dirs.retain(|dir| {
         storage.is_file(&dir.join("bootstrap.checkpoint"))
@@ -115,12 +125,17 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     });
     match (metadata_dirs.as_slice(), empty_metadata_dirs.as_slice(), log_dirs.as_slice()) {
         ([dir], ..) | ([], [dir], _) => {
-            open_dir(storage, path, dir, options).map(|log| Log { unreadable_dirs, ..log })
+            let log = open_dir(storage, path, dir, options)?;
+            Ok(Log { unreadable_dirs, stray_files: [stray_files, single_files].concat(), ..log })
         }
         ([], [], [dir]) => Log::open_without_metadata_dir(dir, options),
-        ([], [], []) => match unreadable_dirs.first() {
-            Some(dir) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
-            None => open_single_archive_member(storage, path, options),
+        ([], [], []) => match (unreadable_dirs.first(), single_files.as_slice()) {
+            (Some(dir), _) => Err(Error::io(std::io::ErrorKind::PermissionDenied.into(), dir)),
+            (None, [folder]) if storage.is_dir(folder) => {
+                open_loose_files(storage, folder, DirListing::load(storage, folder)?, options)
+            }
+            (None, [file]) if archives.is_empty() => open_in_storage(storage, file, options),
+            (None, _) => open_only_archive_member(storage, path, &single_files, options),
         },
         ([], [], dirs) | ([], dirs, _) | (dirs, ..) => Err(Error::new(
             ErrorKind::MultipleMetadataDirs { dirs: dirs.to_vec(), unreadable_dirs },
@@ -129,27 +144,39 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     }
 }
 
-/// Fallback when there is no metadata directory: opens an archive's only metadata file.
-fn open_single_archive_member(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
+/// Fallback when a search has found no single log: the only file of an archive is opened like any
+/// file that is given by itself.
+fn open_only_archive_member(
+    storage: &Storage,
+    path: &Path,
+    found: &[PathBuf],
+    options: &LogOptions,
+) -> Result<Log> {
     let archive =
         storage.archive().ok_or_else(|| Error::new(ErrorKind::NoMetadata, Location::file(path)))?;
     let files: Vec<_> = archive.member_paths().filter(|file| file.starts_with(path)).collect();
-    let is_metadata = |file: &Path| {
-        may_be_log_file(file)
-            && matches!(
-                sniff_content(storage, file),
-                Ok(FileContent::Segment | FileContent::Snapshot)
-            )
-    };
-    match files
-        .iter()
-        .filter(|file| files.len() == 1 || is_metadata(file))
-        .collect::<Vec<_>>()
-        .as_slice()
-    {
+    match files.as_slice() {
         [only] => open_file(storage, only, options),
-        found => Err(errors::no_metadata_dir_error(archive, path, &files, found)),
+        _ => Err(errors::no_metadata_dir_error(archive, path, &files, found)),
     }
+}
+
+/// Opens segments and their snapshots that are not in a metadata directory, as one log.
+fn open_loose_files(
+    storage: &Storage,
+    path: &Path,
+    mut listing: DirListing,
+    options: &LogOptions,
+) -> Result<Log> {
+    // A snapshot does not say where it ends, and the log must be applied from exactly there.
+    if listing.lacks_snapshot_id()
+        && let Some(snapshot) = listing.snapshots_without_id.first()
+    {
+        return Err(Error::new(ErrorKind::SnapshotWithoutOffset, Location::file(&**snapshot)));
+    }
+
+    let loader = compressed_files::loader_for(storage, path, &mut listing, options)?;
+    load_files(loader, &mut listing)
 }
 
 fn open_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {
@@ -180,17 +207,32 @@ fn open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions) ->
 fn try_open_dir(storage: &Storage, path: &Path, dir: &Path, options: &LogOptions) -> Result<Log> {
     let mut listing = DirListing::load(storage, dir)?;
     let mut loader = LogLoader::new(storage, path, Some(dir), options);
-    loader.log.ignored_files.clone_from(&listing.ignored_files);
     file_names::check_names(storage, dir, &listing.paths, &mut loader.log.defects);
 
     let mut log = load_files(loader, &mut listing)?;
-    log.defects.push_all(missing_end::check_log_end(&log, &listing.paths));
+    // People back up snapshots without the log. Such a folder is a complete, earlier state.
+    let is_folder_of_snapshots = log.segments().is_empty()
+        && log.end_offset() > Some(Offset(0))
+        && !has_metadata_dir_name(dir);
+    if options.expects_segments || !is_folder_of_snapshots {
+        log.defects.push_all(missing_end::check_log_end(&log, &listing.paths));
+    }
     Ok(log)
 }
 
 /// Reads the segments of a listing, and the snapshot that they start from.
 fn load_files(mut loader: LogLoader, listing: &mut DirListing) -> Result<Log> {
     let LogOptions { follow, trust, .. } = loader.log.options;
+    for path in &listing.duplicates {
+        let file = IgnoredFile::with_note(path, "another file here has the same offset");
+        listing.ignored_files.push(file);
+    }
+    for path in &listing.snapshots_without_id {
+        let file = IgnoredFile::with_note(path, "its name has lost the snapshot's offset");
+        listing.ignored_files.push(IgnoredFile { kind: "checkpoint".into(), ..file });
+    }
+    loader.log.ignored_files.clone_from(&listing.ignored_files);
+
     let mut segments = Vec::new();
     let mut first_invalid = None;
     for (index, (base, path)) in listing.segments.iter().enumerate() {

@@ -27,7 +27,7 @@ fn newest_complete_snapshot_by_epoch_is_used() {
     reasons.sort_unstable();
     let mut expected = [
         "being written when the node stopped",
-        "it is not named like a segment or snapshot; open it directly",
+        "it is an empty file",
         "it is incomplete (no footer)",
         "older than the snapshot in use",
         "older than the snapshot in use",

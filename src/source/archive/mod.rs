@@ -182,6 +182,29 @@ pub(super) fn is_archive(path: &Path) -> bool {
     read.is_ok() && (Compression::detect(&head).is_some() || ArchiveFormat::detect(&head).is_some())
 }
 
+/// Whether these first bytes are those of gzip or zstd.
+pub(crate) fn is_compressed_stream(head: &[u8]) -> bool {
+    Compression::detect(head).is_some()
+}
+
+/// As much of a gzip or zstd stream as its first bytes yield, up to `limit` bytes.
+pub(crate) fn decompress_head(head: &[u8], limit: u64) -> Vec<u8> {
+    let mut content = Vec::new();
+    if let Some(compression) = Compression::detect(head) {
+        // The input usually ends within the stream.
+        let _ =
+            Decompressor::new(compression, head, u64::MAX).take(limit).read_to_end(&mut content);
+    }
+    content
+}
+
+/// The name of the only member of a compressed file.
+pub(crate) fn decompressed_name(path: &Path) -> PathBuf {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let stem = name.strip_suffix(".gz").or(name.strip_suffix(".zst"));
+    stem.unwrap_or(&name).into()
+}
+
 impl Archive {
     fn new(path: &Path, format: ArchiveFormat, options: ArchiveOptions) -> Self {
         Self {
@@ -211,15 +234,13 @@ impl Archive {
         let mut archive = Self::new(path, format, options);
         archive.detect_bundle(bytes);
         archive.grow_budgets(bytes.len() as u64);
-        let name = path.file_name().unwrap_or_default().to_string_lossy();
-        let name = name.strip_suffix(".gz").or(name.strip_suffix(".zst")).unwrap_or("content");
         let input: &mut dyn BufRead = &mut { bytes };
         match format {
             ArchiveFormat::Zip => archive.index_zip(&contents),
             ArchiveFormat::Tar => {
                 archive.index_tar(TarReader::new(count_bytes(input), u64::MAX), Some(&contents))
             }
-            _ => archive.index_stream(input, Path::new(name), u64::MAX),
+            _ => archive.index_stream(input, &decompressed_name(path), u64::MAX),
         }
         Ok(archive)
     }
@@ -323,6 +344,11 @@ impl Archive {
             ArchiveFormat::Zip => "a zip archive",
             ArchiveFormat::PipedFile => "a stream",
         }
+    }
+
+    /// Whether this is a single compressed file rather than an archive.
+    pub(crate) fn is_compressed_file(&self) -> bool {
+        matches!(self.format, ArchiveFormat::CompressedFile(_))
     }
 
     /// Whether this is a single piped file rather than an archive.

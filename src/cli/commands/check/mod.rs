@@ -209,6 +209,9 @@ fn assess_paths_once(
     }
     check_for_running_data_disk(&clusters)?;
     non_kafka_path_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    for node in clusters.iter().flat_map(|cluster| &cluster.nodes) {
+        global.note_unused_files(&node.log);
+    }
     let dirs =
         clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
     let is_given =

@@ -9,7 +9,6 @@ use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
 use crate::render::{self, Page, Row, Tone, partition_filter_for};
-use crate::source::default_to_current_dir;
 use std::path::Path;
 
 /// How many causes are shown without `-v`.
@@ -146,7 +145,16 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
 }
 
 fn intact_files_headline(assessment: &Assessment) -> String {
-    let headline = "No problems found in these files.";
+    let headline = match assessment.cluster.nodes.as_slice() {
+        [node] if node.log.dir().is_none() && node.log_dirs.is_empty() => {
+            if node.log.files().len() == 1 {
+                "The file is intact."
+            } else {
+                "The files are intact."
+            }
+        }
+        _ => "No problems found in these files.",
+    };
     if assessment.cluster.nodes.len() == 1 {
         return headline.to_owned();
     }
@@ -341,16 +349,22 @@ fn list_partitions_command(
         _ if has(ConsequenceKind::UnderReplicated) => "underReplicated",
         _ => return None,
     };
-    let log = &assessment.cluster.best_node().log;
-    let path = match report.request.check_args.paths.as_slice() {
-        [path] if report.clusters.len() == 1 => path.to_string_lossy(),
-        // `list` takes one path, and the first of several files has only a part of the state.
-        _ if log.dir().is_none() && log.files().len() > 1 => {
-            default_to_current_dir(log.path().parent()?).to_string_lossy()
-        }
-        _ => assessment.cluster.best_node().path().to_string_lossy(),
+    // `list` takes the files of one log.
+    let given = &report.request.check_args.paths;
+    let is_one_input = global.file_groups.distinct_inputs(given).len() == 1;
+    let best = assessment.cluster.best_node();
+    let paths = if is_one_input && report.clusters.len() == 1 {
+        global.file_groups.without_repeats(given)
+    } else if global.file_groups.is_group(best.path()) {
+        best.log.files().iter().map(|file| file.path.to_path_buf()).collect()
+    } else {
+        vec![best.path().to_owned()]
     };
-    let mut arguments = vec!["list", &path, "partitions", "--where", test];
+    let paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
+
+    let mut arguments = vec!["list"];
+    arguments.extend(paths.iter().map(|path| &**path));
+    arguments.extend(["partitions", "--where", test]);
     // The rules judged the state before the shutdown.
     let before = assessment.diagnosis.audited_state.image().provenance().offset.to_string();
     if matches!(

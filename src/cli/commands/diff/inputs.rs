@@ -29,11 +29,14 @@ pub(super) struct DiffInput<'a> {
 
 impl<'a> DiffInput<'a> {
     fn new(path: &'a Path, state: State, global: &GlobalArgs) -> Self {
-        let mut copied = global.server_properties_in_series(path);
-        if copied.is_empty() {
-            copied.extend(ServerProperties::find_beside(state.image().log()));
+        let mut server_properties = global.find_server_properties(path);
+        // The file beside a node counts even if its log.dirs names another place.
+        if let Some(file) = ServerProperties::find_beside(state.image().log())
+            && server_properties.iter().all(|known| known.node_id() != file.node_id())
+        {
+            server_properties.push(file);
         }
-        Self { path, state, at: global.at, server_properties: global.with_given_properties(copied) }
+        Self { path, state, at: global.at, server_properties }
     }
 
     /// The sets of files that may have been in effect in this state. A series shows them

@@ -9,6 +9,7 @@ use crate::base::ids::Timestamp;
 use crate::base::text::{BareTime, zone_label};
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::operands::path_and_object;
 use crate::cli::args::period::NeededCopies;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, usage_error};
@@ -41,7 +42,12 @@ pub(crate) struct HistoryArgs {
     /// Directory, file or archive to read, or - for stdin
     path: PathBuf,
 
-    /// An object such as topic:orders: see `kraftlens help objects`
+    /// More files of the same log, or an object: see `kraftlens help objects`
+    #[arg(id = "more", value_name = "FILE|OBJECT")]
+    more: Vec<PathBuf>,
+
+    /// The operand among `more` that is no file.
+    #[arg(skip)]
     object: Option<Selector>,
 
     #[command(flatten)]
@@ -101,6 +107,9 @@ pub(crate) fn run(
     if args.follow && matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown) {
         return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }
+
+    let (path, object) = path_and_object(&args.path, &args.more, global)?;
+    let args = &HistoryArgs { path, object, ..args.clone() };
 
     let mut selection = args.selection.parse()?;
     if args.intervals

@@ -7,22 +7,21 @@ use crate::base::ids::Offset;
 use crate::base::text::{Escaped, join_and};
 use crate::cli::args::at_flag::{MomentSpec, check_from_not_after_to, parse_moment};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::input_path;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
+use crate::cli::args::operands::path_and_object;
+use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{Coverage, HistoryBounds};
-use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name, has_kafka_name, may_be_log_file};
-use crate::model::{Selector, TopicNames};
+use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
+use crate::model::TopicNames;
 use crate::render::records::formats::filter::{RecordFilter, parse_type};
 use crate::render::records::formats::formatter::RecordFormatter;
 use crate::render::records::formats::walk::{Printer, RecordWalker};
 use crate::render::records::formats::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
-use crate::source::Storage;
 use clap::{Args, ValueEnum};
 use itertools::Itertools as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Print the records of the log, one by one
@@ -42,8 +41,8 @@ pub(crate) struct RecordsArgs {
     #[arg(default_value = ".", hide_default_value = true)]
     path: PathBuf,
 
-    /// More segments of the same log, or an object such as topic:orders
-    #[arg(id = "more", value_name = "SEGMENT|OBJECT")]
+    /// More files of the same log, or an object such as topic:orders
+    #[arg(id = "more", value_name = "FILE|OBJECT")]
     more: Vec<PathBuf>,
 
     /// Output format
@@ -98,51 +97,6 @@ enum RecordsFormat {
     DumpLog,
 }
 
-impl RecordsArgs {
-    /// Splits the operands. Those after PATH are more files of the same log, as a shell expands
-    /// `DIR/*.log`, and at most one OBJECT.
-    fn path_and_object(&self, global: &GlobalArgs) -> Result<(PathBuf, Option<Selector>), Failure> {
-        let mut paths = vec![self.path.clone()];
-        let mut objects = Vec::new();
-        for operand in &self.more {
-            if self.is_path(operand) {
-                paths.push(input_path::resolve(operand));
-            } else {
-                objects.push(operand.to_string_lossy());
-            }
-        }
-
-        let Ok([path]) = <[PathBuf; 1]>::try_from(global.file_groups.distinct_inputs(&paths))
-        else {
-            return Err(usage_error(
-                "records prints one log: pass one path, or several segments of one directory",
-            ));
-        };
-        if self.follow && paths.len() > 1 {
-            return Err(usage_error("--follow takes one path: pass the directory"));
-        }
-
-        let object = match objects.as_slice() {
-            [] => None,
-            [text] => Some(
-                text.parse()
-                    .map_err(|why| usage_error(format!("invalid OBJECT '{text}': {why}")))?,
-            ),
-            [_, extra, ..] => return Err(usage_error(format!("unexpected argument '{extra}'"))),
-        };
-        Ok((path, object))
-    }
-
-    /// A bare word is the name of a topic, even if a file has that name too.
-    fn is_path(&self, operand: &Path) -> bool {
-        let is_bare_word = operand.file_name() == Some(operand.as_os_str());
-        has_kafka_name(operand)
-            || operand == self.path
-            || (Storage::Disk.size(operand).is_some()
-                && (!is_bare_word || may_be_log_file(operand)))
-    }
-}
-
 pub(crate) fn run(
     args: &RecordsArgs,
     global: &GlobalArgs,
@@ -152,7 +106,10 @@ pub(crate) fn run(
         return Err(usage_error("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
-    let (path, object) = args.path_and_object(global)?;
+    let (path, object) = path_and_object(&args.path, &args.more, global)?;
+    if args.follow && global.file_groups.is_group(&path) {
+        return Err(usage_error("--follow takes one path: pass the directory"));
+    }
     let parse = |text: &String| {
         parse_type(text, global.schemas())
             .map_err(|why| usage_error(format!("--type {text}: {why}")))
@@ -260,7 +217,8 @@ fn covers_offsets_below(log: &Log, end: Offset) -> bool {
 
 /// Unlike a snapshot that is not needed, an ignored segment may have records that are not printed.
 fn print_ignored_segments(log: &Log, console: &mut Console<'_>) -> std::io::Result<()> {
-    let segments = log.ignored_files().iter().filter(|file| file.kind == "segment");
+    let segments =
+        log.ignored_files().iter().filter(|file| !file.is_snapshot() && !file.needs_note);
     let names: Vec<_> = segments.map(|file| file_name(&file.path)).collect();
     if names.is_empty() {
         return Ok(());

@@ -195,7 +195,8 @@ impl<'a> NativeShell<'a> {
                 let is_long = tokens.iter().any(|token| token == "--help");
                 let page = cli::commands::help::command_help(&self.command, name, is_long)
                     .unwrap_or_default();
-                let page = page.replace("Usage: kraftlens ", "Usage: ").replacen(" [PATH]", "", 1);
+                let page =
+                    page.replace("Usage: kraftlens ", "Usage: ").replacen(" [PATH]...", "", 1);
                 write!(console.out, "{}", page.replacen(" <PATH>", "", 1))?;
                 return Ok(LineStatus::Done);
             }

@@ -20,7 +20,7 @@ pub(crate) fn write_tar(dir: &Path, out: impl std::io::Write) {
     tar.finish().unwrap();
 }
 
-fn write_zip(dir: &Path, path: &Path, deflate: bool) {
+pub(super) fn write_zip(dir: &Path, path: &Path, deflate: bool) {
     let named = |file: &Path| {
         (file.strip_prefix(dir).unwrap().display().to_string(), std::fs::read(file).unwrap())
     };
@@ -151,7 +151,7 @@ fn truncated_zip_and_zstd_are_reported_as_truncated() {
     }
 }
 
-fn gzip(bytes: &[u8]) -> Vec<u8> {
+pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut gzip = GzEncoder::new(Vec::new(), Compression::default());
     std::io::Write::write_all(&mut gzip, bytes).unwrap();
     gzip.finish().unwrap()

@@ -2,6 +2,7 @@
 
 pub(crate) mod archives;
 pub(crate) mod copies;
+mod loose_files;
 pub(crate) mod permissions;
 mod single_files;
 mod spellings;

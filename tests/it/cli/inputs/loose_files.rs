@@ -1,0 +1,320 @@
+//! Segments and snapshots as they are attached to a ticket: renamed, compressed, and without their
+//! directory. `tests/oracle/scripts/same_answer.py` tries random combinations.
+
+use super::archives::{gzip, write_tar, write_zip};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
+use crate::support::{case, copy_dir, project, samples, unpack};
+use serde_json::Value;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+const DEMO: &str = "demo/controller-3001/__cluster_metadata-0";
+const RELEASED: &str = "kafka-4.4.0-dynamic/controller-3001/__cluster_metadata-0";
+const SEGMENT: &str = "00000000000000482185.log";
+/// The segment begins where this one ends.
+const OLDEST_SNAPSHOT: &str = "00000000000000482185-0000000005.checkpoint";
+const NEWEST_SNAPSHOT: &str = "00000000000000484119-0000000007.checkpoint";
+
+fn demo_file(name: &str) -> Vec<u8> {
+    fs::read(samples().join(DEMO).join(name)).unwrap()
+}
+
+/// Writes the files into a new folder, and returns their paths.
+fn write_folder(folder: &Path, files: &[(&str, Vec<u8>)]) -> Vec<PathBuf> {
+    fs::create_dir_all(folder).unwrap();
+    for (name, bytes) in files {
+        fs::write(folder.join(name), bytes).unwrap();
+    }
+    files.iter().map(|(name, _)| folder.join(name)).collect()
+}
+
+/// Splits a segment before the first batch at or after `offset`.
+fn split_segment(mut first: Vec<u8>, offset: u64) -> [Vec<u8>; 2] {
+    let mut position = 0;
+    while u64::from_be_bytes(first[position..][..8].try_into().unwrap()) < offset {
+        position +=
+            12 + u32::from_be_bytes(first[position + 8..][..4].try_into().unwrap()) as usize;
+    }
+    let second = first.split_off(position);
+    [first, second]
+}
+
+fn two_segments() -> [Vec<u8>; 2] {
+    split_segment(demo_file(SEGMENT), 483_000)
+}
+
+fn command<'a>(name: &'a str, paths: &'a [PathBuf], rest: &[&'a str]) -> Vec<&'a str> {
+    let paths = paths.iter().map(|path| arg(path));
+    [name].into_iter().chain(paths).chain(rest.iter().copied()).collect()
+}
+
+fn column(rows: &Value, key: &str) -> Vec<Value> {
+    items(rows).iter().map(|row| row[key].clone()).collect()
+}
+
+/// What three commands say, apart from the names of files.
+fn answers(paths: &[PathBuf]) -> [Vec<Value>; 3] {
+    let partitions = run_json(&command("list", paths, &["partitions"]));
+    let history = run_json(&command("history", paths, &[]));
+    let audit = only_cluster(&command("audit", paths, &[]));
+    assert!(items(&partitions["damage"]).is_empty(), "{paths:?}: {}", partitions["damage"]);
+    let errors = problems(&audit).into_iter().filter(|problem| problem["severity"] == "error");
+    [
+        column(&partitions["rows"], "leader"),
+        column(&history["events"], "summary"),
+        errors.map(|problem| problem["code"].clone()).collect(),
+    ]
+}
+
+#[test]
+fn snapshot_and_segments_are_one_log_however_they_arrive() {
+    let temp = tempfile::tempdir().unwrap();
+    let plain = temp.path().join("plain");
+    let snapshot = demo_file(OLDEST_SNAPSHOT);
+    write_folder(&plain, &[(OLDEST_SNAPSHOT, snapshot.clone()), (SEGMENT, demo_file(SEGMENT))]);
+    let expected = answers(&[plain]);
+    assert!(expected[2].contains(&"broker-down".into()));
+
+    // The names of the segments sort the wrong way round.
+    let [first, second] = two_segments();
+    let name = "kafka-0_00000000000000482185-0000000005 (1)";
+    let renamed = temp.path().join("renamed");
+    let files = [(name, snapshot.clone()), ("z", first.clone()), ("a.bin", second.clone())];
+    let renamed_files = write_folder(&renamed, &files);
+
+    let compressed = temp.path().join("compressed");
+    let name = format!("{OLDEST_SNAPSHOT}.gz");
+    let files = [(&*name, gzip(&snapshot)), ("1.log.gz", gzip(&first)), ("2.log", second)];
+    let compressed_files = write_folder(&compressed, &files);
+
+    let zip = temp.path().join("ticket.zip");
+    write_zip(&renamed, &zip, true);
+    let tar = temp.path().join("ticket.tar");
+    write_tar(&renamed, fs::File::create(&tar).unwrap());
+    let from_two_folders = [&compressed_files[..1], &renamed_files[1..]].concat();
+
+    for paths in [vec![renamed], vec![compressed], vec![zip], vec![tar]] {
+        assert_eq!(answers(&paths), expected, "{paths:?}");
+    }
+    for paths in [renamed_files, compressed_files, from_two_folders] {
+        assert_eq!(answers(&paths), expected, "{paths:?}");
+    }
+}
+
+#[test]
+fn snapshot_without_its_offset_is_refused_beside_a_segment() {
+    let temp = tempfile::tempdir().unwrap();
+    let files = [("snap.checkpoint", demo_file(NEWEST_SNAPSHOT)), (SEGMENT, demo_file(SEGMENT))];
+    let files = write_folder(temp.path(), &files);
+    assert!(codes(&only_cluster(&["audit", arg(&files[0])])).contains(&"broker-down"));
+
+    for paths in [&files[..], &[temp.path().to_owned()]] {
+        for name in ["audit", "info", "list", "history", "records"] {
+            let ran = kraftlens(command(name, paths, &[]));
+            assert_eq!(ran.status, 2, "{name} {paths:?}");
+            assert!(ran.err.contains("snap.checkpoint"), "{name}: {}", ran.err);
+        }
+    }
+
+    // With another snapshot to start from, it is only named.
+    fs::write(temp.path().join(OLDEST_SNAPSHOT), demo_file(OLDEST_SNAPSHOT)).unwrap();
+    let ran = kraftlens(["list", arg(temp.path()), "topics"]);
+    assert_eq!(ran.status, 0);
+    assert!(ran.err.contains("snap.checkpoint"), "{}", ran.err);
+}
+
+#[test]
+fn names_decide_in_a_metadata_directory() {
+    let temp = tempfile::tempdir().unwrap();
+    let files =
+        [(OLDEST_SNAPSHOT, demo_file(OLDEST_SNAPSHOT)), ("rest.log.bak", demo_file(SEGMENT))];
+    let last_offset = |name: &str| {
+        let folder = temp.path().join(name);
+        write_folder(&folder, &files);
+        only_cluster(&["info", arg(&folder)])["nodes"][0]["offset"].clone()
+    };
+    assert_eq!(last_offset("ticket"), 484_208);
+    assert_eq!(last_offset("__cluster_metadata-0"), 482_184);
+}
+
+#[test]
+fn leftovers_and_text_stay_unused() {
+    let temp = tempfile::tempdir().unwrap();
+    let part = format!("{NEWEST_SNAPSHOT}.part");
+    let dump = format!("{SEGMENT}.txt");
+    let files = [
+        (OLDEST_SNAPSHOT, demo_file(OLDEST_SNAPSHOT)),
+        (&part, demo_file(NEWEST_SNAPSHOT)),
+        ("old.log.deleted", demo_file(SEGMENT)),
+        (&dump, b"Dumping 00000000000000482185.log\n".to_vec()),
+        ("server.log", b"[2026-12-07 16:57:02] INFO started\n".to_vec()),
+    ];
+    write_folder(temp.path(), &files);
+    assert_eq!(only_cluster(&["info", arg(temp.path())])["nodes"][0]["offset"], 482_184);
+    assert_eq!(kraftlens(["list", arg(temp.path()), "topics"]).err, "");
+}
+
+#[test]
+fn metadata_that_is_not_used_is_named() {
+    let temp = tempfile::tempdir().unwrap();
+    let twice = temp.path().join("twice");
+    let [shorter, _] = two_segments();
+    let snapshot = (OLDEST_SNAPSHOT, demo_file(OLDEST_SNAPSHOT));
+    write_folder(&twice, &[snapshot, ("a.bin", shorter), ("b.bin", demo_file(SEGMENT))]);
+
+    let beside_node = temp.path().join("beside-node");
+    copy_dir(&samples().join("demo/controller-3001"), &beside_node.join("node"));
+    fs::write(beside_node.join("a.bin"), demo_file(SEGMENT)).unwrap();
+
+    for folder in [twice, beside_node] {
+        assert_eq!(only_cluster(&["info", arg(&folder)])["nodes"][0]["offset"], 484_208);
+        for name in ["audit", "list"] {
+            let ran = kraftlens([name, arg(&folder)]);
+            assert!(ran.err.contains("a.bin"), "{name} {folder:?}: {}", ran.err);
+        }
+    }
+}
+
+#[test]
+fn folder_of_snapshots_is_those_snapshots() {
+    let backup = case("snapshots/nightly-with-quorum-state");
+    let [before, after] = ["2026-01-01", "2026-01-02"].map(|day| backup.join(day));
+    let diff = ["diff", arg(&before), arg(&after)];
+    assert_eq!(kraftlens(diff).status, 1);
+    let objects = column(&run_json(&diff)["changes"], "object");
+    assert!(objects.contains(&"topic:refunds".into()), "{objects:?}");
+    assert!(objects.contains(&"config:TOPIC:invoices/retention.ms".into()), "{objects:?}");
+    assert_eq!(kraftlens(["list", arg(&after), "topics"]).status, 0);
+    assert!(!codes(&only_cluster(&["audit", arg(&after)])).contains(&"missing-end"));
+
+    // A node could not start on it, and a metadata directory must have its log.
+    assert!(codes(&only_cluster(&["verify", arg(&after)])).contains(&"missing-end"));
+    let temp = tempfile::tempdir().unwrap();
+    let restored = temp.path().join("__cluster_metadata-0");
+    copy_dir(&after, &restored);
+    assert!(codes(&only_cluster(&["audit", arg(&restored)])).contains(&"missing-end"));
+}
+
+/// Three combined nodes of a real cluster, each with its server.properties.
+fn real_cluster(into: &Path) -> PathBuf {
+    unpack(&project().join("tests/operations/moments.tar.zst"), "seed-11/00-begin-done", into)
+}
+
+fn append(file: &Path, line: &str) {
+    fs::write(file, format!("{}\n{line}\n", fs::read_to_string(file).unwrap())).unwrap();
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn diff_compares_the_server_properties_of_every_node() {
+    let temp = tempfile::tempdir().unwrap();
+    let before = real_cluster(temp.path());
+    for node in ["node-1", "node-2", "node-3"] {
+        let after = temp.path().join(format!("after-{node}"));
+        copy_dir(&before, &after);
+        let gate = ["diff", arg(&before), arg(&after), "--fail-on", "high"];
+        assert_eq!(kraftlens(gate).status, 0);
+
+        append(&after.join(node).join("server.properties"), "unclean.leader.election.enable=true");
+        assert_eq!(kraftlens(gate).status, 1, "{node}");
+    }
+}
+
+#[test]
+fn server_properties_count_among_the_paths_and_in_a_directory() {
+    let temp = tempfile::tempdir().unwrap();
+    let configs = temp.path().join("configs");
+    let config =
+        |id: u32| format!("node.id={id}\nprocess.roles=broker\nnum.replica.fetchers=7{id}\n");
+    let client = b"compression.type=zstd\nbootstrap.servers=kafka-1:9092\n".to_vec();
+    let files = [
+        ("broker-1.properties", config(1).into_bytes()),
+        ("broker-2.properties", config(2).into_bytes()),
+        ("producer.properties", client),
+    ];
+    let files = write_folder(&configs, &files);
+    // Released Kafka does not report static configs.
+    let snapshot = samples().join(RELEASED).join("00000000000000000080-0000000001.checkpoint");
+
+    let fetchers = |operands: &[&str]| {
+        let filter = ["--where", "name = num.replica.fetchers"];
+        let args = [&["list", "effective-configs", arg(&snapshot)], operands, &filter].concat();
+        let values = column(&run_json(&args)["rows"], "value");
+        values.iter().filter(|value| **value == "71" || **value == "72").count()
+    };
+    assert_eq!(fetchers(&[]), 0);
+    assert_eq!(fetchers(&[arg(&files[0]), arg(&files[1])]), 2);
+    assert_eq!(fetchers(&["--server-properties", arg(&configs)]), 2);
+
+    let as_option = ["audit", arg(&snapshot), "--server-properties", arg(&files[0])];
+    let as_path = ["audit", arg(&snapshot), arg(&files[0])];
+    assert_eq!(only_cluster(&as_path)["notSeen"], only_cluster(&as_option)["notSeen"]);
+    assert_eq!(kraftlens(as_path).err, "");
+}
+
+/// Returns the kinds of the removals and outages in `dir` from an offset on, each of which `segment`
+/// must show too. The snapshot only adds names and earlier values.
+fn assert_same_events(dir: &Path, segment: &Path, from: u64) -> Vec<String> {
+    let whole = run_json(&["history", arg(dir)]);
+    let alone = run_json(&["history", arg(segment)]);
+
+    let mut kinds = Vec::new();
+    for event in items(&whole["events"]).iter().filter(|it| it["offset"].as_u64() >= Some(from)) {
+        let kind = event["event"].as_str().unwrap();
+        // The configs of a deleted topic go without a record of their own.
+        let is_removal = kind.ends_with("-removed") && event["parent"].is_null();
+        if !is_removal && kind != "topic-deleted" && event["offline"] == 0 {
+            continue;
+        }
+
+        let same = items(&alone["events"]).iter().find(|it| {
+            let is_same_kind =
+                it["event"] == kind || kind == "voter-removed" && it["event"] == "voters-set";
+            it["offset"] == event["offset"] && is_same_kind
+        });
+        let same = same.unwrap_or_else(|| panic!("missing: {event}"));
+        assert_eq!(same["offline"], event["offline"], "{event}");
+        assert_eq!(same["offlineMs"], event["offlineMs"], "{event}");
+        kinds.push(kind.to_owned());
+    }
+    kinds
+}
+
+#[test]
+fn history_of_a_segment_has_the_events_of_its_directory() {
+    let demo = samples().join(DEMO);
+    let mut kinds = assert_same_events(&demo, &demo.join(SEGMENT), 0);
+
+    // Its ACLs, users, quotas and configs are created before this offset, and some removed after.
+    let released = samples().join(RELEASED);
+    let log = fs::read(released.join("00000000000000000000.log")).unwrap();
+    let [_, rest] = split_segment(log, 120);
+    let temp = tempfile::tempdir().unwrap();
+    let segment = write_folder(temp.path(), &[("rest.log", rest)]).remove(0);
+    kinds.extend(assert_same_events(&released, &segment, 120));
+
+    for kind in [
+        "topic-deleted",
+        "acl-removed",
+        "scram-removed",
+        "quota-removed",
+        "config-removed",
+        "voter-removed",
+        "rolling-restart",
+    ] {
+        assert!(kinds.iter().any(|it| it == kind), "{kind} is not among {kinds:?}");
+    }
+
+    let of_object = |name| run_json(&["history", arg(&segment), name])["events"][0].clone();
+    assert_eq!(of_object("user:bob")["event"], "removed");
+    assert_eq!(of_object("broker:3")["event"], "changed");
+}
+
+#[test]
+fn info_on_a_snapshot_keeps_its_facts() {
+    let ran = kraftlens(["info", arg(&samples().join(DEMO).join(NEWEST_SNAPSHOT))]);
+    assert!(ran.out.lines().count() <= 15, "{}", ran.out);
+    for label in ["Cluster", "Read from", "Voters", "Brokers", "Topics"] {
+        assert!(ran.out.lines().any(|line| line.trim_start().starts_with(label)), "{}", ran.out);
+    }
+}
