@@ -34,6 +34,7 @@ const VALUE_TYPE: Field = Field::text(
 .derive(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
 const DEFAULT: Field = Field::text("default", "Kafka's default; empty for an empty list or text")
+    .in_unit_of_key()
     .derive(|o, to| to.put(definition(o).and_then(ConfigKey::default_value)));
 
 /// The source of an effective config whose key Kafka does not read.
@@ -68,7 +69,7 @@ pub(super) static CONFIG: &[Field] = &[
         .identity()
         .read(|o, to| to.put(resource(o).map(|resource| &*resource.name))),
     NAME,
-    Field::text("value", "its value").default_column().read(write_value),
+    Field::text("value", "its value").default_column().in_unit_of_key().read(write_value),
     Field::text("withoutIt", "what would apply if it were deleted, and where that is set")
         .default_column()
         .derive_from_state(|o, d, to| {
@@ -94,6 +95,7 @@ pub(super) static STATIC_CONFIG: &[Field] = &[
     NAME,
     Field::text("value", "its value; null when it is sensitive or not set")
         .default_column()
+        .in_unit_of_key()
         .read(write_value),
     VALUE_TYPE,
     DEFAULT.default_column(),
@@ -107,6 +109,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     NAME,
     Field::text("value", "the effective value")
         .default_column()
+        .in_unit_of_key()
         .derive_from_state(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
     Field::text(
         "source",
@@ -117,12 +120,15 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     .derive_from_state(|o, d, to| to.put(effective_source(o, d))),
     Field::text("dynamic", "the dynamic config of this broker")
         .default_column()
+        .in_unit_of_key()
         .derive_from_state(|o, d, to| write_layer(layers(o, d).first(), d, to)),
     Field::text("clusterDefault", "the dynamic config of all brokers")
         .default_column()
+        .in_unit_of_key()
         .derive_from_state(|o, d, to| write_layer(layers(o, d).get(1), d, to)),
     Field::text("static", "the value that the broker reported, or the one in its file")
         .default_column()
+        .in_unit_of_key()
         .derive_from_state(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
     DEFAULT.default_column(),
     Field::text("staticFile", "its file from --server-properties; null if it reported the key")
@@ -209,6 +215,7 @@ pub(super) static QUOTA: &[Field] = &[
         "bytes per second, percent of a thread, or operations per second",
     )
     .default_column()
+    .in_unit_of_key()
     .read(|o, to| to.put(extract!(o.data(), ObjectData::Quota(value, _) => value))),
 ];
 

@@ -153,9 +153,7 @@ impl ValueSink for ValueWriter<'_> {
             Value::Count(number) => out.add(&Thousands(*number).to_string()),
             Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
             // Quotas are doubles, but people set whole numbers.
-            Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 && !is_machine_readable => {
-                out.add(&n.to_string())
-            }
+            Value::Real(n) if n.fract() == 0.0 && n.abs() < 1e15 => out.add(&n.to_string()),
             Value::Real(number) => out.add(&JavaDouble(*number).to_string()),
             Value::LevelRange(min, max) => out.add(&format_version_range(*min, *max)),
             Value::Endpoint(host, port, protocol) => {

@@ -121,14 +121,15 @@ impl<'a> Table<'a> {
         RowCursor { table: self, object: None, topic_rows: 0..0 }
     }
 
-    /// A value normalized for comparing, counting and searching: secrets as displayed, and
-    /// subfields as text.
+    /// A value normalized for comparing, counting and searching: secrets as displayed,
+    /// subfields as text, and sets in ascending order.
     pub(crate) fn comparable_value(&self, field: &Field, object: &Object<'a>) -> Value {
         let value = field.value(object, Some(&self.derived));
         if matches!(value, Value::TimeAtOrBefore(..)) && !self.has_compared_inexact_time() {
             self.has_compared_inexact_time.store(true, Ordering::Relaxed);
         }
-        value_order::to_comparable(value, self.reveal_secrets)
+        let value = value_order::to_comparable(value, self.reveal_secrets);
+        if field.is_set() { value_order::as_set(value) } else { value }
     }
 
     /// Whether a filter or a sort has used the time of a snapshot in place of an unknown one.

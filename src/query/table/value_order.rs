@@ -5,8 +5,9 @@ use crate::kafka::secrets::REDACTED;
 use crate::model::{NamedValue, Value, ValueFormat};
 use std::cmp::Ordering;
 
-/// A value with a total order: numbers by value regardless of unit, text in Java string order,
-/// lists lexicographically, and null last. The order between types is arbitrary but fixed.
+/// A value with a total order: numbers by value regardless of unit, text in Java string order
+/// after the texts that are numbers, lists lexicographically, and null last. The order between
+/// types is arbitrary but fixed.
 #[derive(Clone, Debug)]
 pub(super) struct OrderedValue(pub(super) Value);
 
@@ -51,7 +52,31 @@ pub(super) fn to_comparable(value: Value, reveal: bool) -> Value {
     }
 }
 
+/// Sorts a list, so that it compares as a set.
+pub(super) fn as_set(mut value: Value) -> Value {
+    if let Value::List(elements) = &mut value {
+        elements.sort_by(value_order);
+    }
+    value
+}
+
 pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
+    let (Value::Text(a_text), Value::Text(b_text)) = (a, b) else { return typed_order(a, b) };
+
+    // Config values are text. Two spellings of one number stay apart, since names are text too.
+    let by_number = match (is_number(a), is_number(b)) {
+        (true, true) => typed_order(a, b),
+        (is_a_number, is_b_number) => is_b_number.cmp(&is_a_number),
+    };
+    by_number.then_with(|| java_cmp(a_text, b_text))
+}
+
+/// Whether it is a number, or a text that is one.
+pub(super) fn is_number(value: &Value) -> bool {
+    as_float(value).is_some()
+}
+
+fn typed_order(a: &Value, b: &Value) -> Ordering {
     if let (Some(a), Some(b)) = (as_integer(a), as_integer(b)) {
         return a.cmp(&b);
     }
@@ -62,7 +87,6 @@ pub(super) fn value_order(a: &Value, b: &Value) -> Ordering {
     }
     match (a, b) {
         (Value::Bool(a), Value::Bool(b)) => a.cmp(b),
-        (Value::Text(a), Value::Text(b)) => java_cmp(a, b),
         (Value::Uuid(a) | Value::Directory(a), Value::Uuid(b) | Value::Directory(b)) => a.cmp(b),
         (Value::Time(a), Value::Time(b)) => a.cmp(b),
         (Value::List(a), Value::List(b)) => {
@@ -78,6 +102,7 @@ fn as_integer(value: &Value) -> Option<i128> {
     match value {
         Value::Int(n) => Some(i128::from(*n)),
         Value::Count(n) | Value::Size(n) => Some(i128::from(*n)),
+        Value::Text(text) => text.parse().ok(),
         _ => None,
     }
 }
@@ -85,6 +110,9 @@ fn as_integer(value: &Value) -> Option<i128> {
 fn as_float(value: &Value) -> Option<f64> {
     match value {
         Value::Real(n) => Some(*n),
+        // Sorting by topic asks this millions of times, so most names are not parsed.
+        Value::Text(text) if !text.starts_with(|c: char| c.is_ascii_digit() || c == '-') => None,
+        Value::Text(text) => text.parse().ok().filter(|number: &f64| number.is_finite()),
         value => as_integer(value).map(|n| n as f64),
     }
 }
@@ -109,7 +137,7 @@ mod tests {
     #[test]
     fn values_of_one_type_are_totally_ordered() {
         let list = |ids: &[i32]| Value::List(ids.iter().map(|&id| id.into()).collect());
-        let ascending: [&[Value]; 6] = [
+        let ascending: [&[Value]; 7] = [
             &[
                 Value::Real(f64::NEG_INFINITY),
                 (-1).into(),
@@ -119,6 +147,7 @@ mod tests {
             ],
             &[(i64::MAX - 1).into(), i64::MAX.into(), Value::Count(u64::MAX)],
             &["".into(), "a".into(), "ab".into(), "\u{10000}".into(), "\u{ffff}".into()],
+            &["-1".into(), "0.5".into(), "07".into(), "7".into(), "30".into(), "1a".into()],
             &[list(&[]), list(&[1]), list(&[1, 2]), list(&[1, 10]), list(&[2])],
             &[false.into(), true.into()],
             &[Timestamp(0).into(), Timestamp(1).into(), Value::Null],

@@ -2,7 +2,7 @@
 
 use super::error::FilterError;
 use crate::base::ids::{Timestamp, Uuid};
-use crate::base::text::parse_time;
+use crate::base::text::TimeSpec;
 use crate::model::{Field, FieldType, Value, reserved_directory_name};
 use std::ops::Range;
 
@@ -58,16 +58,18 @@ pub(super) fn is_null_literal(word: &str, kind: FieldType) -> bool {
 pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
     match kind {
         FieldType::Number | FieldType::Real => parse_number(word),
-        FieldType::Size => parse_number(word).or_else(|| parse_size(word)),
+        FieldType::Size => parse_number(word).or_else(|| parse_size(word).map(Value::Real)),
         FieldType::Text => Some(word.into()),
         FieldType::Bool => match word.to_ascii_lowercase().as_str() {
             "true" | "yes" => Some(true.into()),
             "false" | "no" => Some(false.into()),
             _ => None,
         },
-        FieldType::Time => {
-            word.parse().ok().map(Timestamp).or_else(|| parse_time(word)).map(Value::Time)
-        }
+        FieldType::Time => match (word.parse(), word.parse()) {
+            (Ok(millis), _) => Some(Value::Time(Timestamp(millis))),
+            (_, Ok(TimeSpec::Exact(time))) => Some(Value::Time(time)),
+            _ => None,
+        },
         FieldType::Uuid => {
             let reserved = || {
                 [Uuid::ZERO, Uuid::UNASSIGNED, Uuid::LOST]
@@ -80,7 +82,7 @@ pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
     }
 }
 
-fn parse_number(word: &str) -> Option<Value> {
+pub(super) fn parse_number(word: &str) -> Option<Value> {
     let is_numeric = word.starts_with(|c: char| c.is_ascii_digit() || matches!(c, '-' | '+' | '.'))
         || matches!(word, "NaN" | "Infinity");
     let real = || if is_numeric { word.parse().ok().map(Value::Real) } else { None };
@@ -88,7 +90,7 @@ fn parse_number(word: &str) -> Option<Value> {
 }
 
 /// Digits, then K, M, G or T, each 1024 times the one before: `1.5M`, `2GiB`.
-fn parse_size(word: &str) -> Option<Value> {
+pub(super) fn parse_size(word: &str) -> Option<f64> {
     let digits = word.trim_end_matches(|c: char| !c.is_ascii_digit());
     let factor = match word.strip_prefix(digits)?.to_ascii_lowercase().as_str() {
         "b" => 1.0,
@@ -99,5 +101,5 @@ fn parse_size(word: &str) -> Option<Value> {
         _ => return None,
     };
     let count: f64 = digits.parse().ok().filter(|n: &f64| *n >= 0.0)?;
-    Some(Value::Real(count * factor))
+    Some(count * factor)
 }

@@ -15,7 +15,11 @@
 //! Null equals only null and the empty list, and is neither less nor greater than any value, so a
 //! test is always true or false. Null can also be written as it is displayed: `none`, `-`, or
 //! Kafka's -1 for broker ids.
+//!
+//! Values compare as they sort (`value_order`), except that a number is neither less nor greater
+//! than a text. The value of a config or quota can be compared with an amount such as `7d` or `1G`.
 
+mod amount;
 mod broad_values;
 mod error;
 mod lexer;
@@ -27,9 +31,10 @@ mod tests;
 pub(crate) use {error::FilterError, lexer::quote_value};
 
 use super::rows::Table;
-use super::value_order::value_order;
+use super::value_order::{as_set, is_number, value_order};
 use crate::base::text::GlobPattern;
 use crate::model::{Field, Kind, Object, Value, ValueFormat};
+use amount::Amount;
 use std::cmp::Ordering;
 
 /// A parsed filter, type-checked against the fields of one kind.
@@ -125,6 +130,11 @@ impl Filter {
         texts
     }
 
+    /// Whether the filter tests this field.
+    pub(crate) fn uses(&self, field: &Field) -> bool {
+        self.0.uses(field)
+    }
+
     /// Whether a row passes the filter.
     pub(crate) fn matches<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
         self.0.eval(table, object)
@@ -161,6 +171,7 @@ enum Expression {
 enum Predicate {
     IsTrue(&'static Field),
     Compare(Operand, Comparison, Operand),
+    CompareAmount(&'static Field, Comparison, Amount),
     OneOf(Operand, Vec<Value>),
     Contains(&'static Field, Operand),
     Matches(&'static Field, Matcher),
@@ -239,6 +250,14 @@ fn three_valued_and(parts: impl Iterator<Item = Option<bool>>) -> Option<bool> {
 }
 
 impl Expression {
+    fn uses(&self, field: &Field) -> bool {
+        match self {
+            Self::All(parts) | Self::Any(parts) => parts.iter().any(|part| part.uses(field)),
+            Self::Not(part) => part.uses(field),
+            Self::Predicate(predicate) => predicate.fields().contains(&field),
+        }
+    }
+
     /// The result for all partitions of `object`'s topic, or `None` if it depends on the partition.
     fn eval_for_topic<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         match self {
@@ -267,9 +286,25 @@ impl Expression {
 }
 
 impl Predicate {
+    fn fields(&self) -> Vec<&'static Field> {
+        match self {
+            Self::IsTrue(field) | Self::Matches(field, _) | Self::CompareAmount(field, ..) => {
+                vec![*field]
+            }
+            Self::Compare(left, _, right) => {
+                left.field().into_iter().chain(right.field()).collect()
+            }
+            Self::OneOf(operand, _) => Vec::from_iter(operand.field()),
+            Self::Contains(field, operand) => [*field].into_iter().chain(operand.field()).collect(),
+            Self::Search(fields, _) => fields.clone(),
+        }
+    }
+
     fn is_same_per_topic(&self) -> bool {
         match self {
-            Self::IsTrue(field) | Self::Matches(field, _) => field.same_per_topic,
+            Self::IsTrue(field) | Self::Matches(field, _) | Self::CompareAmount(field, ..) => {
+                field.same_per_topic
+            }
             Self::Compare(left, _, right) => left.is_same_per_topic() && right.is_same_per_topic(),
             Self::OneOf(operand, _) => operand.is_same_per_topic(),
             Self::Contains(field, operand) => field.same_per_topic && operand.is_same_per_topic(),
@@ -287,7 +322,17 @@ impl Predicate {
                 ) {
                     // Fast path: most filters on large tables compare integers.
                     (Some(left), Some(right)) => comparison.eval_ints(left, right),
+                    _ if left.is_set() || right.is_set() => comparison.eval(
+                        &as_set(left.value(table, object)),
+                        &as_set(right.value(table, object)),
+                    ),
                     _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
+                }
+            }
+            Self::CompareAmount(field, comparison, amount) => {
+                match amount.compare(object.id(), &table.comparable_value(field, object)) {
+                    Some(order) => comparison.accepts(order),
+                    None => *comparison == Comparison::NotEqual,
                 }
             }
             Self::OneOf(operand, values) => {
@@ -322,6 +367,17 @@ impl Predicate {
 }
 
 impl Operand {
+    fn field(&self) -> Option<&'static Field> {
+        match self {
+            Self::Field(field) | Self::Length(field) => Some(field),
+            Self::Literal(_) => None,
+        }
+    }
+
+    fn is_set(&self) -> bool {
+        matches!(self, Self::Field(field) if field.is_set())
+    }
+
     fn is_same_per_topic(&self) -> bool {
         match self {
             Self::Field(field) | Self::Length(field) => field.same_per_topic,
@@ -357,10 +413,7 @@ impl Comparison {
             (Self::Equal, ..) => equal(left, right),
             (Self::NotEqual, ..) => !equal(left, right),
             (_, Value::Null, _) | (_, _, Value::Null) => false,
-            (_, Value::Text(a), Value::Text(b)) => {
-                compare_text_values(a, b).is_some_and(|order| self.accepts(order))
-            }
-            _ => self.accepts(value_order(left, right)),
+            _ => is_number(left) == is_number(right) && self.accepts(value_order(left, right)),
         }
     }
 
@@ -374,6 +427,21 @@ impl Comparison {
         }
     }
 
+    /// The same test with its sides swapped.
+    fn mirrored(self) -> Self {
+        match self {
+            Self::Equal | Self::NotEqual => self,
+            Self::Less => Self::Greater,
+            Self::LessOrEqual => Self::GreaterOrEqual,
+            Self::Greater => Self::Less,
+            Self::GreaterOrEqual => Self::LessOrEqual,
+        }
+    }
+
+    fn is_equality(self) -> bool {
+        matches!(self, Self::Equal | Self::NotEqual)
+    }
+
     fn accepts(self, order: Ordering) -> bool {
         match self {
             Self::Equal => order == Ordering::Equal,
@@ -383,19 +451,6 @@ impl Comparison {
             Self::Greater => order == Ordering::Greater,
             Self::GreaterOrEqual => order != Ordering::Less,
         }
-    }
-}
-
-/// Compares text such as config values: numerically if both are numbers, and `None` if only one is.
-fn compare_text_values(left: &str, right: &str) -> Option<Ordering> {
-    if let (Ok(left), Ok(right)) = (left.parse::<i64>(), right.parse::<i64>()) {
-        return Some(left.cmp(&right));
-    }
-    let number = |text: &str| text.parse::<f64>().ok().filter(|number| number.is_finite());
-    match (number(left), number(right)) {
-        (Some(left), Some(right)) => left.partial_cmp(&right),
-        (None, None) => Some(left.cmp(right)),
-        _ => None,
     }
 }
 

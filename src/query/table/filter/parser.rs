@@ -1,9 +1,11 @@
 //! The filter parser and type checker.
 
+use super::amount::Amount;
 use super::error::FilterError;
 use super::lexer::{Token, TokenKind, tokenize};
 use super::literal::{
-    canonical_enum_value, describe_type, is_null_literal, parse_literal, type_in_filters,
+    canonical_enum_value, describe_type, is_null_literal, parse_literal, parse_number,
+    type_in_filters,
 };
 use super::{Comparison, Expression, Matcher, Operand, Predicate};
 use crate::base::text::GlobPattern;
@@ -305,7 +307,7 @@ impl Parser {
         let operator = self.next();
         let check_order = |value_type: FieldType| {
             let is_ordered = value_type != FieldType::Bool && value_type.element_type().is_none();
-            if is_ordered || matches!(comparison, Comparison::Equal | Comparison::NotEqual) {
+            if is_ordered || comparison.is_equality() {
                 return Ok(());
             }
             Err(FilterError::new(
@@ -324,6 +326,19 @@ impl Parser {
             return Ok(Predicate::Compare(Operand::Field(field), comparison, list));
         }
         let right = self.parse_right_term(left.value_type())?;
+        let with_unit = match (&left.kind, &right.kind) {
+            (TermKind::Field(field), TermKind::Word(word)) => {
+                compare_with_amount(field, comparison, word, &right.span)?
+            }
+            (TermKind::Word(word), TermKind::Field(field)) => {
+                compare_with_amount(field, comparison.mirrored(), word, &left.span)?
+            }
+            _ => None,
+        };
+        if let Some(predicate) = with_unit {
+            return Ok(predicate);
+        }
+
         // A word on the left that is no literal of the right side's type is probably a misspelled
         // field.
         let fits = |value_type: &FieldType| match &left.kind {
@@ -367,7 +382,7 @@ impl Parser {
     fn literal(&self, word: &str, span: &Range<usize>, wanted: FieldType) -> Result<Value> {
         parse_literal(word, wanted).ok_or_else(|| {
             let hint = match wanted {
-                FieldType::Time => Some("write times as 2026-01-01T00:00:00Z"),
+                FieldType::Time => Some("write times as 2026-01-01 or 2026-01-01T14:00:00Z"),
                 FieldType::Size => {
                     Some("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024")
                 }
@@ -463,11 +478,22 @@ impl Parser {
 }
 
 impl Operand {
-    /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, and the value
-    /// of an enumeration gets its usual case.
+    /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, a config value
+    /// may be a number, and the value of an enumeration gets its usual case.
     fn normalize_literal(&self, value: Value, span: &Range<usize>) -> Result<Value> {
         match (self, value) {
             (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" ID") => Ok(Value::Null),
+            (Self::Field(field), Value::Text(text)) if field.has_unit_of_key => {
+                Ok(parse_number(&text).unwrap_or(Value::Text(text)))
+            }
+            // Kafka: Topic.validate allows none of the characters of a wildcard.
+            (Self::Field(field), Value::Text(text))
+                if field.is_topic_name() && GlobPattern::new(&text).is_some() =>
+            {
+                let name = field.name;
+                Err(FilterError::new(span, "wildcards work only after ~ and !~")
+                    .with_hint(format!("write {name} ~ {text}, or {name} !~ {text}")))
+            }
             (Self::Field(field), Value::Text(text)) => {
                 canonical_enum_value(field, text, span).map(Value::Text)
             }
@@ -483,6 +509,40 @@ impl Operand {
             Ok(self)
         }
     }
+}
+
+/// The comparison of a field with a number that has a unit. `None` if `word` is to be read as any
+/// other literal. Fails for a unit that the field cannot have.
+fn compare_with_amount(
+    field: &'static Field,
+    comparison: Comparison,
+    word: &str,
+    span: &Range<usize>,
+) -> Result<Option<Predicate>> {
+    if !Amount::has_unit(word) {
+        return Ok(None);
+    }
+
+    let name = field.name;
+    let is_text = field.value_type == FieldType::Text;
+    let amount = Amount::parse(word);
+    let hint = match amount {
+        // No quota is a duration.
+        Some(amount) if field.has_unit_of_key && (is_text || amount.is_size()) => {
+            return Ok(Some(Predicate::CompareAmount(field, comparison, amount)));
+        }
+        // A rack may be called 1a.
+        _ if is_text && comparison.is_equality() => return Ok(None),
+        _ if field.has_unit_of_key && is_text => {
+            "write durations as 500ms, 30s, 5m, 12h or 7d, and sizes as 10K, 1.4M or 2GiB"
+                .to_owned()
+        }
+        _ if field.has_unit_of_key => "write a plain number, or bytes as 10K or 1.4M".to_owned(),
+        Some(_) if is_text => format!("{name} is text; to compare it as text, write \"{word}\""),
+        Some(_) if field.value_type == FieldType::Number => "write a plain number".to_owned(),
+        _ => return Ok(None),
+    };
+    Err(FilterError::new(span, format!("{name} cannot have the unit of {word}")).with_hint(hint))
 }
 
 fn compile_regex(pattern: &str, span: &Range<usize>) -> Result<regex::Regex> {
