@@ -1,10 +1,13 @@
 //! The page of `whatif`.
 
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
+use crate::base::text::{
+    HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
+};
 use crate::plan::Premises;
 use crate::predict::outage::{AffectedPartition, Impact, Outage, RemainingVoters};
 use crate::render::{Page, Row, Tone};
+use std::cmp::Reverse;
 
 /// How many brokers or partitions are shown; JSON has them all.
 const MAX_ROWS: usize = 12;
@@ -45,11 +48,8 @@ pub(crate) fn each_outage_page(
     }
     page.line(headline, tone);
 
-    let mut rows = capped_rows(brokers.iter().map(broker_row));
-    rows.extend(capped_rows(racks.iter().map(|rack| {
-        Row::new(format!("Rack {}", part_name(rack)), describe_impact(rack))
-            .with_tone(rack.is_harmful().then_some(Tone::Warning))
-    })));
+    let mut rows = part_rows("Broker", brokers, describe_broker_outage);
+    rows.extend(part_rows("Rack", racks, describe_impact));
     rows.extend(brokers.first().map(|first| controllers_row(&first.quorum)));
     page.paragraph(rows);
 
@@ -82,13 +82,77 @@ fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
     (text, Tone::Heading)
 }
 
-fn broker_row(outage: &Outage<'_>) -> Row {
-    let mut text = describe_impact(outage);
-    if outage.includes_fenced_broker() {
-        text = format!("already down; if its data is lost, {text}");
+/// A row for each broker or rack. If they are too many, the worst come first, and those with the
+/// same impact share a row.
+fn part_rows(noun: &str, all: &[Outage<'_>], describe: fn(&Outage<'_>) -> String) -> Vec<Row> {
+    let is_shortened = all.len() > MAX_ROWS;
+    let mut outages: Vec<&Outage<'_>> = all.iter().collect();
+    if is_shortened {
+        outages.sort_by_cached_key(|outage| Reverse(harm_rank(outage)));
     }
-    Row::new(format!("Broker {}", part_name(outage)), text)
-        .with_tone(outage.is_harmful().then_some(Tone::Warning))
+
+    let mut groups: Vec<(String, Vec<&Outage<'_>>)> = Vec::new();
+    for outage in outages {
+        let text = describe(outage);
+        match groups.iter_mut().find(|(other, _)| is_shortened && *other == text) {
+            Some((_, members)) => members.push(outage),
+            None => groups.push((text, vec![outage])),
+        }
+    }
+
+    let left_out = groups.split_off(groups.len().min(MAX_ROWS));
+    let mut rows = Vec::new();
+    for (text, members) in groups {
+        let names: Vec<&str> = members.iter().map(|outage| part_name(outage)).collect();
+        let is_harmful = members.iter().any(|outage| outage.is_harmful());
+        let label = if is_harmful {
+            join_all_with_noun(noun, &names)
+        } else {
+            join_with_noun(noun, &names)
+        };
+        rows.push(Row::new(label, text).with_tone(is_harmful.then_some(Tone::Warning)));
+    }
+
+    let left_out: Vec<&Outage<'_>> = left_out.into_iter().flat_map(|(_, group)| group).collect();
+    if !left_out.is_empty() {
+        let mut text = format!("and {} more (use -o json)", Thousands(left_out.len() as u64));
+        let harmful = left_out.iter().filter(|outage| outage.is_harmful());
+        let names = join_all(harmful.map(|outage| part_name(outage)));
+        if !names.is_empty() {
+            text += &format!("; of these, the cluster cannot afford to lose {names}");
+        }
+        rows.push(Row::new("", text));
+    }
+    rows
+}
+
+/// Orders outages by the harm they do. The fields are in order of importance.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct HarmRank {
+    endangers_quorum: bool,
+    /// How many partitions have each impact, the worst impact first.
+    partition_counts: [u64; 4],
+    is_harmful: bool,
+    is_already_down: bool,
+}
+
+fn harm_rank(outage: &Outage<'_>) -> HarmRank {
+    let impacts =
+        [Impact::UncleanElection, Impact::NoLeader, Impact::LosesLastReplica, Impact::UnderMinIsr];
+    HarmRank {
+        endangers_quorum: outage.quorum.has_majority == Some(false) || outage.quorum.is_at_risk(),
+        partition_counts: impacts.map(|it| outage.counts_by_impact.get(&it).copied().unwrap_or(0)),
+        is_harmful: outage.is_harmful(),
+        is_already_down: outage.includes_fenced_broker(),
+    }
+}
+
+fn describe_broker_outage(outage: &Outage<'_>) -> String {
+    let text = describe_impact(outage);
+    if outage.includes_fenced_broker() {
+        return format!("already down; if its data is lost, {text}");
+    }
+    text
 }
 
 fn controllers_row(quorum: &RemainingVoters) -> Row {
@@ -196,8 +260,7 @@ pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
     }
     if !outage.new_leaders_by_broker.is_empty() {
         let leaders =
-            sorted_by_key(&outage.new_leaders_by_broker, |(_, count)| std::cmp::Reverse(**count))
-                .into_iter();
+            sorted_by_key(&outage.new_leaders_by_broker, |(_, count)| Reverse(**count)).into_iter();
         let leaders =
             leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("New leaders", join_and(leaders)));

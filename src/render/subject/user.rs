@@ -82,7 +82,10 @@ impl PageBuilder<'_, '_> {
         let filter = subject.access_filter();
         let rights = self.rights(subject);
         let mut current: Vec<_> = rights.iter().filter(|it| it.period.is_current()).collect();
-        // A list that is cut must keep what overrides the rest.
+        // A list that is cut must keep what overrides the rest, and then who can change something.
+        if current.len() > self.row_limit() {
+            current.sort_by_key(|right| is_read_only(right));
+        }
         current.sort_by_key(|right| matches!(right.reason, Reason::Acl(acl) if acl.is_allow()));
 
         let mut body = Page::from(self.right_rows(&current, subject));
@@ -187,6 +190,11 @@ impl PageBuilder<'_, '_> {
         }
         rows
     }
+}
+
+fn is_read_only(right: &Right<'_>) -> bool {
+    let reading = [AclOperation::READ, AclOperation::DESCRIBE, AclOperation::DESCRIBE_CONFIGS];
+    right.operations.iter().all(|operation| reading.contains(operation))
 }
 
 /// When it had an operation on any topic.
