@@ -10,6 +10,7 @@ use super::effects::Effect;
 use super::index::StepKind;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
+use crate::diff::SelectionTerm;
 use crate::history::{
     AffectedPartitions, BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime,
     TopicChange,
@@ -407,8 +408,13 @@ impl HistoryRecorder {
     ) {
         let [first, last] =
             [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
+        let is_isr = |term: &SelectionTerm| matches!(term, SelectionTerm::Field(it) if it == "isr");
+        let asks_for_isr = self.options.selection.only.iter().any(is_isr);
         let event = &mut self.events[index];
         event.extend_to(first, last);
+        // A smaller ISR is not counted as an effect of the broker event that explains it.
+        event.is_object_selected |=
+            asks_for_isr && transitions.iter().any(|it| it.transition.has_isr_shrunk);
         let has_cause = event.kind != ClusterEventKind::OtherPartitionChanges;
         for &RecordedTransition { topic, partition, transition: change, .. } in transitions {
             let was_online = change.old_leader.0 >= 0;
