@@ -267,6 +267,22 @@ impl Gap {
         })
     }
 
+    /// The gap that `moment` is in, for a `log` that was opened for it: between two copies, or
+    /// after the last record.
+    pub(crate) fn at_moment(log: &Log, moment: Option<Moment>) -> Option<Self> {
+        if let Some(gap) = Self::after_cutoff(log) {
+            return Some(gap);
+        }
+        if moment.is_none() || log.has_records_past_cutoff() {
+            return None;
+        }
+
+        let last = Coverage::of_log(log).gaps(HistoryBounds { from: None, to: moment }).pop()?;
+        let is_after_end =
+            last.first_offset.is_some() && last.last_offset.is_none() && last.to.is_none();
+        is_after_end.then_some(last)
+    }
+
     /// The time between the last copy of a log and its reset, in which it may have grown.
     pub(crate) fn before_reset(reset: &Reset) -> Option<Self> {
         (reset.to.millis_since(reset.from) > MAX_LAG_MS).then(|| Self {

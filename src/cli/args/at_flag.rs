@@ -2,7 +2,7 @@
 //! was wrong.
 
 use super::global::GlobalArgs;
-use crate::base::ids::Offset;
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{HumanTime, TimeSpec};
 use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
@@ -84,10 +84,7 @@ impl FromToArgs {
         path: &Path,
         global: &GlobalArgs,
     ) -> Result<HistoryBounds, Failure> {
-        let resolve =
-            |when: Option<MomentSpec>| when.map(|when| when.resolve(path, global)).transpose();
-        let from = resolve(self.from)?;
-        let to = resolve(self.to)?;
+        let HistoryBounds { from, to } = resolve_period(self.from, self.to, path, global)?;
         check_from_not_after_to(from, to)?;
         if let Some(Moment::Time(time)) = from
             && from == to
@@ -107,6 +104,60 @@ impl FromToArgs {
         };
         Ok(HistoryBounds { from, to })
     }
+}
+
+/// Resolves `--from` and `--to` against the log at a path. A time of day in `--to` is the first one
+/// after `--from`, if that is a time of day too, or if the period would otherwise be reversed.
+pub(crate) fn resolve_period(
+    from: Option<MomentSpec>,
+    to: Option<MomentSpec>,
+    path: &Path,
+    global: &GlobalArgs,
+) -> Result<HistoryBounds, Failure> {
+    let mut bounds = HistoryBounds::default();
+    if let Some(from) = from {
+        bounds.from = Some(from.resolve_bound("--from", path, global)?);
+    }
+    let Some(to) = to else { return Ok(bounds) };
+
+    if let Some(Moment::Time(start)) = bounds.from
+        && let MomentSpec::Relative(spec) = to
+        && let Some(next) = spec.first_after(start)
+    {
+        let log_end = last_record_time(path, global)?;
+        let is_from_time_of_day =
+            matches!(from, Some(MomentSpec::Relative(TimeSpec::TimeOfDayMs(_))));
+        if is_from_time_of_day || spec.resolve(log_end, log_end) < start {
+            note_other_day("--to", spec, next, log_end, global);
+            return Ok(HistoryBounds { to: Some(Moment::Time(next)), ..bounds });
+        }
+    }
+    Ok(HistoryBounds { to: Some(to.resolve_bound("--to", path, global)?), ..bounds })
+}
+
+fn note_other_day(
+    flag: &str,
+    spec: TimeSpec,
+    time: Timestamp,
+    log_end: Timestamp,
+    global: &GlobalArgs,
+) {
+    if spec.has_moved_to_other_day(time, log_end) {
+        global.queue_note(format!(
+            "{flag} is taken as {}; the last record is from {}",
+            HumanTime(time),
+            HumanTime(log_end)
+        ));
+    }
+}
+
+/// What relative times count from.
+fn last_record_time(path: &Path, global: &GlobalArgs) -> Result<Timestamp, Failure> {
+    let log = global.with_moment(None).open_log(path)?;
+    let last = log.batches().rev().find(|batch| batch.may_be_applied());
+    let last =
+        last.ok_or_else(|| usage_error("the log has no record to count a relative time from"))?;
+    Ok(last.header.max_timestamp)
 }
 
 /// Refuses a `--from` that is after the `--to`.
@@ -130,17 +181,27 @@ pub(crate) fn check_from_not_after_to(
 }
 
 impl MomentSpec {
+    /// Like [`Self::resolve`] for one end of a period, with a note if a time of day is not on the
+    /// date of the last record.
+    pub(crate) fn resolve_bound(
+        self,
+        flag: &str,
+        path: &Path,
+        global: &GlobalArgs,
+    ) -> Result<Moment, Failure> {
+        let Self::Relative(spec) = self else { return self.resolve(path, global) };
+        let log_end = last_record_time(path, global)?;
+        let time = spec.resolve(log_end, log_end);
+        note_other_day(flag, spec, time, log_end, global);
+        Ok(Moment::Time(time))
+    }
+
     /// Resolves it against the log at a path.
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
         match self {
             Self::Absolute(moment) => Ok(moment),
             Self::Relative(time) => {
-                let log = global.with_moment(None).open_log(path)?;
-                let last = log.batches().rev().find(|batch| batch.may_be_applied());
-                let last = last.ok_or_else(|| {
-                    usage_error("the log has no record to count a relative time from")
-                })?;
-                let end = last.header.max_timestamp;
+                let end = last_record_time(path, global)?;
                 Ok(Moment::Time(time.resolve(end, end)))
             }
             Self::End => {

@@ -41,11 +41,12 @@ impl GlobalArgs {
         let period = HistoryBounds::of_state(self.at);
         let contradictions = self.find_contradictions(paths, log, period, selects);
         self.warn_of_contradictions(&contradictions);
-        StateCaveats {
-            gap: Gap::after_cutoff(log),
-            contradictions,
-            damage: Damage::of_state(state),
+
+        let gap = Gap::at_moment(log, self.at);
+        if let Some(gap) = gap {
+            self.queue_note(gap.to_string());
         }
+        StateCaveats { gap, contradictions, damage: Damage::of_state(state) }
     }
 
     /// The contradictions that could change an answer about `period` that shows the selected

@@ -6,7 +6,7 @@ use super::inputs::SharedTimeline;
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{TimeSpec, escape};
+use crate::base::text::{Rfc3339, TimeSpec, escape};
 use crate::history::find_last_healthy;
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::log::Moment;
@@ -349,7 +349,8 @@ fn apply_moves(
                     marked = Some(begin);
                     message = notice;
                 }
-                let (end_offset, notice) = resolve_moment(timeline, from, end, false)?;
+                let end = end_of_period(timeline, from, begin, end);
+                let (end_offset, notice) = resolve_moment(timeline, from, &end, false)?;
                 // Comparing a state with itself would say that nothing has changed.
                 if notice == Some(IN_GAP) && marked == Some(end_offset) {
                     return Err("no copy covers that period, so its changes are unknown".to_owned());
@@ -377,6 +378,21 @@ fn apply_moves(
         message,
         ..LoadedState::from_point(point)
     }))
+}
+
+/// The end of a typed range. Of two times of day, the second is the first one after the start.
+fn end_of_period(timeline: &Timeline, from: &LogPosition, begin: &str, end: &str) -> String {
+    let log_end = timeline.available_ranges().last().and_then(|range| range.last_time);
+    if let Ok(begin @ TimeSpec::TimeOfDayMs(_)) = begin.parse()
+        && let Ok(spec) = end.parse::<TimeSpec>()
+        && let Some(log_end) = log_end
+        && let now = from.time.unwrap_or(log_end)
+        && let Some(next) = spec.first_after(begin.resolve(now, log_end))
+        && next != spec.resolve(now, log_end)
+    {
+        return Rfc3339(next).to_string();
+    }
+    end.to_owned()
 }
 
 /// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are

@@ -94,6 +94,19 @@ impl TimeSpec {
             }
         }
     }
+
+    /// For a time of day, the first time after `start` at which the clocks show it.
+    pub(crate) fn first_after(self, start: Timestamp) -> Option<Timestamp> {
+        let Self::TimeOfDayMs(time) = self else { return None };
+        let same_day = after_midnight(start, time);
+        Some(if same_day > start { same_day } else { after_midnight(start, time + DAY_MS) })
+    }
+
+    /// Whether it is a time of day that was resolved to `time`, on another date than `log_end`.
+    pub(crate) fn has_moved_to_other_day(self, time: Timestamp, log_end: Timestamp) -> bool {
+        matches!(self, Self::TimeOfDayMs(_))
+            && after_midnight(time, 0) != after_midnight(log_end, 0)
+    }
 }
 
 /// `01-05`.

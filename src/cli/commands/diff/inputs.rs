@@ -4,7 +4,7 @@ use super::DiffArgs;
 use crate::base::error::ErrorKind;
 use crate::base::problem::Severity;
 use crate::base::text::HumanTime;
-use crate::cli::args::at_flag::MomentSpec;
+use crate::cli::args::at_flag::resolve_period;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters};
@@ -150,13 +150,16 @@ impl<'a> DiffInputs<'a> {
             }
             paths => (&paths[0], &paths[paths.len() - 1]),
         };
-        let resolve = |when: Option<MomentSpec>, path| {
-            Ok::<_, Failure>(
-                global.with_moment(when.map(|when| when.resolve(path, global)).transpose()?),
-            )
+        let period = if first == second {
+            resolve_period(args.from, args.to, first, global)?
+        } else {
+            // Each time counts from the last record of its own input.
+            let from = args.from.map(|when| when.resolve_bound("--from", first, global));
+            let to = args.to.map(|when| when.resolve_bound("--to", second, global));
+            HistoryBounds { from: from.transpose()?, to: to.transpose()? }
         };
-        let from = resolve(args.from, first)?;
-        let to = resolve(args.to, second)?.with_own_queues();
+        let from = global.with_moment(period.from);
+        let to = global.with_moment(period.to).with_own_queues();
         let (before, after) = std::thread::scope(|scope| {
             let read_after = || to.read_unchecked_state(second);
             let thread = std::thread::Builder::new().spawn_scoped(scope, read_after);
