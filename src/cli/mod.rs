@@ -24,7 +24,8 @@ use crate::source::Storage;
 use args::at_flag::{AtArg, MomentSpec};
 use args::global::GlobalArgs;
 use args::input_path;
-use clap::error::{ContextKind, ContextValue, ErrorKind as ClapErrorKind};
+use clap::error::ErrorKind as ClapErrorKind;
+use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
 use exit_status::{CommandResult, Failure, Outcome};
@@ -147,6 +148,7 @@ fn run(
     cli.global.exits_after_command = exits_after_command;
     if exits_after_command {
         threads::start_pool();
+        cli.note_unread_stdin(&matches);
     }
     console.set_color(cli.global.color);
     // The browser handles signals itself, because it has to restore the terminal.
@@ -261,6 +263,25 @@ impl Cli {
         operands.map(input_path::resolve).collect()
     }
 
+    /// `cat FILE | kraftlens info` reads the working directory, which may have metadata too.
+    fn note_unread_stdin(&self, matches: &ArgMatches) {
+        let Some((_, command)) = matches.subcommand() else { return };
+        let has_default_path = match &self.command {
+            Some(Command::List(args)) => args.operands.paths().is_empty(),
+            // Its commands come from there.
+            Some(Command::Shell(_)) => false,
+            _ => command.ids().any(|id| {
+                ["path", "paths"].contains(&id.as_str())
+                    && command.value_source(id.as_str()) == Some(ValueSource::DefaultValue)
+            }),
+        };
+
+        if has_default_path && usage_hints::is_stdin_redirected() {
+            let note = "reading the current directory; to read standard input, pass - as PATH";
+            self.global.queue_note(note.to_owned());
+        }
+    }
+
     /// Resolves `--at`.
     fn resolve_at_flag(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
@@ -320,17 +341,7 @@ fn handle_parse_error(
             return exit_status::EXIT_ERROR;
         }
         _ => {
-            // clap suggests passing an unknown option as a value, after `--`. Nobody has a file
-            // called --json.
-            if error
-                .get(ContextKind::InvalidArg)
-                .is_some_and(|arg| arg.to_string().starts_with("--"))
-            {
-                error.remove(ContextKind::Suggested);
-            }
-            if let Some(hint) = usage_hints::option_hint(&command(), command_name, &error) {
-                error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![hint.into()]));
-            }
+            usage_hints::replace_suggestions(&command(), command_name, &mut error);
             exit_status::print_clap_error(&error, command_name, console.err);
             print_usage_hint(tokens, console);
             return exit_status::EXIT_ERROR;

@@ -2,11 +2,13 @@
 
 use super::commands::shell::tokens::expects_value;
 use super::exit_status::Failure;
-use crate::base::text::{distance_if_similar, shell_quote};
+use crate::base::text::{distance_if_similar, shell_quote, similar_names};
 use crate::log::has_kafka_name;
 use crate::source::Storage;
-use clap::Command;
-use clap::error::{ContextKind, ErrorKind};
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+use clap::{Arg, Command};
+use std::os::fd::AsFd as _;
+use std::os::unix::fs::FileTypeExt as _;
 use std::path::Path;
 
 /// The error for a bare word that names neither a command nor a file. Anything else is a path.
@@ -39,10 +41,24 @@ pub(super) fn usage_hint(program: &Command, args: &[String]) -> Option<String> {
     hint_with_path_check(program, args, &exists)
 }
 
+/// Replaces clap's suggestions for the command `name`, which go by a few shared letters, with ours.
+pub(super) fn replace_suggestions(program: &Command, name: &str, error: &mut clap::Error) {
+    error.remove(ContextKind::Suggested);
+    error.remove(ContextKind::SuggestedValue);
+    // The usage has the option that clap suggests.
+    if error.remove(ContextKind::SuggestedArg).is_some() {
+        error.remove(ContextKind::Usage);
+    }
+
+    if let Some(hint) = option_hint(program, name, error) {
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![hint.into()]));
+    }
+}
+
 /// A hint for an option that the command `name` has refused, but that works in other commands or
-/// in other programs.
-pub(super) fn option_hint(program: &Command, name: &str, error: &clap::Error) -> Option<String> {
-    let command = program.find_subcommand(name)?;
+/// in other programs. Any other name is the browser.
+fn option_hint(program: &Command, name: &str, error: &clap::Error) -> Option<String> {
+    let command = program.find_subcommand(name).unwrap_or(program);
     let has_argument = |id: &str| command.get_arguments().any(|arg| arg.get_id() == id);
     let refused = error.get(ContextKind::InvalidArg)?.to_string();
     let value = error.get(ContextKind::InvalidValue).map(ToString::to_string).unwrap_or_default();
@@ -59,11 +75,57 @@ pub(super) fn option_hint(program: &Command, name: &str, error: &clap::Error) ->
         ));
     }
 
-    let takes_objects = ["object", "more", "nodes"].into_iter().any(has_argument) || name == "list";
-    if is_unknown && takes_objects && ["--object", "--only", "--topic"].contains(&&*refused) {
-        return Some(format!("objects come after PATH: kraftlens {name} PATH topic:NAME"));
+    if !is_unknown {
+        return None;
     }
-    None
+    if let Some(hint) = habit_hint(command, &refused) {
+        return Some(hint);
+    }
+
+    let global = program.get_arguments().filter(|arg| arg.is_global_set());
+    let options = command.get_arguments().chain(global).filter(|arg| !arg.is_hide_set());
+    let similar = similar_names(refused.strip_prefix("--")?, options.filter_map(Arg::get_long));
+    similar.first().map(|option| format!("did you mean --{option}?"))
+}
+
+/// Our form of an option that people know from Kafka's tools, journalctl, git or kubectl.
+fn habit_hint(command: &Command, refused: &str) -> Option<String> {
+    let name = command.get_name();
+    let has_argument = |id: &str| command.get_arguments().any(|arg| arg.get_id() == id);
+    let takes_objects = ["object", "more", "nodes", "resource"].into_iter().any(has_argument);
+    let hint = match refused {
+        "--since" | "--after" if has_argument("from") => "use --from, as in --from -2h",
+        "--until" | "--before" if has_argument("to") => "use --to, as in --to 14:00",
+        "--since" | "--after" | "--until" | "--before" => {
+            "`kraftlens history PATH --from -2h --to 14:00` shows a period"
+        }
+        "--topic" if name == "list" => {
+            "use topic:NAME in place of the kind, or partitions --where 'topic = NAME'"
+        }
+        "--topic" if name == "diff" => "use --only topic:NAME",
+        "--object" | "--only" | "--topic" if takes_objects || name == "list" => {
+            return Some(format!("objects come after PATH: kraftlens {name} PATH topic:NAME"));
+        }
+        "--topic" => "`kraftlens cat PATH topic:NAME` shows one topic",
+        "-n" | "--limit" | "--head" | "--tail" | "--max-messages" if has_argument("limit") => {
+            "use -n to limit the rows, and --sort to choose the first ones"
+        }
+        "-n" | "--limit" | "--head" | "--tail" | "--max-messages" if has_argument("from") => {
+            "use --from -1h for the latest part, or pipe the output to head or tail"
+        }
+        "--json" if has_argument("format") => "-o chooses a format, as in -o json",
+        "--snapshot" => "use `kraftlens shell --snapshot FILE`, or pass the file as PATH",
+        "--files" => "pass the file or its directory as PATH, without --files",
+        _ => return None,
+    };
+    Some(hint.to_owned())
+}
+
+/// Whether a file or another program's output waits on standard input.
+pub(super) fn is_stdin_redirected() -> bool {
+    let Ok(descriptor) = std::io::stdin().as_fd().try_clone_to_owned() else { return false };
+    let metadata = std::fs::File::from(descriptor).metadata();
+    metadata.is_ok_and(|it| it.is_file() || it.file_type().is_fifo())
 }
 
 fn hint_with_path_check(

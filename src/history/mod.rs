@@ -13,6 +13,7 @@ mod events;
 mod last_healthy;
 pub mod log_activity;
 mod log_events;
+mod names;
 mod object;
 mod object_event;
 pub mod shutdown;
@@ -33,6 +34,9 @@ pub use events::index::HistoryIndex;
 pub(crate) use events::subject::EventSubject;
 pub use last_healthy::find_last_healthy;
 pub(crate) use last_healthy::{ProblemOnset, last_intact_offset};
+pub(crate) use names::{
+    ObjectName, Presence, ResolvedName, has_unnamed_topics, is_mentioned_in_log,
+};
 pub use object::ObjectHistory;
 pub(crate) use object::record_type_name;
 pub use object_event::ObjectEvent;

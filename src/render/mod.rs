@@ -34,6 +34,7 @@ use crate::base::text::{
     PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes, to_sentence,
     truncate_middle,
 };
+use formats::fit::{Content, FittedColumn, choose_columns, dropped_columns, set_widths};
 use std::sync::Arc;
 
 /// What a color is for.
@@ -79,7 +80,8 @@ enum Block {
     ProblemHeading(Row),
     /// The minimum width of the labels, and the rows.
     Rows(usize, Vec<Row>),
-    Table(Vec<Vec<String>>),
+    /// The rows, and the headings of the columns that may be dropped, the least important first.
+    Table(Vec<Vec<String>>, Vec<&'static str>),
     /// A dim, indented remark.
     Note(String),
     /// One line in several colors, which is not wrapped.
@@ -315,7 +317,16 @@ impl Page {
 
     /// Cells one below the other. The first row is the head.
     pub(crate) fn table(&mut self, rows: Vec<Vec<String>>) {
-        self.blocks.push(Block::Table(rows));
+        self.table_with_optional_columns(rows, Vec::new());
+    }
+
+    /// Like [`Page::table`]. A narrow terminal drops the `optional` columns, in this order.
+    pub(crate) fn table_with_optional_columns(
+        &mut self,
+        rows: Vec<Vec<String>>,
+        optional: Vec<&'static str>,
+    ) {
+        self.blocks.push(Block::Table(rows, optional));
     }
 
     /// Adds the blocks of another page.
@@ -371,7 +382,7 @@ impl Page {
                     lines.push(StyledLine::new(Tone::Heading, escape(&section.title).into_owned()));
                     lines.extend(section.body.lay_out(width, wraps_commands));
                 }
-                Block::Table(rows) => lay_out_table(rows, &mut lines),
+                Block::Table(rows, optional) => lay_out_table(rows, optional, width, &mut lines),
             }
         }
         lines
@@ -475,29 +486,51 @@ fn lay_out_rows(
     }
 }
 
-fn lay_out_table(rows: &[Vec<String>], lines: &mut Vec<StyledLine>) {
+fn lay_out_table(
+    rows: &[Vec<String>],
+    optional: &[&str],
+    width: Option<usize>,
+    lines: &mut Vec<StyledLine>,
+) {
     let rows: Vec<Vec<String>> =
         rows.iter().map(|row| row.iter().map(|cell| escape(cell).into_owned()).collect()).collect();
-    // The width of each column, and whether it holds amounts: these are right-aligned.
-    let mut columns: Vec<(usize, bool)> = Vec::new();
-    for (n, row) in rows.iter().enumerate() {
-        columns.resize(columns.len().max(row.len()), (0, true));
-        for ((width, is_numeric), cell) in columns.iter_mut().zip(row) {
-            *width = display_width(cell).max(*width);
-            *is_numeric &= n == 0 || is_numeric_cell(cell);
-        }
+    let Some((head, body)) = rows.split_first() else { return };
+
+    let mut columns = Vec::new();
+    let mut right_aligned = Vec::new();
+    for index in 0..rows.iter().map(Vec::len).max().unwrap_or(0) {
+        let name = head.get(index).map_or("", String::as_str);
+        let cells = body.iter().filter_map(|row| row.get(index));
+        let is_numeric = cells.clone().all(|cell| is_numeric_cell(cell));
+        let content = if is_numeric { Content::Number } else { Content::of_text_column(name) };
+        let mut column = FittedColumn::new(name, name, content);
+        column.cell_width = cells.map(|cell| display_width(cell)).max().unwrap_or(0);
+        columns.push(column);
+        right_aligned.push(is_numeric);
     }
+    if let Some(width) = width {
+        choose_columns(&mut columns, optional, width);
+    }
+    set_widths(&mut columns, width);
+
     for (n, row) in rows.iter().enumerate() {
-        let cells = row.iter().zip(&columns).map(|(cell, (width, is_numeric))| {
-            if *is_numeric {
-                PadLeft(cell, *width).to_string()
-            } else {
-                PadRight(cell, *width).to_string()
+        let mut cells = Vec::new();
+        for ((cell, column), is_right_aligned) in row.iter().zip(&columns).zip(&right_aligned) {
+            let cell = if width.is_some() { &column.cut(cell) } else { cell };
+            if column.is_shown && *is_right_aligned {
+                cells.push(PadLeft(cell, column.width).to_string());
+            } else if column.is_shown {
+                cells.push(PadRight(cell, column.width).to_string());
             }
-        });
-        let line = cells.collect::<Vec<_>>().join("  ");
+        }
         let tone = (n == 0).then_some(Tone::Dim);
-        lines.push(StyledLine::new(tone, line.trim_end().to_owned()));
+        lines.push(StyledLine::new(tone, cells.join("  ").trim_end().to_owned()));
+    }
+
+    if let Some(names) = dropped_columns(&columns) {
+        let note = format!("Not shown: {names}. Use a wider terminal, or a pipe.");
+        let wrapped = wrap_text(&note, width.unwrap_or(usize::MAX));
+        lines.extend(wrapped.into_iter().map(|line| StyledLine::new(Tone::Dim, line)));
     }
 }
 

@@ -37,7 +37,7 @@ pub(crate) use quoted::Quoted;
 pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence, without_errno};
 pub use shell::shell_quote;
 pub(crate) use shell::{escape_keeping_shell_quotes, shell_comment};
-pub(crate) use similarity::distance_if_similar;
+pub(crate) use similarity::{distance_if_similar, similar_names};
 pub use time::Rfc3339;
 pub(crate) use time::spec::{TimeSpec, parse_duration_ms};
 pub(crate) use time::zone::{TimeZone, wall_clock, zone_label, zone_name, zone_offset_ms};

@@ -6,12 +6,15 @@ use super::input_path;
 use super::operands::only_input;
 use crate::base::text::{Escaped, distance_if_similar};
 use crate::cli::exit_status::Failure;
+use crate::history::ObjectName;
 use crate::model::{Kind, Selector};
 use crate::source::Storage;
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::{Arg, Args, Command};
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
+
+pub(crate) const KINDS_HINT: &str = "`kraftlens list PATH` shows the kinds";
 
 /// The operands as they were typed: the first or the last may be the kind.
 #[derive(Debug, Args)]
@@ -47,20 +50,25 @@ impl ListOperands {
 
     /// The kind and which of its objects to list, or None if only PATH was given. Fails for an
     /// unknown kind.
-    pub(crate) fn kind(&self) -> Result<Option<(Kind, Selector)>, Failure> {
+    pub(crate) fn kind(&self, global: &GlobalArgs) -> Result<Option<(Kind, ObjectName)>, Failure> {
         let mut operands = self.first.iter().chain(&self.rest);
         let operand = self.kind_index().and_then(|index| operands.nth(index));
         let Some(operand) = operand else { return Ok(None) };
 
         let text = operand.to_string_lossy();
-        if let Some(kind) = parse_kind(&text) {
-            return Ok(Some(kind));
+        let mut hint = KINDS_HINT.to_owned();
+        match (text.parse::<ObjectName>(), nearest_kind(&text)) {
+            (Ok(name), Some(kind)) if name.is_bare_word() => hint = format!("did you mean {kind}?"),
+            (Ok(name), _) if name.is_bare_word() && text.contains('/') => {}
+            (Ok(name), _) => {
+                let name = global.disambiguate(&name, &self.path(global)?);
+                if let Some(kind) = table_of(&name.selector) {
+                    return Ok(Some((kind, name)));
+                }
+            }
+            (Err(reason), _) => hint = reason,
         }
 
-        let hint = match nearest_kind(&text) {
-            Some(kind) => format!("did you mean {kind}?"),
-            None => "`kraftlens list PATH` shows the kinds, and a topic is topic:NAME".to_owned(),
-        };
         let message = format!("{} is not a kind of object", Escaped(&text));
         Err(Failure::Other { message, hint: Some(hint) })
     }
@@ -71,19 +79,19 @@ impl ListOperands {
             return Some(0);
         }
         let last = self.rest.last()?;
-        let is_file = exists(last) && parse_kind(&last.to_string_lossy()).is_none();
+        let is_file = exists(last) && !has_kind(&last.to_string_lossy());
         if is_file { None } else { Some(self.rest.len()) }
     }
 
     fn is_kind_first(&self) -> bool {
         let Some(first) = &self.first else { return false };
         let name = first.to_string_lossy();
-        let is_kind = parse_kind(&name).is_some();
+        let is_kind = has_kind(&name);
 
         match self.rest.last() {
             None => !exists(first) && (is_kind || nearest_kind(&name).is_some()),
             // A directory may have the name of a kind, such as `brokers`.
-            Some(last) if parse_kind(&last.to_string_lossy()).is_some() => {
+            Some(last) if has_kind(&last.to_string_lossy()) => {
                 is_kind && !exists(first) && exists(last)
             }
             Some(last) => is_kind || !exists(first) && exists(last),
@@ -95,16 +103,17 @@ fn exists(path: &Path) -> bool {
     Storage::Disk.size(path).is_some()
 }
 
-fn parse_kind(text: &str) -> Option<(Kind, Selector)> {
-    // Elsewhere a bare word is a topic name; here it is a path or a mistyped kind.
-    let prefix = text.split(':').next()?;
+/// Whether an operand is a kind, or has one. A bare word could be a path.
+fn has_kind(text: &str) -> bool {
+    let prefix = text.split(':').next().unwrap_or(text);
     if prefix.contains('/') || prefix == text && Kind::from_name(text).is_none() {
-        return None;
+        return false;
     }
+    text.parse().is_ok_and(|selector| table_of(&selector).is_some())
+}
 
-    let selector: Selector = text.parse().ok()?;
-    let kind = Kind::tables().find(|kind| selector.targets_directly(*kind))?;
-    Some((kind, selector))
+fn table_of(selector: &Selector) -> Option<Kind> {
+    Kind::tables().find(|kind| selector.targets_directly(*kind))
 }
 
 fn nearest_kind(text: &str) -> Option<&'static str> {

@@ -7,6 +7,7 @@ pub(crate) mod global;
 pub(crate) mod input_path;
 pub(crate) mod list_operands;
 pub(crate) mod max_age;
+pub(crate) mod object_name;
 pub(crate) mod open_input;
 pub(crate) mod operands;
 pub(crate) mod period;

@@ -3,8 +3,8 @@
 use super::global::GlobalArgs;
 use super::input_path;
 use crate::cli::exit_status::{Failure, usage_error};
+use crate::history::ObjectName;
 use crate::log::{has_kafka_name, may_be_log_file};
-use crate::model::Selector;
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,7 @@ pub(crate) fn path_and_object(
     path: &Path,
     more: &[PathBuf],
     global: &GlobalArgs,
-) -> Result<(PathBuf, Option<Selector>), Failure> {
+) -> Result<(PathBuf, Option<ObjectName>), Failure> {
     let mut paths = vec![path.to_owned()];
     let mut objects = Vec::new();
     for operand in more {

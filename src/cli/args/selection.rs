@@ -2,8 +2,9 @@
 
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{RiskCode, RiskFilter, Selection, SelectionTerm};
+use crate::history::{ObjectName, Presence};
 use crate::image::Image;
-use crate::model::{Kind, Selector, TopicNames, suggest_selectors};
+use crate::model::{Kind, Selector};
 use clap::Args;
 
 #[derive(Clone, Debug, Default, Args)]
@@ -100,16 +101,16 @@ impl SelectionArgs {
             {
                 continue;
             }
-            let similar = images.iter().find_map(|image| {
-                let mut names = TopicNames::default();
-                let topics =
-                    image.topics().iter().filter_map(|topic| image.records().read(topic.record()));
-                topics.for_each(|record| names.insert(&record));
-                suggest_selectors(&selector, image, &names).into_iter().next()
-            });
-            let hint = match similar {
-                Some(name) => format!("did you mean {name}?"),
-                None => "use a wildcard if it may be absent".to_owned(),
+
+            let name = ObjectName { text: text.to_owned(), selector };
+            let Some(resolved) = images.last().map(|image| name.resolve(image)) else { continue };
+            let advice = "use a wildcard if it may be absent";
+            let hint = match &resolved.presence {
+                Presence::NeverMentioned(Some(hint)) => hint.to_string(),
+                Presence::Removed(_) | Presence::CreatedLater(_) => {
+                    format!("{}; {advice}", resolved.describe_absence())
+                }
+                _ => advice.to_owned(),
             };
             return Err(usage_error(format!("--only: nothing matches {text}; {hint}")));
         }

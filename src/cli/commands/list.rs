@@ -1,20 +1,23 @@
 //! `list`: tables for people and scripts.
 
 use crate::base::problem::Code;
-use crate::base::text::{Escaped, Thousands, escape_keeping_shell_quotes, join_with_noun};
+use crate::base::text::{Escaped, Thousands, counted, escape_keeping_shell_quotes, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::list_operands::ListOperands;
+use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
+use crate::cli::args::object_name::absence_error;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::rule_runner::{AuditOptions, audit};
+use crate::history::{ObjectName, Presence};
 use crate::image::State;
+use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
 use crate::model::{
     Column, DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value,
-    state_with_elections,
+    state_with_elections, suggest_names,
 };
-use crate::query::table::{Filter, FilterError, Table, count_by_field, select, sort};
+use crate::query::table::{Filter, FilterError, RowIndex, Table, count_by_field, select, sort};
 use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
@@ -30,6 +33,7 @@ use std::sync::Arc;
 /// combined with and, or, not and parentheses:
 ///   offline                      a yes/no column
 ///   leader = 3, size >= 64K      also != < <=, and times as 2026-01-01T14:00:00Z
+///   value < 7d, value > 1G       configs and quotas in the unit of their key
 ///   3 in replicas, id in (1, 2)  also not in, and len(isr) < len(replicas)
 ///   topic ~ orders-*             wildcards ? * {a,b}; =~ takes a regex
 ///   leader is null               null prints as - and is not equal to any value
@@ -97,7 +101,7 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let Some((kind, selector)) = &args.operands.kind()? else {
+    let Some((kind, name)) = &args.operands.kind(global)? else {
         if !args.help {
             return list_kinds(args, global, console);
         }
@@ -135,7 +139,13 @@ pub(crate) fn run(
             .with_full_replay();
     let table =
         Table::from_derived(derived, *kind, global.reveal).with_keys_named_by(&request.filters);
-    let rows = print(&table, selector, &request, caveats.as_caveats(), args, console)?;
+    let rows = select_rows(&table, &name.selector, &request.filters);
+    let row_count = rows.len();
+    let mut empty_note = None;
+    if rows.is_empty() {
+        empty_note = explain_empty_table(&table, name, global)?;
+    }
+    print(&table, rows, &request, caveats.as_caveats(), args, console)?;
     console.out.flush()?;
     if table.has_compared_inexact_time() {
         global.queue_note(INEXACT_TIME_NOTE.to_owned());
@@ -171,27 +181,90 @@ pub(crate) fn run(
             notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
         }
         Kind::Acl | Kind::User
-            if rows > 0 && !table.derived().authorizer().settings.has_authorizer() =>
+            if row_count > 0 && !table.derived().authorizer().settings.has_authorizer() =>
         {
             Some("no authorizer is enabled, so ACLs are not enforced".into())
         }
         Kind::Acl
-            if matches!(selector, Selector::AclsForResource(..))
+            if matches!(name.selector, Selector::AclsForResource(..))
+                && row_count > 0
                 && args.format == RowFormat::Text =>
         {
             Some("`kraftlens access` shows the effective permissions".into())
         }
-        Kind::Acl if rows == 0 && !args.filters.is_empty() => Some(
+        Kind::Acl if row_count == 0 && !args.filters.is_empty() => Some(
             "prefixed and wildcard ACLs may apply too: `kraftlens list PATH acl:topic:NAME` shows \
              all ACLs for a topic"
                 .into(),
         ),
         _ => None,
     };
-    if let Some(note) = note {
-        writeln!(console.err, "note: {}", escape_keeping_shell_quotes(&note))?;
+    if !global.quiet {
+        for note in empty_note.into_iter().chain(note) {
+            writeln!(console.err, "note: {}", escape_keeping_shell_quotes(&note))?;
+        }
     }
     Ok(Outcome { has_failed: unreadable > 0, ..Outcome::from_state(&state) })
+}
+
+fn select_rows(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> Vec<RowIndex> {
+    let mut rows = select(table, table.rows(), filters, &|_| true).unwrap_or_default();
+    if !matches!(selector, Selector::Kind(_)) {
+        let mut cursor = table.cursor();
+        rows.retain(|row| {
+            cursor.seek(*row).is_some_and(|object| {
+                selector.matches(&object.subject_with_id(object.id().clone()))
+            })
+        });
+    }
+    rows
+}
+
+/// Says why no row is selected, unless another note does. Fails for a topic, partition or node
+/// that the files never mention.
+fn explain_empty_table(
+    table: &Table<'_>,
+    name: &ObjectName,
+    global: &GlobalArgs,
+) -> Result<Option<String>, Failure> {
+    let kind = table.kind;
+    let image = table.state().image();
+    let unfiltered_count = select_rows(table, &name.selector, &[]).len();
+    if unfiltered_count > 0 {
+        let checked = counted(unfiltered_count, "row", "rows");
+        return Ok(Some(format!("no {} match --where ({checked} checked)", kind.plural())));
+    }
+
+    if name.selector.names_topic_or_node() {
+        let resolved = name.resolve(image);
+        if name.is_bare_word() && matches!(resolved.presence, Presence::NeverMentioned(None)) {
+            let message = format!("no kind or topic named '{}'", Escaped(&name.text));
+            return Err(Failure::Other { message, hint: Some(KINDS_HINT.to_owned()) });
+        }
+        if resolved.is_mistake() {
+            return Err(absence_error(&resolved, image.log()));
+        }
+        global.note_absence(&resolved, image.log());
+        return Ok(None);
+    }
+
+    let scope = if image.is_incomplete() { "the records that were read" } else { "this state" };
+    if table.rows().is_empty() {
+        return Ok(match kind {
+            Kind::Replica => None,
+            Kind::Problem => Some("no problems found".to_owned()),
+            _ => Some(format!("no {} in {scope}", kind.plural())),
+        });
+    }
+
+    let mut note = format!("nothing in {scope} matches '{}'", name.text);
+    if let Selector::AclsForResource(AclResourceType::USER, user) = &name.selector {
+        let condition = format!("principal = User:{}", &**user);
+        note += &format!("; for the ACLs of a user, list acls with --where '{condition}'");
+    } else if let Some(hint) = suggest_names(&name.selector, image, &[]) {
+        note += &format!("; {hint}");
+    }
+    Ok(Some(note))
 }
 
 /// `list PATH`: each kind, with the number of rows that its table has.
@@ -233,6 +306,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
             Column("count", FieldType::Number),
             Column("description", FieldType::Text),
         ],
+        optional_columns: None,
         reveal: false,
     };
     let write = |buffer: &mut RowBuffer<'_>| {
@@ -302,6 +376,8 @@ struct ListRequest {
     sort: Vec<(&'static Field, bool)>,
     columns: Vec<&'static Field>,
     count_by: Option<&'static Field>,
+    /// The default columns that may be dropped. `None` if the columns were chosen.
+    optional_columns: Option<Vec<&'static str>>,
 }
 
 impl ListRequest {
@@ -320,12 +396,21 @@ impl ListRequest {
             let all = args.format != RowFormat::Text;
             columns = kind.fields().filter(|field| all || field.is_default_column).collect();
         }
-        Ok(Self {
-            filters: filters.collect::<Result<_, _>>().map_err(filter_failure)?,
-            sort: sort.collect::<Result<_, _>>()?,
-            columns,
-            count_by: args.count_by.as_deref().map(|name| field("--count-by", name)).transpose()?,
-        })
+        let filters: Vec<Filter> = filters.collect::<Result<_, _>>().map_err(filter_failure)?;
+        let sort: Vec<(&Field, bool)> = sort.collect::<Result<_, _>>()?;
+        let count_by =
+            args.count_by.as_deref().map(|name| field("--count-by", name)).transpose()?;
+
+        // A column that is tested or sorted by was asked for too.
+        let is_used = |field: &Field| {
+            filters.iter().any(|filter| filter.uses(field))
+                || sort.iter().any(|(key, _)| *key == field)
+        };
+        let mut optional = kind.optional_columns().to_vec();
+        optional.retain(|name| !kind.field(name).is_ok_and(is_used));
+        let has_default_columns = args.columns.is_empty() && count_by.is_none();
+        let optional_columns = has_default_columns.then_some(optional);
+        Ok(Self { filters, sort, columns, count_by, optional_columns })
     }
 }
 
@@ -351,23 +436,14 @@ fn unknown_column_failure(flag: &str, missing: &UnknownField) -> Failure {
 
 fn print(
     table: &Table<'_>,
-    selector: &Selector,
+    mut rows: Vec<RowIndex>,
     request: &ListRequest,
     caveats: Caveats<'_>,
     args: &ListArgs,
     console: &mut Console<'_>,
-) -> io::Result<usize> {
+) -> io::Result<()> {
     let keep_going = |_| true;
     let limit = args.limit.unwrap_or(usize::MAX);
-    let mut rows = select(table, table.rows(), &request.filters, &keep_going).unwrap_or_default();
-    if !matches!(selector, Selector::Kind(_)) {
-        let mut cursor = table.cursor();
-        rows.retain(|row| {
-            cursor.seek(*row).is_some_and(|object| {
-                selector.matches(&object.subject_with_id(object.id().clone()))
-            })
-        });
-    }
     let screen_width = console.terminal_width();
     let paint = console.paint;
     let writer = |list, columns| TableWriter {
@@ -377,6 +453,7 @@ fn print(
         json_kind_and_key: [table.kind.plural(), list],
         caveats,
         columns,
+        optional_columns: request.optional_columns.as_deref().map(|names| (table.kind, names)),
         reveal: table.reveal_secrets,
     };
     if let Some(field) = request.count_by {
@@ -392,9 +469,7 @@ fn print(
                 buffer.push_cell(|sink| sink.scalar(&Value::Count(*count)));
             }
         };
-        return writer("counts", &columns)
-            .print(counts.len(), &write, console.out)
-            .map(|()| counts.len());
+        return writer("counts", &columns).print(counts.len(), &write, console.out);
     }
     if !request.sort.is_empty() {
         rows = sort(table, rows, &request.sort, &keep_going).unwrap_or_default();
@@ -444,7 +519,7 @@ fn print(
             }
         }
     };
-    writer("rows", &columns).print(rows.len(), &write, console.out).map(|()| rows.len())
+    writer("rows", &columns).print(rows.len(), &write, console.out)
 }
 
 /// `list KIND --help`.
@@ -459,6 +534,7 @@ fn help(kind: Kind, console: &mut Console<'_>) -> CommandResult {
         json_kind_and_key: ["", ""],
         caveats: Caveats::default(),
         columns: &columns,
+        optional_columns: Some((kind, &["unit"])),
         reveal: false,
     };
     let write = |buffer: &mut RowBuffer<'_>| {

@@ -10,6 +10,7 @@ macro_rules! extract {
 }
 
 mod aliases;
+mod columns;
 mod configs;
 pub(super) mod diff;
 mod features;
@@ -105,6 +106,8 @@ pub struct Field {
     pub same_for_snapshot_objects: bool,
     /// Whether it follows from other fields of the object, which excludes it from diffs.
     is_derived_from_own_fields: bool,
+    /// Whether it is a value of the row's config or quota key, which then decides its unit.
+    pub(crate) has_unit_of_key: bool,
     allowed_values: fn() -> Vec<&'static str>,
     getter: Getter,
 }
@@ -159,6 +162,7 @@ impl Field {
             same_per_topic: false,
             same_for_snapshot_objects: false,
             is_derived_from_own_fields: false,
+            has_unit_of_key: false,
             allowed_values: Vec::new,
             getter: Getter::FromObject(|_, sink| sink.null()),
         }
@@ -207,6 +211,10 @@ impl Field {
         Self { same_for_snapshot_objects: true, ..self }
     }
 
+    const fn in_unit_of_key(self) -> Self {
+        Self { has_unit_of_key: true, ..self }
+    }
+
     /// Lists all values that a text field can have.
     const fn one_of(self, allowed_values: fn() -> Vec<&'static str>) -> Self {
         Self { allowed_values, ..self }
@@ -253,6 +261,16 @@ impl Field {
     /// enumeration.
     pub(crate) fn allowed_values(&self) -> Vec<&'static str> {
         (self.allowed_values)()
+    }
+
+    /// Whether it is a list whose order means nothing, as in an ISR.
+    pub(crate) fn is_set(&self) -> bool {
+        matches!(self.getter, Getter::Brokers(list) if list != BrokerList::Replicas)
+    }
+
+    /// Whether it holds the name of a topic.
+    pub(crate) fn is_topic_name(&self) -> bool {
+        self.name == "topic" || topics::TOPIC.first() == Some(self)
     }
 
     /// Whether the value consists of named subfields.

@@ -2,15 +2,13 @@
 //! `/image/topics/byName/orders/3`.
 
 pub(super) mod subject;
+pub(super) mod suggest;
 
-use super::{
-    Id, Kind, Object, RecordSubject, TopicNames, find_data_in_image, ids, ids_in_image,
-    quota_entity_name,
-};
-use crate::base::ids::Uuid;
+use super::{Id, Kind, Object, RecordSubject, find_data_in_image, ids, ids_in_image};
+use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
-use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
+use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State, Topic};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
 use crate::record::Text;
 use itertools::Itertools;
@@ -22,8 +20,8 @@ pub(crate) const SELECTOR_HELP: &str = "\
 Objects:
   orders, topic:orders            a topic with its partitions and configs
   topic:ID                        one of several topics that had this name
-  partition:orders-3              one partition
-  broker:3, controller:3          a node with its configs
+  orders-3, partition:orders-3    one partition
+  3, broker:3, controller:3       a node with its configs
   config:TOPIC:orders             the configs of a topic, broker, group, ...
   config:retention.ms             one key of any resource
   user:alice, User:alice          credentials, quotas, ACLs and tokens
@@ -34,10 +32,12 @@ Objects:
   /image/topics/byName/orders/3   an entry of the tree, and all below it
 
 Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.
+Without one, a topic, partition or node that the files never mention is an
+error.
 
 An object comes after PATH, in cat, list, records, history and tree.
 --only and --ignore filter the changes in diff and history. They take the same
-names, and also fields.";
+names with their kinds, and also fields.";
 
 /// A selection of objects.
 #[derive(Clone, Debug, PartialEq)]
@@ -394,6 +394,41 @@ impl Selector {
         }
     }
 
+    /// Whether it names one topic, partition or node, without a wildcard.
+    pub(crate) fn names_topic_or_node(&self) -> bool {
+        let kinds = [Kind::Topic, Kind::Partition, Kind::Broker, Kind::Controller, Kind::Voter];
+        self.names_specific_objects() && kinds.into_iter().any(|kind| self.targets_directly(kind))
+    }
+
+    /// Whether it names a topic, or a partition of one, by the topic's ID.
+    pub(crate) fn names_topic_by_id(&self) -> bool {
+        match self {
+            Self::Named(Kind::Topic, name) | Self::Partition(name, _) => {
+                name.parse::<Uuid>().is_ok()
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether `image` has what it names. A config that has outlived its broker does not count.
+    pub(crate) fn exists_in(&self, image: &Image) -> bool {
+        // A static voter need not have a registration.
+        let is_voter = |name: &str| {
+            name.parse().is_ok_and(|id| image.quorum().voter_ids().contains(&NodeId(id)))
+        };
+        match self {
+            Self::Named(Kind::Topic, name) if name.glob.is_none() => {
+                find_topic(image, name).is_some()
+            }
+            Self::Partition(name, number) if name.glob.is_none() => {
+                find_topic(image, name).is_some_and(|topic| topic.partition(*number).is_some())
+            }
+            Self::Named(Kind::Controller | Kind::Voter, name) if is_voter(name) => true,
+            Self::Named(kind, _) => self.find(image).any(|id| id.kind() == *kind),
+            _ => self.find(image).next().is_some(),
+        }
+    }
+
     /// The objects of `image` that match, by kind.
     pub(crate) fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
@@ -405,13 +440,18 @@ impl Selector {
     }
 }
 
+/// The topic with this name, or else with this ID.
+pub(crate) fn find_topic<'a>(image: &'a Image, name_or_id: &str) -> Option<&'a Topic> {
+    let topics = image.topics();
+    let topic = topics.by_name(name_or_id).or_else(|| topics.by_id(name_or_id.parse().ok()?))?;
+    Some(topic)
+}
+
 /// The tree paths of the objects that a selector such as `topic:orders` names. Empty for kind and
 /// path selectors.
 pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
     let image = state.image();
-    let topic = |name: &str| {
-        image.topics().by_name(name).or_else(|| image.topics().by_id(name.parse().ok()?))
-    };
+    let topic = |name: &str| find_topic(image, name);
     let kinds: &[Kind] = match selector {
         Selector::Named(Kind::Topic, name) if selector.names_specific_objects() => {
             return topic(name)
@@ -440,61 +480,6 @@ pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> 
     let found =
         objects.filter(|object| selector.matches(&object.subject_with_id(object.id().clone())));
     found.map(|object| object.id().path(object.id().topic_name_unless_taken(image))).collect()
-}
-
-/// Suggests up to three similar objects for a selector with no match, in unescaped selector syntax.
-pub(crate) fn suggest_selectors(
-    selector: &Selector,
-    image: &Image,
-    names: &TopicNames<'_>,
-) -> Vec<String> {
-    const MAX_SUGGESTIONS: usize = 3;
-    let topics = || names.iter().map(|(_, name)| name.to_str().into_owned());
-    let (kind, wanted, known): (_, _, Vec<String>) = match selector {
-        Selector::Partition(NamePattern { text: topic, .. }, _) => {
-            match image.topics().by_name(topic) {
-                Some(found) => {
-                    let numbers = found.partitions().iter().take(MAX_SUGGESTIONS);
-                    return numbers.map(|p| format!("partition:{topic}-{}", p.id())).collect();
-                }
-                None => (Kind::Topic, topic.clone(), topics().collect()),
-            }
-        }
-        Selector::Named(Kind::Topic, NamePattern { text: name, .. }) => {
-            // Prefer objects of other kinds with this exact name.
-            let partition = name.rsplit_once('-').and_then(|(topic, n)| {
-                image.topics().by_name(topic)?.partition(n.parse().ok()?).map(|_| Kind::Partition)
-            });
-            let id = name.parse::<i32>().ok();
-            let broker =
-                id.filter(|id| image.cluster().brokers().contains_key(id)).map(|_| Kind::Broker);
-            let controller = id
-                .filter(|id| image.cluster().controllers().contains_key(id))
-                .map(|_| Kind::Controller);
-            let others = [partition, broker, controller].into_iter().flatten();
-            let others = others.map(|kind| format!("{kind}:{name}")).collect_vec();
-            if !others.is_empty() {
-                return others;
-            }
-            (Kind::Topic, name.clone(), topics().collect())
-        }
-        Selector::Named(kind, NamePattern { text: name, .. }) => {
-            let by_key = |id: &Id| match id {
-                Id::Config(_, key) if !name.contains(':') => key.to_string(),
-                Id::Config(resource, _) => {
-                    format!("{}:{}", ConfigResourceType(resource.kind), resource.name)
-                }
-                Id::Quota(entity, _) => quota_entity_name(entity),
-                Id::Scram(_, user) => user.to_string(),
-                id => id.name(None),
-            };
-            (*kind, name.clone(), ids_in_image(image, *kind).iter().map(by_key).collect())
-        }
-        _ => return Vec::new(),
-    };
-    let near =
-        known.into_iter().filter_map(|known| Some((distance_if_similar(&wanted, &known)?, known)));
-    near.sorted().dedup().take(MAX_SUGGESTIONS).map(|(_, name)| format!("{kind}:{name}")).collect()
 }
 
 #[cfg(test)]

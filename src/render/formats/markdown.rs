@@ -46,7 +46,7 @@ pub(crate) fn write_page(page: &Page, out: &mut dyn Write) -> io::Result<()> {
                     writeln!(out, "    {line}")?;
                 }
             }
-            Block::Table(rows) => {
+            Block::Table(rows, _) => {
                 let Some((names, rows)) = rows.split_first() else { continue };
                 write_header(names, out)?;
                 for row in rows {

@@ -3,6 +3,7 @@
 pub(crate) mod caveats;
 pub(crate) mod color;
 pub(crate) mod csv;
+pub(crate) mod fit;
 pub(crate) mod json;
 pub(crate) mod markdown;
 pub(crate) mod parallel;

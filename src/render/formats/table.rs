@@ -3,13 +3,14 @@
 use super::caveats::Caveats;
 use super::color::Colorizer;
 use super::csv::quote_csv_cell;
+use super::fit::{COLUMN_GAP, Content, FittedColumn, choose_columns, dropped_columns, set_widths};
 use super::json::JSON_OUTPUT_VERSION;
 use super::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use super::rows::RowFormat;
-use crate::base::text::{Append as _, display_width, truncate_end, truncate_middle};
+use crate::base::text::{Append as _, display_width};
 use crate::export::tables::CellWriter;
-use crate::model::{Column, FieldType, ValueFormat, ValueSink, ValueWriter};
-use crate::render::Tone;
+use crate::model::{Column, FieldType, Kind, ValueFormat, ValueSink, ValueWriter};
+use crate::render::{Tone, wrap_text};
 use rayon::prelude::*;
 use std::io::{self, Write};
 use std::ops::Range;
@@ -17,15 +18,6 @@ use std::ops::Range;
 /// Limits, in rows and bytes, on a batch of text rows that share column widths.
 const MAX_ROWS_ALIGNED_TOGETHER: usize = 1 << 14;
 const MAX_BYTES_ALIGNED_TOGETHER: usize = 2 << 20;
-/// The width below which a column is not shrunk on a narrow terminal.
-const MIN_COLUMN_WIDTH: usize = 8;
-const COLUMN_GAP: usize = 2;
-
-/// Whether a field holds the name of a topic, principal or other resource. If such a name is too
-/// long, it loses its middle.
-pub(crate) fn is_name_column(field: &str) -> bool {
-    ["name", "topic", "resource", "resourceName", "principal", "user", "owner"].contains(&field)
-}
 
 /// The format and columns of a table to print.
 pub(crate) struct TableWriter<'s> {
@@ -38,6 +30,9 @@ pub(crate) struct TableWriter<'s> {
     /// Only a JSON document has a place for them.
     pub(crate) caveats: Caveats<'s>,
     pub(crate) columns: &'s [Column],
+    /// For the default columns of a kind: that kind, and the columns that a narrow terminal may
+    /// drop, the least important first.
+    pub(crate) optional_columns: Option<(Kind, &'s [&'static str])>,
     pub(crate) reveal: bool,
 }
 
@@ -153,8 +148,7 @@ impl TableWriter<'_> {
         out: &mut dyn Write,
     ) -> io::Result<()> {
         let names: Vec<&str> = self.columns.iter().map(|Column(name, _)| *name).collect();
-        let mut text =
-            TextLayout { table: self, widths: names.iter().map(|name| name.len()).collect() };
+        let mut text = TextLayout::new(self);
         match self.format {
             RowFormat::Text | RowFormat::Jsonl => {}
             RowFormat::Csv => writeln!(out, "{}", names.join(","))?,
@@ -207,55 +201,56 @@ impl TableWriter<'_> {
             bytes = 0;
             Ok(())
         })?;
-        match self.format {
-            RowFormat::Text if row_count == 0 => text.print(&[], true, out),
-            _ => Ok(()),
+        if self.format != RowFormat::Text {
+            return Ok(());
         }
+        if row_count == 0 {
+            return text.print(&[], true, out);
+        }
+        text.print_dropped_columns(out)
     }
 }
 
-/// Column widths for text output. They are based on the first rows and grow if later rows need more
+/// The columns of text output. They are chosen by the first rows, and grow if later rows need more
 /// space.
 struct TextLayout<'s> {
     table: &'s TableWriter<'s>,
-    widths: Vec<usize>,
+    columns: Vec<FittedColumn<'static>>,
 }
 
-impl TextLayout<'_> {
-    fn widen_columns(&mut self, buffers: &[RowBuffer<'_>]) {
+impl<'s> TextLayout<'s> {
+    fn new(table: &'s TableWriter<'s>) -> Self {
+        let mut columns = Vec::new();
+        for &Column(name, value_type) in table.columns {
+            let content = match value_type {
+                _ if value_type.is_numeric() => Content::Number,
+                FieldType::Time | FieldType::Uuid | FieldType::Numbers | FieldType::Bool => {
+                    Content::Indivisible
+                }
+                _ => Content::of_text_column(name),
+            };
+            let short_name =
+                table.optional_columns.map_or(name, |(kind, _)| kind.short_column_name(name));
+            columns.push(FittedColumn::new(name, short_name, content));
+        }
+        Self { table, columns }
+    }
+
+    fn measure_cells(&mut self, buffers: &[RowBuffer<'_>]) {
+        let count = self.columns.len();
         let widest = |buffer: &RowBuffer<'_>| {
-            let mut widths = self.widths.clone();
-            for row in buffer.cells().chunks(widths.len().max(1)) {
+            let mut widths = vec![0; count];
+            for row in buffer.cells().chunks(count.max(1)) {
                 for (width, cell) in widths.iter_mut().zip(row) {
-                    *width = (*width).max(cell_width(cell));
+                    *width = cell_width(cell).max(*width);
                 }
             }
             widths
         };
-        let wider =
-            |a: Vec<usize>, b: Vec<usize>| a.into_iter().zip(b).map(|(a, b)| a.max(b)).collect();
-        self.widths = buffers.par_iter().map(widest).reduce(|| self.widths.clone(), wider);
-        if let Some(screen_width) = self.table.screen_width {
-            self.shrink_to_screen(screen_width);
-        }
-    }
-
-    /// Shrinks the widest non-numeric columns until the table fits.
-    fn shrink_to_screen(&mut self, screen_width: usize) {
-        let gaps = self.table.columns.len().saturating_sub(1) * COLUMN_GAP;
-        let available = screen_width.saturating_sub(gaps);
-        for width in &mut self.widths {
-            *width = (*width).min(screen_width.max(MIN_COLUMN_WIDTH));
-        }
-        while self.widths.iter().sum::<usize>() > available {
-            let shrinkable = self.widths.iter_mut().zip(self.table.columns);
-            let widest = shrinkable
-                .filter(|(width, Column(_, kind))| !kind.is_numeric() && **width > MIN_COLUMN_WIDTH)
-                .max_by_key(|(width, _)| **width);
-            let Some((width, _)) = widest else {
-                break;
-            };
-            *width -= 1;
+        for widths in buffers.par_iter().map(widest).collect::<Vec<_>>() {
+            for (column, width) in self.columns.iter_mut().zip(widths) {
+                column.cell_width = column.cell_width.max(width);
+            }
         }
     }
 
@@ -266,15 +261,32 @@ impl TextLayout<'_> {
         prints_header: bool,
         out: &mut dyn Write,
     ) -> io::Result<()> {
-        self.widen_columns(buffers);
+        self.measure_cells(buffers);
+        if prints_header
+            && let Some(screen_width) = self.table.screen_width
+            && let Some((_, optional)) = self.table.optional_columns
+        {
+            choose_columns(&mut self.columns, optional, screen_width);
+        }
+        set_widths(&mut self.columns, self.table.screen_width);
+
         if prints_header {
-            let names: Vec<&str> = self.table.columns.iter().map(|Column(name, _)| *name).collect();
+            let names: Vec<&str> = self.columns.iter().map(|column| column.heading).collect();
             let mut head = String::new();
             self.append_row(&names, &mut head);
             writeln!(out, "{}", self.table.paint.colorize(Tone::Heading, head.trim_end()))?;
         }
         for lines in buffers.par_iter().map(|buffer| self.format_rows(buffer)).collect::<Vec<_>>() {
             out.write_all(lines.as_bytes())?;
+        }
+        Ok(())
+    }
+
+    fn print_dropped_columns(&self, out: &mut dyn Write) -> io::Result<()> {
+        let Some(names) = dropped_columns(&self.columns) else { return Ok(()) };
+        let note = format!("Not shown: {names}. Use --columns, or a wider terminal.");
+        for line in wrap_text(&note, self.table.screen_width.unwrap_or(usize::MAX)) {
+            writeln!(out, "{}", self.table.paint.colorize(Tone::Dim, line))?;
         }
         Ok(())
     }
@@ -288,25 +300,21 @@ impl TextLayout<'_> {
     }
 
     fn append_row(&self, cells: &[&str], line: &mut String) {
-        let columns = self.widths.iter().zip(self.table.columns);
-        for (n, (&cell, (&width, Column(name, kind)))) in cells.iter().zip(columns).enumerate() {
-            let cell = match self.table.screen_width {
-                Some(_) if is_name_column(name) => &truncate_middle(cell, width),
-                Some(_) => &truncate_end(cell, width),
-                None => cell,
-            };
-            let blanks = width.saturating_sub(cell_width(cell));
-            let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
-            line.extend(std::iter::repeat_n(
-                ' ',
-                if n == 0 { before } else { before + COLUMN_GAP },
-            ));
-            line.push_str(cell);
-
-            // One huge cell in the last column must not cost its width in every row.
-            if n + 1 < cells.len() {
-                line.extend(std::iter::repeat_n(' ', after));
+        // Blanks are written only before a cell: one huge cell in the last column must not cost its
+        // width in every row.
+        let mut pending_blanks = 0;
+        let columns = self.columns.iter().zip(self.table.columns);
+        for (&cell, (column, Column(_, kind))) in cells.iter().zip(columns) {
+            if !column.is_shown {
+                continue;
             }
+
+            let cell = if self.table.screen_width.is_some() { &column.cut(cell) } else { cell };
+            let blanks = column.width.saturating_sub(cell_width(cell));
+            let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
+            line.extend(std::iter::repeat_n(' ', pending_blanks + before));
+            line.push_str(cell);
+            pending_blanks = after + COLUMN_GAP;
         }
         line.truncate(line.trim_end_matches(' ').len());
         line.push('\n');

@@ -10,7 +10,7 @@ use crate::model::access::{
     Scope, find_users,
 };
 use crate::model::nodes::EventTime;
-use crate::model::{Kind, Selector, TopicNames, suggest_selectors};
+use crate::model::{Kind, Selector, suggest_names};
 use std::collections::BTreeSet;
 
 const INCOMPLETE_ACLS_NOTE: &str = "Some records could not be read, so ACLs may be missing.";
@@ -45,6 +45,29 @@ pub(crate) fn rights_table(rights: &[Right<'_>]) -> Vec<Vec<String>> {
         }
     }
     rows
+}
+
+/// The columns of [`rights_table`] that a narrow terminal can do without, the least important
+/// first. What the question names is in the sentence above the table.
+pub(crate) fn optional_rights_columns(
+    rights: &[Right<'_>],
+    filter: &AccessFilter,
+) -> Vec<&'static str> {
+    let asked = &filter.scope;
+    let mut columns = Vec::new();
+    let has_asked_resource = |right: &Right<'_>| {
+        right.scope.resources == asked.resources && right.scope.hosts == asked.hosts
+    };
+    if asked.resources.is_single && rights.iter().all(has_asked_resource) {
+        columns.push("resource");
+    }
+    if asked.principal != Principal::Everyone
+        && rights.iter().all(|right| right.scope.principal == asked.principal)
+    {
+        columns.push("principal");
+    }
+    columns.extend(["granted by", "since", "until"]);
+    columns
 }
 
 pub(crate) fn describe_resources(right: &Right<'_>) -> String {
@@ -258,16 +281,10 @@ fn missing_topic_note(image: &Image, resources: &Resources) -> Option<String> {
         return None;
     }
 
-    let mut names = TopicNames::default();
-    for record in image.topics().iter().filter_map(|topic| image.records().read(topic.record())) {
-        names.insert(&record);
-    }
-    let selector = Selector::Named(Kind::Topic, (*resources.name).into());
-    let similar = suggest_selectors(&selector, image, &names);
-
     let mut note = to_sentence(&format!("{resources} does not exist; ACLs apply to its name"));
-    if let Some(similar) = similar.iter().find(|name| name.starts_with("topic:")) {
-        note += &format!(" Did you mean {similar}?");
+    let selector = Selector::Named(Kind::Topic, (*resources.name).into());
+    if let Some(hint) = suggest_names(&selector, image, &[]) {
+        note += &format!(" {}", to_sentence(&hint.to_string()));
     }
     Some(note)
 }

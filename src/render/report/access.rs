@@ -6,7 +6,7 @@ use crate::history::HistoryBounds;
 use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::access::{AccessFilter, AccessHistory, Right};
-use crate::render::formats::table::is_name_column;
+use crate::render::formats::fit::is_name_column;
 use crate::render::pages::access::{access_notes, rights_table, summarize_rights};
 use maud::{Markup, html};
 

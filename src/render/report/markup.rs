@@ -9,7 +9,7 @@ use crate::image::BrokerState;
 use crate::model::nodes::ControllerState;
 use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
 use crate::record::schema::snake_case;
-use crate::render::formats::table::is_name_column;
+use crate::render::formats::fit::is_name_column;
 use crate::render::subject::{Mark, ProblemMarks, Subject};
 use crate::render::{Block, Page, Row, Tone, stopped_cluster_note};
 use maud::{Markup, PreEscaped, html};
@@ -87,7 +87,7 @@ pub(super) fn page_to_html(page: &Page) -> Markup {
         Block::Note(_) | Block::Line(_) | Block::Lanes(_) | Block::Section(_) => pre {
             (block.plain_lines().join("\n"))
         },
-        Block::Table(all) => table {
+        Block::Table(all, _) => table {
             @for cells in all { tr { @for cell in cells { td { (text_to_html(cell)) } } } }
         },
     } } }

@@ -1,6 +1,5 @@
 //! The lanes and events of one subject.
 
-use super::name::find_topic;
 use super::{PageBuilder, Subject};
 use crate::base::text::Thousands;
 use crate::history::{
@@ -11,7 +10,7 @@ use crate::image::{Progress, State};
 use crate::kafka::codes::AclResourceType;
 use crate::log::ServerProperties;
 use crate::model::nodes::EventTime;
-use crate::model::{Kind, Object, Selector};
+use crate::model::{Kind, Object, Selector, find_topic};
 use crate::query::tree::Secrets;
 use crate::render::lanes::{Lane, LaneState, Lanes};
 use crate::render::{Link, Page, Row, Tone};

@@ -28,7 +28,7 @@ use crate::image::{Image, State};
 use crate::kafka::codes::SecurityProtocol;
 use crate::log::BaseSnapshot;
 use crate::model::nodes::EventTime;
-use crate::model::{DerivedState, Id, Object};
+use crate::model::{DerivedState, Id, Object, find_topic};
 use crate::query::tree::{Secrets, Tree};
 use std::sync::Arc;
 
@@ -86,9 +86,9 @@ impl<'a> PageBuilder<'_, 'a> {
     fn build(&self) -> Option<Page> {
         let image = self.image();
         match self.subject {
-            Subject::Topic(name) => self.topic_page(name::find_topic(image, name)?),
+            Subject::Topic(name) => self.topic_page(find_topic(image, name)?),
             Subject::Partition(name, number) => {
-                let topic = name::find_topic(image, name)?;
+                let topic = find_topic(image, name)?;
                 self.partition_page(topic, topic.partition(*number)?)
             }
             Subject::Broker(id) => self.broker_page(image.cluster().brokers().get(id)?),

@@ -1,9 +1,9 @@
 //! What a page is about.
 
-use crate::image::{Image, Topic};
+use crate::image::Image;
 use crate::kafka::codes::AclResourceType;
-use crate::model::Id;
 use crate::model::access::{AccessFilter, Principal, Resources, Scope};
+use crate::model::{Id, find_topic};
 use crate::query::tree::{Node, Tree};
 use std::fmt;
 use std::sync::Arc;
@@ -105,10 +105,4 @@ impl fmt::Display for Subject {
             Self::User(principal) => write!(f, "principal:{principal}"),
         }
     }
-}
-
-pub(super) fn find_topic<'a>(image: &'a Image, name_or_id: &str) -> Option<&'a Topic> {
-    let topics = image.topics();
-    let topic = topics.by_name(name_or_id).or_else(|| topics.by_id(name_or_id.parse().ok()?))?;
-    Some(topic)
 }

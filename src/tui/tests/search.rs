@@ -38,6 +38,9 @@ fn best_match_names_its_kind_and_enter_opens_it() {
         ("num.io.threads", "config num.io.threads", "broker config"),
         ("retention.ms", "config retention.ms", "config retention.ms"),
         ("orders retention", "config retention.ms of topic orders set to 30 days", "configs"),
+        ("ordres", "topic orders", "orders"),
+        ("orders-0", "partition orders-0", "orders-0"),
+        ("fraud", "topic fraud-scores", "fraud-scores"),
         ("billing-", "acl billing-", "acls on billing-"),
     ] {
         let found = matches(&mut model, text);
@@ -47,6 +50,8 @@ fn best_match_names_its_kind_and_enter_opens_it() {
         keys(&mut model, "<Esc>");
     }
     assert!(matches(&mut model, "zone-q").is_empty());
+    // The keys of some broker configs have these letters, in this order.
+    assert!(matches(&mut model, "bob").is_empty());
     assert!(matches(&mut model, "User:billings")[0].starts_with("page User:billings"));
 }
 

@@ -4,6 +4,7 @@ mod answers;
 mod arguments;
 pub(crate) mod commands;
 mod disasters;
+mod everyday_use;
 mod exit_status;
 mod follow;
 pub(crate) mod generated_docs;

@@ -11,13 +11,15 @@ use crate::cli::output::console::Console;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::kafka::codes::AclOperation;
-use crate::log::{BaseSnapshot, Log, Moment, ServerProperties};
+use crate::log::{BaseSnapshot, Log, ServerProperties};
 use crate::model::Kind;
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
-use crate::render::pages::access::{access_notes, describe_answer, rights_table, summarize_rights};
+use crate::render::pages::access::{
+    access_notes, describe_answer, optional_rights_columns, rights_table, summarize_rights,
+};
 use crate::render::{Page, Tone, describe_last_record};
 use clap::{Args, ValueEnum};
 use std::net::IpAddr;
@@ -118,8 +120,7 @@ pub(crate) fn run(
     } else {
         AccessReview::for_state(&history, &filter, &coverage)
     };
-    let gap_at_moment = Gap::after_cutoff(state.image().log())
-        .or_else(|| gap_after_log(state.image().log(), &coverage, global.at?));
+    let gap_at_moment = Gap::at_moment(state.image().log(), global.at);
     review.gaps.extend(gap_at_moment);
     review.damage = Damage::of_state(&state);
     global.warnings.warn_if_damaged(&state);
@@ -151,11 +152,11 @@ pub(crate) fn run(
     }
     let header = json::DocumentHeader::new(&review, &history, &state, &args.path);
     match args.format {
-        AccessFormat::Text => console.show(&review.to_page(&state))?,
+        AccessFormat::Text => console.show(&review.to_page(&state, &filter))?,
         AccessFormat::Markdown => {
             let mut page = Page::default();
             review.contradictions.iter().for_each(|it| page.line(it.to_string(), None));
-            page.append(review.to_page(&state));
+            page.append(review.to_page(&state, &filter));
             markdown::write_page(&page, console.out)?;
         }
         AccessFormat::Json => json::write(RowFormat::Json, &header, &review, console.out)?,
@@ -210,17 +211,6 @@ fn needed_copies(
         }
     }
     needed
-}
-
-/// The gap after the last record, if `moment` is in it.
-fn gap_after_log(log: &Log, coverage: &Coverage, moment: Moment) -> Option<Gap> {
-    if log.has_records_past_cutoff() {
-        return None;
-    }
-
-    let gaps = coverage.gaps(HistoryBounds { from: None, to: Some(moment) });
-    gaps.into_iter()
-        .find(|gap| gap.first_offset.is_some() && gap.last_offset.is_none() && gap.to.is_none())
 }
 
 impl<'a> AccessReview<'a> {
@@ -323,12 +313,13 @@ impl<'a> AccessReview<'a> {
         self.gaps.iter().map(Gap::to_string).chain(self.notes.iter().cloned())
     }
 
-    fn to_page(&self, state: &State) -> Page {
+    fn to_page(&self, state: &State, filter: &AccessFilter) -> Page {
         let mut page = Page::default();
         page.line(&self.summary, Tone::Heading);
         if !self.rights.is_empty() {
             page.blank_line();
-            page.table(rights_table(&self.rights));
+            let optional = optional_rights_columns(&self.rights, filter);
+            page.table_with_optional_columns(rights_table(&self.rights), optional);
         }
 
         page.blank_line();

@@ -7,12 +7,13 @@ use super::{
 };
 use crate::base::text::shell_quote;
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
+use crate::cli::args::object_name::absence_error;
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::history::{
     ClusterEvent, ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, HistoryRecorder,
-    ObjectHistory,
+    Presence, is_mentioned_in_log,
 };
 use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Log, Moment};
@@ -22,7 +23,6 @@ use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone};
 use std::io;
-use std::sync::Arc;
 
 pub(super) fn run(
     args: &HistoryArgs,
@@ -41,11 +41,13 @@ pub(super) fn run(
         |selector: &Selector| state.has_unaccepted_damage() || is_mentioned_in_log(selector, &log);
     args.selection.check_names_exist(&[state.image()], may_exist)?;
     if let Some(object) = &args.object
-        && object.names_specific_objects()
-        && object.find(state.image()).next().is_none()
-        && !may_exist(object)
+        && object.selector.names_specific_objects()
+        && !state.has_unaccepted_damage()
     {
-        return Err(usage_error("no record mentions this object"));
+        let resolved = object.resolve(state.image());
+        if matches!(resolved.presence, Presence::NeverMentioned(_)) {
+            return Err(absence_error(&resolved, &log));
+        }
     }
 
     let history = recorder.finish();
@@ -61,7 +63,9 @@ pub(super) fn run(
         let hint = "a snapshot has no history; open the whole metadata directory to read the log";
         writeln!(console.err, "note: {hint}")?;
     } else if history.events.is_empty() && !args.intervals && damage.is_empty() {
-        writeln!(console.err, "note: no events; name an object to see all of its changes")?;
+        global.queue_note("no events; name an object to see all of its changes".to_owned());
+    } else if history.intervals.is_empty() && args.intervals && damage.is_empty() {
+        global.queue_note("no outages match; without --intervals, events are listed".to_owned());
     }
 
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
@@ -118,14 +122,6 @@ fn print(
             writer.end(&DocumentFooter { intervals: intervals.collect() }, console.out)
         }
     }
-}
-
-/// Whether any record is about the object, which may have been deleted since.
-pub(super) fn is_mentioned_in_log(selector: &Selector, log: &Arc<Log>) -> bool {
-    let history = ObjectHistory::new(log, selector.clone(), HistoryBounds::default(), |_| {})
-        .skip_unselected_partitions();
-    history.read(log, &()).is_some_and(|(_, history)| history.seen_event_count() > 0)
-        || log.former().is_some_and(|former| is_mentioned_in_log(selector, &former.log))
 }
 
 /// Keeps printing events as the node writes them.

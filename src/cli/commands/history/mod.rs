@@ -17,9 +17,9 @@ use crate::cli::output::console::Console;
 use crate::diff::SelectionTerm;
 use crate::history::{
     ClusterHistory, Contradiction, Coverage, Gap, HistoryBounds, HistoryOptions, IntervalKind,
+    ObjectName, is_mentioned_in_log,
 };
 use crate::log::Log;
-use crate::model::Selector;
 use crate::render::formats::rows::RowFormat;
 use crate::render::{Page, Row, Tone};
 use clap::Args;
@@ -48,7 +48,7 @@ pub(crate) struct HistoryArgs {
 
     /// The operand among `more` that is no file.
     #[arg(skip)]
-    object: Option<Selector>,
+    object: Option<ObjectName>,
 
     #[command(flatten)]
     bounds: FromToArgs,
@@ -109,6 +109,7 @@ pub(crate) fn run(
     }
 
     let (path, object) = path_and_object(&args.path, &args.more, global)?;
+    let object = object.map(|name| global.disambiguate(&name, &path));
     let args = &HistoryArgs { path, object, ..args.clone() };
 
     let mut selection = args.selection.parse()?;
@@ -118,7 +119,7 @@ pub(crate) fn run(
         if !selection.only.is_empty() {
             return Err(usage_error("--intervals takes OBJECT or --only, but not both"));
         }
-        selection.only.push(SelectionTerm::Objects(object.clone()));
+        selection.only.push(SelectionTerm::Objects(object.selector.clone()));
     }
 
     let bounds = args.bounds.resolve(&args.path, global)?;
@@ -136,7 +137,9 @@ pub(crate) fn run(
         None if args.follow => cluster::follow(args, options, global, console),
         None => cluster::run(args, options, global, console),
         Some(_) if args.intervals => cluster::run(args, options, global, console),
-        Some(object) if args.follow => object::follow(args, object, &options, global, console),
+        Some(object) if args.follow => {
+            object::follow(args, &object.selector, &options, global, console)
+        }
         Some(object) => object::run(args, object, &options, global, console),
     }
 }
@@ -145,8 +148,8 @@ pub(crate) fn run(
 fn needed_copies(args: &HistoryArgs, options: &HistoryOptions, log: &Arc<Log>) -> NeededCopies {
     // Only all copies together can tell a name that never existed.
     let mut names = args.selection.named_objects();
-    names.extend(args.object.clone());
-    if !names.iter().all(|name| cluster::is_mentioned_in_log(name, log)) {
+    names.extend(args.object.iter().map(|object| object.selector.clone()));
+    if !names.iter().all(|name| is_mentioned_in_log(name, log)) {
         return NeededCopies::ALL;
     }
 
@@ -184,7 +187,7 @@ fn check_contradictions(
 ) -> Vec<Contradiction> {
     let selects = |kind| {
         options.selection.can_select(kind)
-            && args.object.as_ref().is_none_or(|object| object.can_match(kind))
+            && args.object.as_ref().is_none_or(|object| object.selector.can_match(kind))
     };
     let found =
         global.find_contradictions(std::slice::from_ref(&args.path), log, options.bounds, &selects);

@@ -6,34 +6,37 @@ use super::{
     gaps_page, markdown,
 };
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Escaped, HumanTime, Thousands, counted};
+use crate::base::text::{HumanTime, Thousands, counted, join_all};
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::object_name::absence_error;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::{Colorizer, Console};
 use crate::history::{
     Coverage, HistoryBounds, HistoryOptions, ObjectEvent, ObjectEventKind, ObjectHistory,
+    ObjectName,
 };
 use crate::image::LiveUpdate;
 use crate::image::State;
-use crate::log::{BaseSnapshot, FileKind, FormerLog, Log};
-use crate::model::{Id, Kind, Selector, Value, suggest_selectors};
+use crate::log::{BaseSnapshot, FormerLog, Log};
+use crate::model::{Id, Kind, Selector, Value};
 use crate::render::formats::caveats::Caveats;
 use crate::render::formats::caveats::Damage;
 use crate::render::formats::rows::RowWriter;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::{Page, Tone, UNKNOWN_DELETER_NOTE, event_summary, event_tone};
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::io::{self, Write};
 use std::sync::Arc;
 
 pub(super) fn run(
     args: &HistoryArgs,
-    object: &Selector,
+    name: &ObjectName,
     options: &HistoryOptions,
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
+    let object = &name.selector;
     let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     // Text is held back until the log has been read, so that warnings about it come first. Very
@@ -67,29 +70,13 @@ pub(super) fn run(
         return write_error.into_inner().map_or(Ok(Outcome::default()), |error| Err(error.into()));
     };
     let is_unknown = history.seen_event_count() + former_event_count == 0;
-    let hints = if is_unknown {
-        suggest_selectors(object, state.image(), history.topic_names())
-    } else {
-        Vec::new()
-    };
     drop(history);
     write_error.into_inner().map_or(Ok(()), Err)?;
     global.warnings.warn_if_damaged(&state);
-    // `history PATH orders-1`: the name is not a topic, but it matches another object.
-    let is_name = |hint: &str| match (object, hint.split_once(':')) {
-        (Selector::Named(Kind::Topic, name), Some((kind, intended))) => {
-            kind != "topic" && intended == &**name
-        }
-        _ => false,
-    };
-    if let [hint] = hints.as_slice()
-        && is_text
-        && is_name(hint)
-        && let Ok(intended) = hint.parse::<Selector>()
-    {
+    if is_unknown && is_text && !state.has_unaccepted_damage() {
+        // The note on where the history starts would only hide the error.
         drop(out.into_parts());
-        writeln!(console.err, "note: no topic has this name; showing {}", Escaped(hint))?;
-        return run(args, &intended, options, global, console);
+        return Err(absence_error(&name.resolve(state.image()), &log));
     }
     let is_empty = printer.selected_event_count == 0;
     printer.end(&mut out)?;
@@ -98,32 +85,16 @@ pub(super) fn run(
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
     outcome.is_negative_verdict = state.has_unaccepted_damage();
     if is_unknown && state.has_unaccepted_damage() {
-        writeln!(console.err, "note: no record that was read mentions this object")?;
+        global.note_absence(&name.resolve(state.image()), &log);
     } else if is_unknown {
-        writeln!(console.err, "error: no record mentions this object")?;
-        for hint in hints {
-            writeln!(console.err, "help: did you mean {}", Escaped(&hint))?;
-        }
-        let is_topic = matches!(object, Selector::Named(Kind::Topic, _) | Selector::Partition(..));
-        let first = log.segments().first().map(|file| file.kind);
-        if is_topic && !matches!(first, Some(FileKind::Segment { base_offset: Offset(0) })) {
-            let command = global.suggested_command(&[
-                "records",
-                &args.path.to_string_lossy(),
-                "--type",
-                "REMOVE_TOPIC_RECORD",
-            ]);
-            writeln!(console.err, "help: a deletion records only the topic ID; see `{command}`")?;
-        }
+        absence_error(&name.resolve(state.image()), &log).print(console.err);
         outcome.has_failed = true;
     } else if !coverage.covers_any(options.bounds) {
         writeln!(console.err, "note: {}", Coverage::NOT_COVERED)?;
         outcome.has_failed = true;
     } else if is_empty {
-        writeln!(
-            console.err,
-            "note: the object has changes, but your options select none of them"
-        )?;
+        global
+            .queue_note("the object has changes, but your options select none of them".to_owned());
     }
     Ok(outcome)
 }
@@ -213,6 +184,10 @@ struct EventPrinter<'a> {
     /// instead of listed.
     summarizes_partition_events: bool,
     pending_partition_events: Option<PartitionEventGroup>,
+    /// Whether a wildcard may select many topics, so that what the snapshot has of them is counted
+    /// instead of listed.
+    counts_snapshot_objects: bool,
+    pending_snapshot_counts: BTreeMap<Kind, u64>,
     has_deleted_topic: bool,
     selected_event_count: u64,
 }
@@ -271,6 +246,9 @@ impl<'a> EventPrinter<'a> {
             days: DayHeadings::default(),
             summarizes_partition_events: object.can_match(Kind::Topic),
             pending_partition_events: None,
+            counts_snapshot_objects: object.can_match(Kind::Topic)
+                && !object.names_specific_objects(),
+            pending_snapshot_counts: BTreeMap::new(),
             has_deleted_topic: false,
             selected_event_count: 0,
         }
@@ -359,6 +337,13 @@ impl<'a> EventPrinter<'a> {
         if event.kind == ObjectEventKind::SnapshotTaken {
             return Ok(());
         }
+        if self.counts_snapshot_objects
+            && event.kind == ObjectEventKind::InSnapshot
+            && let Some(kind) = event.subject.kind
+        {
+            *self.pending_snapshot_counts.entry(kind).or_default() += 1;
+            return Ok(());
+        }
         let line = || format!("{}{}", event_summary(event, reveal), event.offset.in_parentheses());
         let partition = event
             .subject
@@ -403,7 +388,20 @@ impl<'a> EventPrinter<'a> {
         Ok(())
     }
 
+    fn flush_snapshot_counts(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        let counts = std::mem::take(&mut self.pending_snapshot_counts);
+        if counts.is_empty() {
+            return Ok(());
+        }
+
+        let parts = counts.iter().map(|(kind, count)| counted(count, kind.name(), kind.plural()));
+        let mut page = Page::default();
+        page.line(format!("{} in the snapshot (-v lists them)", join_all(parts)), None);
+        self.paint.write_page(&page, self.width, out)
+    }
+
     fn flush_partition_events(&mut self, out: &mut dyn Write) -> io::Result<()> {
+        self.flush_snapshot_counts(out)?;
         let Some(run) = self.pending_partition_events.take() else { return Ok(()) };
         let mut page = Page::default();
         let kind = run.kind;

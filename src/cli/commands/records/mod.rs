@@ -5,15 +5,19 @@ pub(super) mod growth;
 
 use crate::base::ids::Offset;
 use crate::base::text::{Escaped, join_and};
-use crate::cli::args::at_flag::{MomentSpec, check_from_not_after_to, parse_moment};
+use crate::cli::args::at_flag::{
+    MomentSpec, check_from_not_after_to, parse_moment, resolve_period,
+};
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::object_name::absence_error;
 use crate::cli::args::operands::path_and_object;
-use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
-use crate::history::{Coverage, HistoryBounds};
+use crate::history::{Coverage, ObjectName, Presence, has_unnamed_topics};
+use crate::image::State;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
-use crate::model::TopicNames;
+use crate::model::{Kind, TopicNames};
 use crate::render::records::formats::filter::{RecordFilter, parse_type};
 use crate::render::records::formats::formatter::RecordFormatter;
 use crate::render::records::formats::walk::{Printer, RecordWalker};
@@ -122,15 +126,14 @@ pub(crate) fn run(
         // An older snapshot precedes the log and has the names of topics deleted since.
         None => global.open_log_with_base(&path, BaseSnapshot::Earliest)?,
     };
-    let resolve =
-        |when: Option<MomentSpec>| when.map(|when| when.resolve(&path, global)).transpose();
-    let from = match args.from {
-        Some(MomentSpec::End) => log.segments_end().map(Moment::Offset),
-        when => resolve(when)?,
-    };
-    let bounds = HistoryBounds { from, to: resolve(args.to)? };
+    let mut bounds = resolve_period(args.from, args.to, &path, global)?;
+    if args.from == Some(MomentSpec::End) {
+        bounds.from = log.segments_end().map(Moment::Offset);
+    }
     check_from_not_after_to(bounds.from, bounds.to)?;
-    let filter = RecordFilter { types, object, bounds };
+    let object = object.map(|name| global.disambiguate(&name, &path));
+    let selector = object.as_ref().map(|name| name.selector.clone());
+    let filter = RecordFilter { types, object: selector, bounds };
     let files = files_to_print(&log);
 
     global.print_queued_messages(console.err);
@@ -167,14 +170,8 @@ pub(crate) fn run(
         defects = follow::follow(session, &filter, transactions, &mut printer)?;
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
-    if !filter.matches_everything() && summary.shown_count == 0 && session.is_none() {
-        let begins = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
-        let begins = if begins.0 > 0 {
-            format!("; the first one here has offset {begins}")
-        } else {
-            String::new()
-        };
-        writeln!(console.err, "note: no record matches{begins}")?;
+    if !filter.matches_everything() && session.is_none() {
+        explain_missing_records(object.as_ref(), summary.shown_count, &log, global)?;
     }
     defects.extend(summary.defects);
 
@@ -187,6 +184,40 @@ pub(crate) fn run(
         outcome.has_failed = summary.shown_count == 0 && !coverage.covers_any(bounds);
     }
     Ok(outcome)
+}
+
+/// Says why no record matches, or why some that are about the object may not. Fails for a name that
+/// the files never mention.
+fn explain_missing_records(
+    object: Option<&ObjectName>,
+    shown_count: u64,
+    log: &Arc<Log>,
+    global: &GlobalArgs,
+) -> Result<(), Failure> {
+    if let Some(name) = object.filter(|name| name.selector.names_specific_objects()) {
+        let may_have_only_id = name.selector.can_match(Kind::Partition) && has_unnamed_topics(log);
+        // An ID is all that the records of a partition need.
+        if shown_count == 0 || (may_have_only_id && !name.selector.names_topic_by_id()) {
+            let resolved = name.resolve(State::read(Arc::clone(log)).image());
+            if resolved.is_mistake() {
+                return Err(absence_error(&resolved, log));
+            }
+            if matches!(resolved.presence, Presence::NeverMentioned(_) | Presence::Unknown(_)) {
+                global.note_absence(&resolved, log);
+                return Ok(());
+            }
+        }
+    }
+
+    if shown_count == 0 {
+        let first = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
+        let mut note = "no record matches".to_owned();
+        if first.0 > 0 {
+            note += &format!("; the first one here has offset {first}");
+        }
+        global.queue_note(note);
+    }
+    Ok(())
 }
 
 /// The files to print. The snapshot is included only if the log does not cover it.

@@ -256,6 +256,7 @@ fn write_table(
         json_kind_and_key: ["", ""],
         caveats: Caveats::default(),
         columns: &table.columns,
+        optional_columns: None,
         reveal,
     };
     let mut out = RowProgressWriter(file, progress);

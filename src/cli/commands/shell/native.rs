@@ -201,9 +201,9 @@ impl<'a> NativeShell<'a> {
                 return Ok(LineStatus::Done);
             }
             Err(mut error) => {
-                // The usage has a PATH, and the tip is about passing an option as a value.
+                // The usage has a PATH.
                 error.remove(ContextKind::Usage);
-                error.remove(ContextKind::Suggested);
+                cli::usage_hints::replace_suggestions(&self.command, name, &mut error);
                 print_clap_error(&error, name, console.err);
                 return Ok(LineStatus::Failed);
             }

@@ -1,6 +1,8 @@
 //! `cat`: the page of an object, or the fields of a tree entry.
 
-use super::entries::{EntryArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note};
+use super::entries::{
+    EntryArgs, Lookup, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note,
+};
 use crate::base::text::{GlobPattern, escape};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::premises::assess_cluster;
@@ -152,18 +154,18 @@ fn show_text<'a>(
     };
 
     let mut has_failed = false;
-    'arguments: for argument in &args.entries.nodes {
+    for argument in &args.entries.nodes {
         // Users and deleted objects have a page, but no node.
+        let lookup = cwd.look_up(argument);
         printer.prints_complete_pages = true;
-        for subject in named_subjects(argument, cwd) {
-            if printer.try_print_page(&subject, console)? {
-                continue 'arguments;
-            }
+        if let Some(subject) = named_subject(argument, &lookup)
+            && printer.try_print_page(&subject, console)?
+        {
+            continue;
         }
 
-        let (nodes, is_missing) =
-            cwd.find_or_report_missing(std::slice::from_ref(argument), ".", console);
-        has_failed |= is_missing;
+        has_failed |= cwd.report_if_missing(argument, &lookup, console);
+        let nodes = lookup.nodes;
         printer.prints_complete_pages = nodes.len() <= MAX_COMPLETE_PAGES;
         for node in &nodes {
             if is_directory_without_fields(node) {
@@ -188,24 +190,19 @@ fn show_text<'a>(
     Ok(Outcome::failed_if(has_failed))
 }
 
-/// What an argument may name, the likelier first. Nothing if it is a path or a pattern.
-fn named_subjects(argument: &str, cwd: WorkingDir<'_>) -> Vec<Subject> {
+/// The subject that an argument names. `None` for a path or a pattern, and for a name that cannot
+/// have a page, which takes a replay and a diagnosis to build.
+fn named_subject(argument: &str, lookup: &Lookup) -> Option<Subject> {
     let is_pattern = argument != "User:*" && GlobPattern::new(argument).is_some();
-    if is_pattern
-        || argument.starts_with('/')
-        || !cwd.tree.find(&cwd.absolute_path(argument)).is_empty()
-    {
-        return Vec::new();
-    }
-    if argument.contains(':') {
-        return Vec::from_iter(Subject::parse(argument));
+    if is_pattern || argument.starts_with('/') {
+        return None;
     }
 
-    // A bare name is a topic, or else a partition. What exists comes before what was deleted.
-    let mut subjects = vec![Subject::Topic(argument.into())];
-    subjects.extend(Subject::parse(&format!("partition:{argument}")));
-    subjects.sort_by_key(|subject| subject.node(&cwd.tree).is_none());
-    subjects
+    match &lookup.missing_object {
+        Some(resolved) if resolved.is_mistake() => None,
+        Some(resolved) => Subject::parse(&resolved.name.text),
+        None => Subject::parse(argument),
+    }
 }
 
 struct TextPrinter<'p, 'a> {

@@ -1,9 +1,10 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
-use super::suggest::{report_deleted_topic, report_missing_path};
+use super::suggest::{object_in_path, report_missing};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::output::console::{Console, Tone};
-use crate::model::{Fields, Id, selected_paths};
+use crate::history::{ObjectName, Presence, ResolvedName};
+use crate::model::{Fields, Id, Selector, selected_paths};
 use crate::query::tree::{Node, StatusMark, Tree, push_component};
 use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -141,28 +142,66 @@ impl<'a> WorkingDir<'a> {
         let mut found = Vec::new();
         let mut is_missing = false;
         for argument in arguments {
-            let path = self.absolute_path(argument);
-            let mut nodes = self.tree.find(&path);
-            // A bare name is a topic, or else a partition.
-            for selector in
-                [argument.parse(), format!("partition:{argument}").parse()].into_iter().flatten()
-            {
-                if nodes.is_empty() {
-                    let paths = selected_paths(&selector, self.tree.state());
-                    nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
-                }
-            }
-            if nodes.is_empty() {
-                if !report_deleted_topic(&self.tree, argument, &path, console.err) {
-                    report_missing_path(&self.tree, &path, console.err);
-                }
-                // The status of a damaged state says "unknown", and this one "no such object".
-                is_missing |= !self.tree.state().has_unaccepted_damage();
-            }
-            found.extend(nodes);
+            let lookup = self.look_up(argument);
+            is_missing |= self.report_if_missing(argument, &lookup, console);
+            found.extend(lookup.nodes);
         }
         (found, is_missing)
     }
+
+    /// Takes an argument as a path, or else as the name of an object.
+    pub(super) fn look_up(&self, argument: &str) -> Lookup {
+        let path = self.absolute_path(argument);
+        let mut nodes = self.tree.find(&path);
+        let name = argument.parse::<ObjectName>().ok();
+        for reading in name.iter().flat_map(ObjectName::readings) {
+            if nodes.is_empty() {
+                let paths = selected_paths(&reading.selector, self.tree.state());
+                nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
+            }
+        }
+        if !nodes.is_empty() {
+            return Lookup { nodes, missing_object: None };
+        }
+
+        let image = self.tree.state().image();
+        let is_object = |name: &ObjectName| match name.selector {
+            Selector::Path(_) | Selector::Kind(_) => false,
+            _ => !name.is_bare_word() || (self.path == "/" && !argument.contains('/')),
+        };
+        let missing_object = match name.filter(is_object) {
+            Some(name) => Some(name.resolve(image)),
+            // A misspelled path gets a path as its suggestion.
+            None => object_in_path(&path).map(|name| name.resolve(image)).filter(|resolved| {
+                matches!(resolved.presence, Presence::Removed(_) | Presence::CreatedLater(_))
+            }),
+        };
+        Lookup { nodes, missing_object }
+    }
+
+    /// Reports an argument without a match on stderr. Returns whether the command has failed.
+    pub(super) fn report_if_missing(
+        &self,
+        argument: &str,
+        lookup: &Lookup,
+        console: &mut Console<'_>,
+    ) -> bool {
+        if !lookup.nodes.is_empty() {
+            return false;
+        }
+
+        let path = self.absolute_path(argument);
+        report_missing(&self.tree, &path, lookup.missing_object.as_ref(), console.err);
+        // The status of a damaged state says "unknown", and this one "no such object".
+        !self.tree.state().has_unaccepted_damage()
+    }
+}
+
+/// What an ENTRY names.
+pub(super) struct Lookup {
+    pub(super) nodes: Vec<Node>,
+    /// If there are no nodes: what the files know of the object, unless the entry is just a path.
+    pub(super) missing_object: Option<ResolvedName>,
 }
 
 /// The note next to a name in a listing: anything that needs attention, or a description of an

@@ -1,109 +1,69 @@
-//! Suggestions for a tree path that does not exist.
+//! The error for an ENTRY that names nothing in the tree.
 
-use crate::base::text::{Escaped, Rfc3339, shell_quote};
-use crate::model::nodes::EventTime;
-use crate::model::{DerivedState, Id, Kind, RecordSubject, Selector};
-use crate::query::tree::{Component, Node, Tree, push_component};
-use crate::record::Text;
+use crate::base::text::{Escaped, shell_quote};
+use crate::cli::args::object_name::absence_error;
+use crate::history::{ObjectName, Presence, ResolvedName};
+use crate::query::tree::{Component, Tree, push_component};
 use std::io::Write;
 
-/// If the argument, or its absolute `path`, names a deleted topic or one of its partitions, says
-/// when that was deleted and returns true.
-pub(super) fn report_deleted_topic(
-    tree: &Tree<'_>,
-    argument: &str,
-    path: &str,
-    err: &mut dyn Write,
-) -> bool {
-    let text = if path.starts_with("/image/topics/") { path } else { argument };
-    let selector = match text.parse() {
-        Ok(Selector::Partition(topic, _)) => Selector::Named(Kind::Topic, topic),
-        Ok(selector) if selector.can_match(Kind::Topic) => selector,
-        _ => return false,
-    };
-    if selector.find(tree.state().image()).next().is_some() {
-        return false;
+/// The topic or partition that a path leads to or through, whether or not it exists.
+pub(super) fn object_in_path(path: &str) -> Option<ObjectName> {
+    let below = path.strip_prefix("/image/topics/")?;
+    let mut components = below.split('/').skip(1);
+    let topic = components.next()?;
+    match components.next().and_then(|number| number.parse::<u32>().ok()) {
+        Some(number) => format!("partition:{topic}-{number}").parse().ok(),
+        None => format!("topic:{topic}").parse().ok(),
     }
-
-    let derived = DerivedState::new(tree.state()).with_full_replay();
-    let deletions = derived.deleted_topics().filter_map(|(id, topic)| {
-        let subject = RecordSubject {
-            kind: Some(Kind::Topic),
-            id: Some(Id::Topic(*id)),
-            topic: Some(Text::new(topic.name.as_bytes())),
-            ..RecordSubject::default()
-        };
-        let time = EventTime::from(topic.deletion_origin.as_ref()?);
-        selector.matches(&subject).then_some((&topic.name, time))
-    });
-    let Some((name, time)) = deletions.max_by_key(|(_, time)| time.offset) else { return false };
-
-    let offset = time.offset;
-    let _ = writeln!(err, "error: topic {} was deleted {time} (offset {offset})", Escaped(name));
-    let before = match time.after {
-        Some(gap_start) => Rfc3339(gap_start).to_string(),
-        None => offset.plus(-1).to_string(),
-    };
-    let _ = writeln!(err, "help: add --at {before} to see it as it was");
-    true
 }
 
-/// Reports a missing entry, with a suggestion.
-pub(crate) fn report_missing_path(tree: &Tree<'_>, path: &str, err: &mut dyn Write) {
+/// Reports a missing entry. `resolved` is what it means as the name of an object, if anything.
+pub(super) fn report_missing(
+    tree: &Tree<'_>,
+    path: &str,
+    resolved: Option<&ResolvedName>,
+    err: &mut dyn Write,
+) {
+    let image = tree.state().image();
+    if let Some(resolved) = resolved {
+        // A bare word may also be a directory of the tree.
+        let is_unknown =
+            matches!(resolved.presence, Presence::NeverMentioned(_) | Presence::Unknown(_));
+        let may_be_path = is_unknown && resolved.name.is_bare_word();
+        let is_path = may_be_path
+            && (path_with_name(tree, path).is_some()
+                || (resolved.help(image.log()).is_none() && similar_path(tree, path).is_some()));
+        if !is_path {
+            return absence_error(resolved, image.log()).print(err);
+        }
+    }
+
     // A bare word has been resolved against the root.
     let shown = path.strip_prefix('/').filter(|name| !name.contains('/')).unwrap_or(path);
     let shown = Escaped(shown);
-    let _ = if tree.state().image().is_incomplete() {
+    let _ = if image.is_incomplete() {
         writeln!(err, "error: '{shown}' is not in the records that were read, but it may exist")
     } else {
         writeln!(err, "error: no topic or path named '{shown}'")
     };
-    if let Some((pattern, found)) = search_by_name(tree, path) {
-        let _ = match found.as_slice() {
-            [one] => writeln!(err, "help: did you mean {}", tree.path(one)),
-            all => {
-                let count = all.len();
-                let pattern = shell_quote(&pattern);
-                writeln!(err, "help: {count} names contain it: {pattern}")
-            }
-        };
-        return;
-    }
-    let input = tree.state().image().log().path().to_string_lossy();
+
+    let input = image.log().path().to_string_lossy();
     let input = shell_quote(&input);
-    let _ = match most_similar_path(tree, path) {
+    let _ = match path_with_name(tree, path).or_else(|| similar_path(tree, path)) {
         // Tree paths are safe to print, and escaping would make them unusable as input.
         Some(near) => writeln!(err, "help: did you mean {near}"),
         None => writeln!(err, "help: `kraftlens ls {input} /` lists the top of the tree"),
     };
 }
 
-/// A pattern for the entries whose names contain a word, and its matches.
-fn search_by_name(tree: &Tree<'_>, path: &str) -> Option<(String, Vec<Node>)> {
-    let word = path.strip_prefix('/')?;
-    let plain = |c: char| c.is_alphanumeric() || "._-".contains(c);
-    // `most_similar_path` handles the children of /image.
-    let is_unknown = tree.find(&format!("/image/{word}")).is_empty();
-    if word.is_empty() || !word.chars().all(plain) || !is_unknown {
-        return None;
-    }
-    let patterns = [
-        format!("/image/topics/byName/{word}"),
-        format!("/image/topics/byName/*{word}*"),
-        format!("/image/*/*{word}*"),
-        format!("/image/*/*/*{word}*"),
-    ];
-    patterns
-        .into_iter()
-        .map(|pattern| (pattern.clone(), tree.find(&pattern)))
-        .find(|(_, nodes)| !nodes.is_empty())
+/// An entry further down that has this path as its end: `/image/cluster/brokers` for `/brokers`.
+fn path_with_name(tree: &Tree<'_>, path: &str) -> Option<String> {
+    let parents = ["/image", "/image/cluster", "/image/topics", "/image/topics/byName"];
+    let mut found = parents.into_iter().flat_map(|parent| tree.find(&format!("{parent}{path}")));
+    found.next().map(|node| tree.path(&node))
 }
 
-fn most_similar_path(tree: &Tree<'_>, path: &str) -> Option<String> {
-    let below_image = format!("/image/{}", path.trim_start_matches('/'));
-    if let Some(node) = tree.find(&below_image).first() {
-        return Some(tree.path(node));
-    }
+fn similar_path(tree: &Tree<'_>, path: &str) -> Option<String> {
     let (parent, Component::Quoted(name) | Component::Unquoted(name)) =
         tree.first_missing_component(path)?;
     let mut found = tree.path(&parent);

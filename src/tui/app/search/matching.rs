@@ -1,6 +1,7 @@
 //! Ranks names by how well they fit a text.
 
 use super::names::{Absence, LoggedNames, Meaning, Name, Names};
+use crate::base::text::distance_if_similar;
 use crate::model::Id;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -9,14 +10,16 @@ use nucleo_matcher::{Config, Matcher, Utf32Str};
 use std::cmp::Reverse;
 
 const MAX_MATCHES: usize = 50;
-/// Ids are random letters, so that a shorter or fuzzy text would match many by chance.
+/// Ids are random letters, so that a shorter text would match many by chance.
 const MIN_ID_PREFIX: usize = 5;
 
 /// How well a name fits. A better fit compares greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Fit {
-    /// It has the letters in this order, with a score.
-    Fuzzy(u32),
+    /// It is a topic or user with this many typos, as the command line would suggest it.
+    NearSpelling(Reverse<usize>),
+    /// It has all the words, in any case, with a score.
+    Words(u32),
     Substring,
     Prefix,
     ExactButForCase,
@@ -59,7 +62,7 @@ impl<'a> Needle<'a> {
     fn new(text: &'a str) -> Self {
         let text = text.trim();
         let pattern =
-            Pattern::new(text, CaseMatching::Ignore, Normalization::Smart, AtomKind::Fuzzy);
+            Pattern::new(text, CaseMatching::Ignore, Normalization::Smart, AtomKind::Substring);
         Self { text, pattern }
     }
 
@@ -78,7 +81,12 @@ impl<'a> Needle<'a> {
             return is_prefix.then_some(Fit::Prefix);
         }
 
-        let score = self.pattern.score(Utf32Str::new(full, &mut Vec::new()), matcher)?;
+        let Some(score) = self.pattern.score(Utf32Str::new(full, &mut Vec::new()), matcher) else {
+            if !matches!(name.meaning, Meaning::Object(Id::Topic(_)) | Meaning::Principal) {
+                return None;
+            }
+            return Some(Fit::NearSpelling(Reverse(distance_if_similar(self.text, short)?)));
+        };
         Some(if short.eq_ignore_ascii_case(self.text) {
             Fit::ExactButForCase
         } else if short.starts_with(self.text) {
@@ -86,7 +94,7 @@ impl<'a> Needle<'a> {
         } else if full.contains(self.text) {
             Fit::Substring
         } else {
-            Fit::Fuzzy(score)
+            Fit::Words(score)
         })
     }
 }
@@ -188,7 +196,7 @@ pub(super) fn find_matches(
     }
     keep_best(&mut matches);
 
-    // Beside a name that has the text, those that only have its letters are noise.
+    // Beside a name that has the text, those that only resemble it are noise.
     if matches.first().is_some_and(|best| best.fit >= Fit::Substring) {
         matches.retain(|found| found.fit >= Fit::Substring);
     }

@@ -163,7 +163,7 @@ fn lone_snapshot_has_no_timeline() {
 }
 
 #[test]
-fn prompt_finds_objects_by_fuzzy_match() {
+fn prompt_finds_objects_by_part_or_near_spelling() {
     let mut model = open_tree(DYNAMIC, (80, 24));
     let topic = "/image/topics/byName/orders";
     for (text, path) in [

@@ -12,7 +12,7 @@ use crate::base::text::{Thousands, capitalize, counted, escape};
 use crate::model::{Field, FieldType, Id, Kind};
 use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
-use crate::render::formats::table::is_name_column;
+use crate::render::formats::fit::is_name_column;
 use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::data::table_file::RowSource;

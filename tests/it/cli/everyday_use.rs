@@ -1,0 +1,319 @@
+//! What every user meets on the first day: names, times, queries, narrow terminals and hints.
+
+use crate::cli::{arg, items, kraftlens, run_json};
+use kraftlens::Kind;
+use kraftlens::internal::cli::{help_pages, run_in_process};
+
+/// Its records are from 2026-12-07, 09:00 to 17:45. Topic invoices was deleted at 15:36:19.
+const DEMO: &str = "sample-snapshots/demo/controller-3001/__cluster_metadata-0";
+
+/// The commands that take an object after PATH.
+const OBJECT_COMMANDS: [&str; 7] = ["list", "records", "history", "cat", "ls", "find", "tree"];
+
+/// The values of a column, for `list` with these arguments.
+fn column(name: &str, args: &[&str]) -> Vec<String> {
+    let document = run_json(&[&["list", DEMO], args].concat());
+    let cells = items(&document["rows"]).iter().map(|row| &row[name]);
+    cells.map(|cell| cell.as_str().map_or(cell.to_string(), str::to_owned)).collect()
+}
+
+/// The output in a terminal of 80 columns.
+fn in_terminal(args: &[&str]) -> String {
+    let (status, out, err) = run_in_process(args, true);
+    assert_eq!(status, 0, "{args:?}: {}", String::from_utf8_lossy(&err));
+    String::from_utf8(out).unwrap()
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn every_command_resolves_a_bare_name_to_the_same_object() {
+    for (typed, meant) in [
+        ("audit", "topic:audit"),
+        ("orders-0", "partition:orders-0"),
+        ("2", "broker:2"),
+        ("3000", "controller:3000"),
+    ] {
+        for command in OBJECT_COMMANDS {
+            let ran = kraftlens([command, DEMO, typed]);
+            assert_eq!(ran.status, 0, "{command} {typed}: {}", ran.err);
+            assert_ne!(ran.out, "", "{command} {typed}");
+            assert_eq!(ran.out, kraftlens([command, DEMO, meant]).out, "{command} {typed}");
+        }
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn every_command_suggests_the_same_object_for_a_wrong_name() {
+    for (typed, meant) in [
+        ("ordres", "topic:orders?"),
+        ("topic:fraud", "topic:fraud-scores?"),
+        ("partition:ordres-3", "partition:orders-3?"),
+        ("audit-1", "audit-0"),
+        ("billing", "User:billing?"),
+        ("broker:9", "brokers 1, 2 and 3"),
+    ] {
+        for command in OBJECT_COMMANDS {
+            let ran = kraftlens([command, DEMO, typed]);
+            assert_eq!((ran.status, ran.out.as_str()), (2, ""), "{command} {typed}");
+            let help = ran.err.lines().last().unwrap();
+            assert!(help.ends_with(meant), "{command} {typed}: {}", ran.err);
+        }
+    }
+}
+
+#[test]
+fn filters_and_access_suggest_the_same_topic() {
+    let only = kraftlens(["diff", DEMO, "--from", "-1h", "--only", "topic:ordres"]);
+    assert!(only.status == 2 && only.err.contains("topic:orders?"), "{}", only.err);
+
+    // ACLs may name a topic that does not exist.
+    let access = kraftlens(["access", DEMO, "topic:ordres"]);
+    assert!(access.status == 0 && access.out.contains("topic:orders?"), "{}", access.out);
+}
+
+#[test]
+fn object_of_another_moment_is_dated() {
+    for (args, time) in [
+        (&["topic:invoices"][..], "15:36:19"),
+        (&["invoices-0"], "15:36:19"),
+        (&["topic:invoices.v2", "--at", "12:00"], "15:20:44"),
+        (&["controller:3003", "--at", "10:00"], "10:21:07"),
+    ] {
+        for (command, status) in [("list", 0), ("ls", 2)] {
+            let ran = kraftlens([&[command, DEMO], args].concat());
+            assert_eq!(ran.status, status, "{command} {args:?}: {}", ran.err);
+            assert!(ran.err.contains(time), "{command} {args:?}: {}", ran.err);
+        }
+    }
+}
+
+#[test]
+fn empty_table_has_a_note_and_succeeds() {
+    for (args, expected) in [
+        (&["tokens"][..], "no tokens"),
+        (&["partitions", "--where", "leader = 7"], "--where"),
+        (&["topic:x*"], "topic:x*"),
+        (&["config:orders"], "config:TOPIC:orders"),
+        (&["acl:User:billing"], "principal = User:billing"),
+    ] {
+        let args = [&["list", DEMO, "-o", "jsonl"], args].concat();
+        let ran = kraftlens(&args);
+        assert_eq!((ran.status, ran.out.as_str()), (0, ""), "{args:?}");
+        assert!(ran.err.starts_with("note: ") && ran.err.contains(expected), "{}", ran.err);
+        assert_eq!(kraftlens([&args[..], &["-q"]].concat()).err, "", "{args:?}");
+    }
+    assert_eq!(kraftlens(["list", DEMO, "topic:orders"]).err, "");
+}
+
+#[test]
+fn conditions_that_cannot_match_are_errors() {
+    for (kind, wrong, right) in [
+        ("partitions", "offline and topic=audit*", "offline and topic ~ audit*"),
+        ("topics", "name in (a, b*)", "name in (a, b)"),
+        ("topics", "partitions > 7d", "partitions > 7"),
+        ("configs", "value < 7days", "value < 7d"),
+        ("quotas", "value < 7d", "value < 70M"),
+        ("brokers", "rack > 1d", "rack = 1d"),
+        ("acls", "principal < 1G", "principal = User:*"),
+    ] {
+        let ran = kraftlens(["list", DEMO, kind, "--where", wrong]);
+        assert!(ran.status == 2 && ran.err.contains("help: "), "{wrong}: {}", ran.err);
+        assert_eq!(kraftlens(["list", DEMO, kind, "--where", right]).status, 0, "{right}");
+    }
+}
+
+#[test]
+fn config_values_compare_as_numbers_in_their_unit() {
+    let sorted = column("value", &["config:retention.ms", "--sort", "-value"]);
+    let millis: Vec<i64> = sorted.iter().map(|value| value.parse().unwrap()).collect();
+    assert!(millis.is_sorted_by(|a, b| a >= b), "{millis:?}");
+    assert!(!sorted.is_sorted_by(|a, b| a >= b), "the sample must tell the two orders apart");
+
+    // Retention is the only duration here, and -1 is no limit.
+    let week = 7 * 86_400_000;
+    let short = millis.iter().filter(|millis| (0..week).contains(*millis)).count();
+    assert!(short > 0 && short < millis.len());
+    for condition in ["value < 7d", "1w > value"] {
+        let keys = column("name", &["configs", "--where", condition]);
+        assert_eq!(keys, vec!["retention.ms"; short], "{condition}");
+    }
+    assert_eq!(column("name", &["configs", "--where", "value = 100M"])[0], "segment.bytes");
+    assert_eq!(column("entity", &["quotas", "--where", "value = 50M"]), ["user=analytics"]);
+    assert!(kraftlens(["list", DEMO, "quotas", "-o", "csv"]).out.contains(",52428800,"));
+}
+
+#[test]
+fn isr_is_a_set_and_replicas_are_a_list() {
+    let count = |at, test| column("topic", &["partitions", "--at", at, "--where", test]).len();
+    assert_eq!(count("14:00", "underReplicated"), 0);
+    assert_eq!(count("14:00", "isr != replicas"), 0);
+    assert_eq!(count("17:00", "replicas != isr"), count("17:00", "underReplicated"));
+    assert_eq!(count("14:00", "isr = (3, 1, 2)"), count("14:00", "replicaCount = 3"));
+    assert!(count("14:00", "replicas = (3, 1, 2)") < count("14:00", "replicaCount = 3"));
+}
+
+#[test]
+fn history_of_the_isr_has_the_events_that_shrank_it() {
+    let events = kraftlens(["history", DEMO, "--only", "isr"]).out;
+    assert!(events.contains("broker 2 down") && !events.contains("ACL"), "{events}");
+}
+
+#[test]
+fn period_ends_at_the_first_such_time_after_its_start() {
+    for command in ["history", "records", "diff", "access"] {
+        let run = |from, to| kraftlens([command, DEMO, "--from", from, "--to", to]);
+        let short = run("16:00", "18:00");
+        let full = run("2026-12-07 16:00", "2026-12-07 18:00");
+        assert_ne!(short.out, "", "{command}: {}", short.err);
+        assert_eq!((short.status, short.out, short.err), (full.status, full.out, full.err));
+    }
+
+    let overnight = kraftlens(["history", DEMO, "--from", "23:00", "--to", "10:00"]);
+    assert!(overnight.out.contains("09:14:31") && !overnight.out.contains("10:21:07"));
+    assert!(overnight.err.contains("2026-12-06 23:00:00"), "{}", overnight.err);
+}
+
+#[test]
+fn moment_after_the_files_has_one_note() {
+    let note = "History ends at 2026-12-07 17:45:02 UTC";
+    for (command, operands) in [
+        ("list", &["brokers"][..]),
+        ("info", &[]),
+        ("cat", &["broker:1"]),
+        ("whatif", &[]),
+        ("access", &[]),
+    ] {
+        for (at, count) in [("2026-12-29", 1), ("17:45:02", 0)] {
+            let ran = kraftlens([&[command, DEMO, "--at", at], operands].concat());
+            assert_eq!((ran.out + &ran.err).matches(note).count(), count, "{command} {at}");
+        }
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn default_tables_fit_80_columns_with_their_names() {
+    const NAME_COLUMNS: [&str; 7] =
+        ["name", "topic", "resource", "resourceName", "principal", "user", "entity"];
+    let assert_fits = |text: &str| {
+        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+    };
+
+    for kind in Kind::tables().map(Kind::plural) {
+        let text = in_terminal(&["list", DEMO, kind]);
+        assert_fits(&text);
+
+        // A pipe has all default columns, and the terminal names those that it lacks.
+        let piped = kraftlens(["list", DEMO, kind]).out;
+        let headings: Vec<&str> = piped.lines().next().unwrap().split_whitespace().collect();
+        let shown_count = text.lines().next().unwrap().split_whitespace().count();
+        assert_eq!(shown_count < headings.len(), text.contains("Not shown: "), "{text}");
+        assert!(!piped.contains('…'), "{piped}");
+
+        for name_column in NAME_COLUMNS.into_iter().filter(|name| headings.contains(name)) {
+            for (name, line) in column(name_column, &[kind]).iter().zip(text.lines().skip(1)) {
+                assert!(name.len() > 24 || name == "null" || line.contains(name), "{name}: {line}");
+            }
+        }
+    }
+
+    for args in [&["list", DEMO][..], &["access", DEMO], &["access", DEMO, "topic:orders"]] {
+        assert_fits(&in_terminal(args));
+    }
+}
+
+#[test]
+fn narrow_table_keeps_what_was_asked_for() {
+    let headings = |args: &[&str]| {
+        let text = in_terminal(&[&["list", DEMO, "topics"], args].concat());
+        text.lines().next().unwrap().split_whitespace().collect::<Vec<_>>().join(",")
+    };
+    assert!(!headings(&[]).contains("reassigning"));
+    assert!(headings(&["--sort", "reassigning"]).contains("reassigning"));
+    assert!(headings(&["--where", "reassigning = 0"]).contains("reassigning"));
+    let all = "name,id,partitions,replicationFactor,reassigning";
+    assert_eq!(headings(&["--columns", all]), all);
+
+    let files = in_terminal(&["list", DEMO, "files"]);
+    assert!(files.contains("/00000000000000482185.log"), "{files}");
+}
+
+#[test]
+fn wildcard_history_counts_what_the_snapshot_has() {
+    let count = |args: &[&str]| {
+        let text = kraftlens([&["history", DEMO], args].concat()).out;
+        text.matches("in the snapshot").count()
+    };
+    assert_eq!(count(&["topic:*"]), 1);
+    assert!(count(&["topic:orders"]) > 1);
+}
+
+#[test]
+fn refused_options_get_our_form_or_no_hint() {
+    for (args, expected) in [
+        (&["history", DEMO, "--since", "1h"][..], Some("--from")),
+        (&["list", DEMO, "topics", "--since", "1h"], Some("history PATH --from")),
+        (&["info", DEMO, "--topic", "orders"], Some("topic:NAME")),
+        (&["records", DEMO, "-n", "5"], Some("tail")),
+        (&["--snapshot", DEMO], Some("shell --snapshot")),
+        (&["list", DEMO, "--colums", "name"], Some("--columns")),
+        (&["list", DEMO, "--revael"], Some("--reveal")),
+        (&["info", DEMO, "--stats"], None),
+        (&["info", DEMO, "-x"], None),
+    ] {
+        let ran = kraftlens(args);
+        let hints: Vec<&str> = ran.err.lines().filter(|line| line.starts_with("help:")).collect();
+        // The last one points to --help.
+        assert_eq!(hints.len(), 1 + usize::from(expected.is_some()), "{args:?}: {}", ran.err);
+        assert!(hints[0].contains(expected.unwrap_or("--help")), "{args:?}: {}", ran.err);
+    }
+}
+
+#[test]
+fn unread_standard_input_is_noted() {
+    let segment = std::fs::File::open(format!("{DEMO}/00000000000000482185.log")).unwrap();
+    for (args, is_noted) in [(&["list", "brokers"][..], true), (&["list", ".", "brokers"], false)] {
+        let mut command = crate::cli::command();
+        command.current_dir(DEMO).args(args).stdin(segment.try_clone().unwrap());
+        let err = String::from_utf8(command.output().unwrap().stderr).unwrap();
+        assert_eq!(err.contains("standard input"), is_noted, "{args:?}: {err}");
+    }
+}
+
+/// Those examples that need nothing but one log directory.
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn help_examples_print_something_on_the_demo() {
+    // They wait for input, change files, or need another file or a broker's directory.
+    const SKIPPED: [&str; 6] =
+        [" -f ", " apply ", "--server-", "--baseline", "shell /var/lib/kafka\n", " bundle "];
+    let demo = std::path::absolute(DEMO).unwrap();
+
+    let mut count = 0;
+    for (_, page) in help_pages() {
+        let examples = page.split_inclusive('\n').filter(|it| it.starts_with("  kraftlens "));
+        for example in examples.filter(|line| line.contains("/var/lib/kafka")) {
+            if SKIPPED.iter().any(|part| example.contains(part)) {
+                continue;
+            }
+
+            let dir = tempfile::tempdir().unwrap();
+            let line = example.replace("/var/lib/kafka", "\"$1\"");
+            let script = format!("kraftlens() {{ \"$0\" \"$@\"; }}\n{line}");
+            let mut shell = std::process::Command::new("bash");
+            shell.args(["-c", &script, env!("CARGO_BIN_EXE_kraftlens"), arg(&demo)]);
+            let output = shell.current_dir(dir.path()).output().unwrap();
+
+            let errors = String::from_utf8_lossy(&output.stderr);
+            let has_written_file = dir.path().read_dir().unwrap().next().is_some();
+            assert!(!output.stdout.is_empty() || has_written_file, "{example}{errors}");
+            assert!(
+                !errors.contains("error:") && !errors.contains("note: no"),
+                "{example}{errors}"
+            );
+            count += 1;
+        }
+    }
+    assert!(count > 30, "only {count} examples were found");
+}
