@@ -1,6 +1,7 @@
 //! One node's files: its copy of the metadata log, its log directories and its configuration.
 
 use super::Sighting;
+use super::running::NewPartitions;
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::lazy::get_or_init_racing;
@@ -52,6 +53,8 @@ pub struct Node {
     pub(crate) unconfigured_dirs: Vec<PathBuf>,
     /// Set if it was seen to run.
     pub sighting: Option<Sighting>,
+    /// What it was still creating when it was killed or copied.
+    pub(crate) new_partitions: Arc<NewPartitions>,
     /// When the bundle that it came in was made.
     pub(super) bundled_at: Option<Timestamp>,
     /// How the bundle that it came in differs from its manifest.
@@ -71,6 +74,7 @@ impl Node {
             config: None,
             unconfigured_dirs: Vec::new(),
             sighting: None,
+            new_partitions: Arc::default(),
             bundled_at: None,
             bundle_defect: None,
             has_shared_log: false,
@@ -126,6 +130,7 @@ impl Node {
         Ok(Self {
             config: self.config.clone(),
             sighting: self.sighting.clone(),
+            new_partitions: Arc::clone(&self.new_partitions),
             bundled_at: self.bundled_at,
             ..Self::load(metadata.as_deref(), log_dirs, options)?
         })

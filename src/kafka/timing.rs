@@ -8,6 +8,9 @@ pub(crate) const DEFAULT_SESSION_TIMEOUT_MS: i64 = 9_000;
 /// records a second, so a node whose last one is older is cut off.
 pub(crate) const MAX_LAG_MS: i64 = 60_000;
 
+/// How long a broker may take to create the directory of a new partition.
+pub(crate) const MAX_PARTITION_CREATION_MS: i64 = 5_000;
+
 /// How long a node that is started or restarted may take to register.
 pub(crate) const MAX_RESTART_MS: i64 = 5 * 60_000;
 

@@ -125,7 +125,8 @@ fn is_changing(node: &Node, dir: &PartitionDir) -> bool {
         TopicIdFile::Valid(id) => dir.suffix.is_none() && node.is_changing(id, dir.partition),
         // Kafka: UnifiedLog writes partition.metadata in the background, or before the first
         // append.
-        TopicIdFile::Missing => node.is_running() && !dir.may_have_messages(),
+        TopicIdFile::Missing if node.is_running() => !dir.may_have_messages(),
+        TopicIdFile::Missing => node.new_partitions.contains_name(dir.topic(), dir.partition),
         _ => false,
     }
 }

@@ -32,7 +32,8 @@ pub enum Assumption {
     EpochsWithoutMessages,
     /// A replica that cannot lead has no directory, and its broker's metadata lacks the partition.
     CreatedWhileDown,
-    /// A running broker's directory does not match records from the last minute.
+    /// A running broker's directory does not match records from the last minute. Or a broker was
+    /// killed or copied just after a partition was created, and no replica has messages.
     BeingChanged,
     /// A voter's log is shorter than another, but it was keeping up when it was read.
     ReadEarlier,

@@ -6,8 +6,10 @@
 
 mod changing_partitions;
 mod copies;
+mod new_partitions;
 mod reread;
 
+pub(crate) use new_partitions::NewPartitions;
 pub(crate) use reread::reread_mismatches;
 
 use super::{Node, RunState};
@@ -64,6 +66,7 @@ impl Node {
     /// then prove nothing about that one.
     pub(crate) fn is_changing(&self, topic_id: Uuid, partition: i32) -> bool {
         self.sighting.as_ref().is_some_and(|it| it.changing.contains(topic_id, partition))
+            || self.new_partitions.contains(topic_id, partition)
     }
 }
 
@@ -92,6 +95,14 @@ pub(super) fn observe(nodes: &mut [Node], options: &LogOptions) {
         for disk in &mut nodes[index].log_dirs {
             disk.is_locked = true;
         }
+    }
+
+    for index in 0..nodes.len() {
+        let node = &nodes[index];
+        let peers: Vec<&Node> =
+            nodes.iter().filter(|other| other.cluster_id() == node.cluster_id()).collect();
+        let found = NewPartitions::find(node, &peers);
+        nodes[index].new_partitions = Arc::new(found);
     }
 }
 

@@ -20,7 +20,8 @@ pub struct UnregisteredDirectory {
     /// The record of a partition that is still assigned to it. A directory that fails is taken out
     /// of the registration, but keeps its replicas.
     pub assignment: Option<Location>,
-    /// Whether a registered disk was not given. This one may then just have been added.
+    /// Whether the registered disks are all here, or one was not given. This one may then just have
+    /// been added.
     pub may_be_added: bool,
 }
 
@@ -39,7 +40,8 @@ impl UnregisteredDirectory {
             return None;
         }
 
-        let mut disks = facts.start.disks.iter();
+        let mut presences = facts.start.disks.iter().map(|(_, presence)| *presence);
+        let is_beside_all = presences.clone().all(|it| it == Presence::Seen);
         Some(Self {
             node: facts.index,
             broker,
@@ -47,7 +49,7 @@ impl UnregisteredDirectory {
             directory_id,
             registered: Vec::from_iter(registered),
             assignment: find_assignment(image, disk, broker, directory_id),
-            may_be_added: disks.any(|(_, presence)| *presence == Presence::NotGiven),
+            may_be_added: is_beside_all || presences.any(|it| it == Presence::NotGiven),
         })
     }
 }
