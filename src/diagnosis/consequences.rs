@@ -20,7 +20,10 @@ pub(crate) fn describe_consequences(
         }
         // One name is enough for a sentence.
         let name = if clauses.is_empty() { example(consequence, count) } else { None };
-        let Some(predicate) = predicate(consequence.kind, count, name) else { continue };
+        let Some(predicate) = predicate(consequence.kind, count, name, problem.is_before_shutdown)
+        else {
+            continue;
+        };
 
         let subject = if clauses.is_empty() {
             counted(Thousands(count), "partition", "partitions")
@@ -29,7 +32,11 @@ pub(crate) fn describe_consequences(
         };
         clauses.push(format!("{subject} {predicate}"));
     }
-    (!clauses.is_empty()).then(|| to_sentence(&join_and(clauses)))
+    if clauses.is_empty() {
+        return None;
+    }
+    let when = if problem.is_before_shutdown { "before the shutdown, " } else { "" };
+    Some(to_sentence(&format!("{when}{}", join_and(clauses))))
 }
 
 /// One consequence as a sentence.
@@ -41,26 +48,39 @@ pub(crate) fn describe_consequence(consequence: &Consequence) -> String {
         let name = name.as_ref().map_or_else(String::new, |name| format!(" ({name})"));
         format!("this affects {partitions} {}{name}", consequence.kind.label())
     };
-    let predicate = predicate(consequence.kind, count, name.clone());
+    let predicate = predicate(consequence.kind, count, name.clone(), false);
     to_sentence(&predicate.map_or_else(other, |predicate| format!("{partitions} {predicate}")))
 }
 
-fn predicate(kind: ConsequenceKind, count: u64, example: Option<String>) -> Option<String> {
-    let be = if count == 1 { "is" } else { "are" };
-    let have = if count == 1 { "has" } else { "have" };
+fn predicate(
+    kind: ConsequenceKind,
+    count: u64,
+    example: Option<String>,
+    is_past: bool,
+) -> Option<String> {
+    let (be, have) = match (is_past, count) {
+        (false, 1) => ("is", "has"),
+        (false, _) => ("are", "have"),
+        (true, 1) => ("was", "had"),
+        (true, _) => ("were", "had"),
+    };
+    let other_be = if is_past { "was" } else { "is" };
     let mut remarks = Vec::from_iter(example);
     let text = match kind {
         ConsequenceKind::Offline => format!("{be} offline"),
         ConsequenceKind::UnderMinIsr => {
-            remarks.push("writes with acks=all fail".to_owned());
+            let fail = if is_past { "failed" } else { "fail" };
+            remarks.push(format!("writes with acks=all {fail}"));
             format!("{be} under min ISR")
         }
         ConsequenceKind::UnderReplicated => format!("{be} under-replicated"),
-        ConsequenceKind::LeaderDown => format!("{have} a leader that is not running"),
+        ConsequenceKind::LeaderDown => format!("{have} a leader that {other_be} not running"),
         ConsequenceKind::ReplicasBelowMinIsr => {
             format!("{have} fewer replicas than min.insync.replicas")
         }
-        ConsequenceKind::ReplicaDown => format!("{have} a replica on a broker that is down"),
+        ConsequenceKind::ReplicaDown => {
+            format!("{have} a replica on a broker that {other_be} down")
+        }
         ConsequenceKind::Custom(_) => return None,
     };
     Some(if remarks.is_empty() { text } else { format!("{text} ({})", remarks.join("; ")) })

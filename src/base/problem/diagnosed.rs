@@ -16,6 +16,8 @@ pub struct Problem {
     pub subjects: Subjects,
     /// The nodes at fault, if its subjects are other objects, such as their partitions.
     pub(crate) faulty_nodes: Vec<NodeId>,
+    /// Whether it was found in the state before the shutdown with which the log ends.
+    pub(crate) is_before_shutdown: bool,
     /// The effects on partitions.
     pub consequences: Vec<Consequence>,
     /// Further facts.
@@ -61,6 +63,7 @@ impl Problem {
             notes: Vec::new(),
             fixes: Vec::new(),
             faulty_nodes: Vec::new(),
+            is_before_shutdown: false,
         }
     }
 

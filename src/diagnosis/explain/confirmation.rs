@@ -107,6 +107,14 @@ fn is_in_other_file(problem: &Problem, subjects: &Subjects) -> bool {
 }
 
 fn is_about_other_objects(problem: &Problem, subjects: &Subjects, image: &Image) -> bool {
+    // Lagging replicas explain a message about a node only if they all point to that node.
+    if let Some(node) = subjects.node
+        && subjects.topic.is_none()
+        && [Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION].contains(&problem.code)
+    {
+        return !problem.faulty_nodes.contains(&node);
+    }
+
     if !problem.has_itemized_subjects() || !problem.subjects.are_all_listed() {
         return false;
     }

@@ -20,7 +20,7 @@ use super::rules::framework::{
     Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations,
 };
 use super::rules::{Property, static_configs};
-use crate::base::ids::{NodeId, Timestamp, Uuid};
+use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::snapshots_and_epochs::check_epochs;
@@ -144,7 +144,7 @@ pub(crate) fn check_other_copy(
 
 /// Runs the rules on a state without its history, such as one that no log has yet.
 pub(crate) fn check_state(state: &State, options: &AuditOptions) -> Vec<Problem> {
-    run_rules(state, state.image().provenance().time, &LogRuleObserver::new(), options).problems
+    run_rules(state, None, &LogRuleObserver::new(), options).problems
 }
 
 /// Runs a rule, if it needs only the final state.
@@ -236,6 +236,7 @@ fn find_outage_before_shutdown(
     let mut down = rule_problems
         .into_iter()
         .find(|p| p.code == Code::BROKER_DOWN && p.severity > Severity::Info)?;
+    down.is_before_shutdown = true;
     // The shutdown has already shrunk ISRs.
     down.consequences.retain(|consequence| consequence.kind == ConsequenceKind::Offline);
     let brokers = state.image().cluster().brokers();
@@ -272,11 +273,10 @@ fn replay_and_run_rules(
     }
     let (mut state, watchers) = pass.finish_with_observer();
     state.add_defects(check_epochs(&state));
-    let (audited_state, last_time) = match &shutdown {
-        Some((shutdown, before)) => (before, shutdown.last_event.time),
-        None => (&state, state.image().provenance().time),
+    let mut results = match &shutdown {
+        Some((shutdown, before)) => run_rules(before, Some(shutdown), &watchers, options),
+        None => run_rules(&state, None, &watchers, options),
     };
-    let mut results = run_rules(audited_state, last_time, &watchers, options);
     if let Some((shutdown, _)) = &shutdown {
         results.operations.add_shutdown(shutdown);
     }
@@ -296,31 +296,34 @@ struct RuleResults {
     baselined_count: u64,
 }
 
+/// With a `shutdown`, `state` is the one before it.
 fn run_rules(
     state: &State,
-    now: Timestamp,
+    shutdown: Option<&Shutdown>,
     observer: &LogRuleObserver,
     options: &AuditOptions,
 ) -> RuleResults {
     if options.baseline.is_empty() {
-        return run_rules_once(state, now, observer, options);
+        return run_rules_once(state, shutdown, observer, options);
     }
 
     // A rule's severity is only known once it has seen all of its subjects.
     let unfiltered = AuditOptions { baseline: Baseline::default(), ..options.clone() };
-    let problems = run_rules_once(state, now, observer, &unfiltered).problems;
+    let problems = run_rules_once(state, shutdown, observer, &unfiltered).problems;
     let mut options = options.clone();
     options.baseline.forget_milder_forms(&problems);
-    run_rules_once(state, now, observer, &options)
+    run_rules_once(state, shutdown, observer, &options)
 }
 
 fn run_rules_once(
     state: &State,
-    now: Timestamp,
+    shutdown: Option<&Shutdown>,
     observer: &LogRuleObserver,
     options: &AuditOptions,
 ) -> RuleResults {
+    let now = shutdown.map_or(state.image().provenance().time, |it| it.last_event.time);
     let mut context = options.new_context(state, now);
+    context.is_before_shutdown = shutdown.is_some();
     let scan = partition_scan::scan(&context, options);
     context.partition_counts_by_broker = scan.partition_counts_by_broker;
     context.down_broker_impact = scan.down_broker_impact;
@@ -352,8 +355,9 @@ fn run_rules_once(
     let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> =
         all.into_iter().filter_map(Violations::into_problem).collect();
-    if options.lists_counted_partitions {
-        for problem in &mut rule_problems {
+    for problem in &mut rule_problems {
+        problem.is_before_shutdown = context.is_before_shutdown;
+        if options.lists_counted_partitions {
             counted_partitions::list(problem, &context, options);
         }
     }

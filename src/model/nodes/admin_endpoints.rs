@@ -26,6 +26,16 @@ pub(crate) fn voter_address(image: &Image, id: NodeId) -> Option<String> {
     registered_address(image, image.cluster().controllers().get(&id.0)?.registration)
 }
 
+/// The `host:port` of a broker that has a single listener. With several, the metadata does not show
+/// which one the other brokers use.
+pub(crate) fn only_broker_address(image: &Image, id: i32) -> Option<String> {
+    let registration = image.cluster().brokers().get(&id)?.registration;
+    if image.records().listener_addresses(registration).len() != 1 {
+        return None;
+    }
+    registered_address(image, registration)
+}
+
 fn registered_address(image: &Image, registration: RecordRef) -> Option<String> {
     image
         .records()

@@ -6,7 +6,7 @@ mod config_route;
 mod controllers;
 mod node_history;
 
-pub(crate) use admin_endpoints::{admin_endpoints, voter_address};
+pub(crate) use admin_endpoints::{admin_endpoints, only_broker_address, voter_address};
 pub use broker_phase::BrokerPhase;
 pub(crate) use config_route::ConfigRoute;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};

@@ -241,6 +241,14 @@ impl<'a> Outage<'a> {
         })
     }
 
+    /// Whether brokers fail, and all of them are fenced already.
+    pub(crate) fn has_only_fenced_brokers(&self) -> bool {
+        let registered = self.cluster.image.cluster().brokers();
+        let mut failed = self.failed.brokers.iter();
+        !self.failed.brokers.is_empty()
+            && failed.all(|id| registered.get(id).is_some_and(|broker| broker.fenced))
+    }
+
     /// Whether the failed brokers run, and can be switched off without harm.
     pub(crate) fn is_safe_to_stop(&self) -> bool {
         !self.is_harmful() && !self.includes_fenced_broker()

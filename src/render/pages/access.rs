@@ -11,6 +11,7 @@ use crate::model::access::{
 };
 use crate::model::nodes::EventTime;
 use crate::model::{Kind, Selector, suggest_names};
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 const INCOMPLETE_ACLS_NOTE: &str = "Some records could not be read, so ACLs may be missing.";
@@ -184,9 +185,20 @@ pub(crate) fn summarize_rights(
     } else {
         "has"
     };
+    // "Some access" for everyone alarms, so a single ACL that holds everywhere is named.
+    let to_everyone = rights
+        .iter()
+        .filter(|it| it.reason.is_allow() && it.scope.principal == Principal::Everyone);
+    let only_grant_to_everyone = to_everyone
+        .exactly_one()
+        .ok()
+        .filter(|it| matches!(it.reason, Reason::Acl(_)) && it.scope.hosts == Hosts::Any);
     let subject = match (principals.first(), &filter.scope.principal) {
         (None, Principal::Everyone) => format!("No principal {verb}"),
         (None, asked) => format!("{asked} {verb} no"),
+        (Some(Principal::Everyone), _) if only_grant_to_everyone.is_some() => {
+            format!("Everyone {verb}")
+        }
         (Some(Principal::Everyone), _) => format!("Everyone {verb} some"),
         (Some(only), _) if !is_plural => format!("{only} {verb}"),
         _ if authorizer.may_lack_acls => {
@@ -196,11 +208,16 @@ pub(crate) fn summarize_rights(
     };
 
     let mut sentence = subject;
+    let mut resources = &filter.scope.resources;
     if let Some(operation) = filter.operation {
         sentence += &format!(" {operation}");
+    } else if let Some(only) = only_grant_to_everyone {
+        sentence += &format!(" {}", only.describe_operations());
     }
     sentence += " access";
-    let resources = &filter.scope.resources;
+    if let Some(only) = only_grant_to_everyone {
+        resources = &only.scope.resources;
+    }
     if resources.is_single || !resources.name.is_empty() {
         sentence += &format!(" to {resources}");
     } else if *resources != Resources::everything() {

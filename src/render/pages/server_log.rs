@@ -32,7 +32,8 @@ impl Page {
     pub(crate) fn add_possible_causes(&mut self, message: &KnownMessage, answers: &[CauseAnswer]) {
         let mut rows = Vec::new();
         for (index, cause) in message.causes.iter().enumerate() {
-            let label = if rows.is_empty() { "Likely cause" } else { "Other cause" };
+            let is_confirmed = answers.get(index) == Some(&CauseAnswer::Confirmed);
+            let label = if is_confirmed { "Likely cause" } else { "Possible cause" };
             let answer = answers.get(index).map(|answer| match answer {
                 CauseAnswer::Confirmed => "confirmed by the files",
                 CauseAnswer::NotFound => "not found in the files",

@@ -222,14 +222,20 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
 pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     let mut page = Page::default();
     let tone = if outage.is_harmful() { Tone::Error } else { Tone::Heading };
-    page.line(
-        format!(
-            "Without {}, {}.",
-            join_and(&outage.failed.requested_names),
-            describe_impact(outage)
-        ),
-        tone,
-    );
+    let parts = join_and(&outage.failed.requested_names);
+    let impact = describe_impact(outage);
+    // What is down cannot be stopped, so the only question is whether it comes back.
+    if outage.has_only_fenced_brokers()
+        && outage.counts_by_impact.contains_key(&Impact::LosesLastReplica)
+    {
+        let brokers = join_with_noun("Broker", &Vec::from_iter(&outage.failed.brokers));
+        let is = if outage.failed.brokers.len() == 1 { "is" } else { "are" };
+        let text =
+            format!("{brokers} {is} already down. If the data of {parts} is lost, {impact}.");
+        page.line(text, tone);
+    } else {
+        page.line(format!("Without {parts}, {impact}."), tone);
+    }
     let mut rows = capped_rows(
         outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)),
     );

@@ -17,7 +17,12 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
         "The brokers need to come back with their existing data. To check whether that is safe, and in \
          which order, run `kraftlens audit` on the log directories of all nodes. If you want to \
          remove a broker, keep it running until its replicas have been reassigned. Do not \
-         unregister or format a broker that offline partitions depend on.",
+         unregister or format a broker that offline partitions depend on. If a broker and its data \
+         are gone for good, first give each of its offline partitions a leader with an unclean \
+         election (kafka-leader-election.sh), which loses the messages that only this broker had. \
+         A partition without another replica cannot get one, so delete its topic and create it \
+         again. Then reassign the broker's replicas to other brokers \
+         (kafka-reassign-partitions.sh), and finally unregister it (kafka-cluster.sh).",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
     properties: [Transient, FollowsShutdown],
 });
@@ -272,8 +277,13 @@ fn add_fixes(
             topic: topic.name().to_string(),
             partition: id,
         });
-        Fix::new("run an unclean election, which loses any messages that the new leader lacks")
-            .command(election)
+        let mut action =
+            "run an unclean election, which loses any messages that the new leader lacks"
+                .to_owned();
+        if let count @ 2.. = context.down_broker_impact.offline {
+            action += &format!(". This command is for one of the {} partitions", Thousands(count));
+        }
+        Fix::new(action).command(election)
     } else if partition.replica_count() > 1 {
         let start = format!(
             "start the other replicas of {name} first. One of them can become the leader, but \

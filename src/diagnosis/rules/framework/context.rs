@@ -35,6 +35,8 @@ use std::sync::{Arc, OnceLock};
 pub struct Context<'a> {
     /// After a shutdown of the cluster, brokers and partitions are as they were before it.
     pub state: &'a State,
+    /// Whether that is the case, so that counts of partitions belong in the past tense.
+    pub is_before_shutdown: bool,
     /// The release and the static voters, if the operator gave them.
     pub overrides: &'a ClusterOverrides,
     /// The node's `server.properties`, if it was found or given.
@@ -117,6 +119,7 @@ impl<'a> Context<'a> {
         let identity = state.image().log().side_files().meta_properties.as_ref();
         Self {
             state,
+            is_before_shutdown: false,
             overrides,
             server_properties,
             has_log_of_node: true,

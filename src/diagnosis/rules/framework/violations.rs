@@ -60,6 +60,7 @@ pub struct Violations<'a> {
     summary: Option<String>,
     summary_if_one: Option<String>,
     summary_template: SummaryTemplate,
+    summary_ending: String,
     kafka_behavior: Option<&'static str>,
     first_ids: Vec<Id>,
     faulty_nodes: Vec<NodeId>,
@@ -91,6 +92,7 @@ impl<'a> Violations<'a> {
             summary: None,
             summary_if_one: None,
             summary_template: rule.summary,
+            summary_ending: String::new(),
             kafka_behavior: None,
             first_ids: Vec::new(),
             faulty_nodes: Vec::new(),
@@ -373,6 +375,11 @@ impl<'a> Violations<'a> {
         self.summary_template = template;
     }
 
+    /// Continues a summary that is made from the template.
+    pub(crate) fn set_summary_ending(&mut self, ending: String) {
+        self.summary_ending = ending;
+    }
+
     /// How many the baseline accepted.
     pub(crate) fn baselined_count(&self) -> u64 {
         self.baselined_by_path_count
@@ -400,7 +407,10 @@ impl<'a> Violations<'a> {
         }
         let summary = match self.summary_if_one.take() {
             Some(summary) if self.subjects.count == 1 => summary,
-            _ => self.summary.take().unwrap_or_else(|| self.summary_from_template()),
+            _ => self
+                .summary
+                .take()
+                .unwrap_or_else(|| self.summary_from_template() + &self.summary_ending),
         };
         if self.fixes.is_empty() {
             self.add_general_advice();

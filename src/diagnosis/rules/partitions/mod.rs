@@ -6,6 +6,7 @@ pub(crate) mod invalid_partition;
 pub(crate) mod offline_partition;
 mod partition_event;
 pub(crate) mod recovering_partition;
+mod shared_broker;
 pub(crate) mod single_rack;
 pub(crate) mod unavailable_partition;
 pub(crate) mod unclean_election;

@@ -69,19 +69,26 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         let prediction = ElectionPrediction::predict(&partition);
         violations.increment_consequence(ConsequenceKind::Custom(prediction.name()), 1);
-        first_by_prediction.entry(prediction).or_insert(partition);
+        let (_, count) = first_by_prediction.entry(prediction).or_insert((partition, 0));
+        *count += 1;
     }
 
-    for (prediction, partition) in first_by_prediction {
-        violations.add_fix(fix_for(prediction, &partition));
+    if context.is_before_shutdown {
+        violations.set_summary_template(SummaryTemplate::WithNames("partition", "had no leader"));
+    }
+    for (prediction, (partition, count)) in first_by_prediction {
+        violations.add_fix(fix_for(prediction, &partition, count));
     }
 }
 
-/// The fix for the first partition with this prediction.
-fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>) -> Fix {
+/// The fix for the first of `count` partitions with this prediction.
+fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>, count: u64) -> Fix {
     let LeaderCandidates { electable, last_known_leader, out_of_sync_active, .. } =
         partition.leader_candidates();
-    let name = partition.name();
+    let mut name = partition.name().to_string();
+    if count > 1 {
+        name += &format!(" (one of {} such partitions)", Thousands(count));
+    }
     let topic = partition.topic.name().to_string();
     let id = partition.state.id();
     let election =

@@ -1,3 +1,4 @@
+use super::shared_broker::name_shared_broker;
 use crate::diagnosis::rules::framework::*;
 use crate::model::availability::required_isr_count;
 
@@ -54,7 +55,13 @@ const CHECK: Check = Check::Partitions {
     add_fixes: Some(add_fixes),
 };
 
-fn add_fixes(_: &Context<'_>, violations: &mut Violations<'_>) {
+fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if context.is_before_shutdown {
+        let phrase = "{was|were} under min ISR and rejected writes with acks=all";
+        violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
+    }
+    name_shared_broker(context, violations);
+
     let action = "lower min.insync.replicas to the replication factor or less, or add replicas \
          with kafka-reassign-partitions.sh";
     let when = "if the replication factor is below min.insync.replicas";

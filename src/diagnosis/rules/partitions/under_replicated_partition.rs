@@ -1,3 +1,4 @@
+use super::shared_broker::name_shared_broker;
 use crate::diagnosis::rules::framework::*;
 use std::net::IpAddr;
 
@@ -33,6 +34,11 @@ const CHECK: Check = Check::Partitions {
 };
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if context.is_before_shutdown {
+        let phrase = "{was|were} under-replicated";
+        violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
+    }
+
     let awaits_refill = |partition: &PartitionContext<'_>| {
         let mut lagging = partition.out_of_sync_replicas();
         lagging.all(|id| context.operations.awaits_refill(context, partition.state, id))
@@ -45,7 +51,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
     if violations.first_ids().len() < 2 || partitions.any(|partition| partition.isr_count() > 1) {
-        return;
+        return name_shared_broker(context, violations);
     }
     let brokers = image.cluster().brokers().values().filter(|broker| !broker.fenced);
     let mut registrations =
