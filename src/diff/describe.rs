@@ -1,7 +1,7 @@
 //! Describes changes in plain language.
 
 use super::message::{Message, Wording};
-use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
+use super::{Action, AssessedDifference, Difference, ReplicaChange, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
 use crate::image::Image;
@@ -11,6 +11,7 @@ use crate::model::availability::{ElectionLoss, OfflineCause, describe_absence};
 use crate::model::nodes::BrokerPhase;
 use crate::model::{FieldChange, Id, Kind, Value, quota_entity_name};
 use itertools::Itertools as _;
+use std::collections::BTreeSet;
 
 /// The risks of a partition that was added, removed or recreated. They are shown in the row of its
 /// topic.
@@ -248,7 +249,7 @@ impl Describer<'_> {
             && let Some((old, new)) = self.replication_factor_change(&difference.id)
         {
             // The brokers differ from partition to partition, and would take a row each.
-            let message = Message::text(format!("replication factor {old} -> {new}"));
+            let message = Message::text(ReplicaChange::replication_factor(old, new).to_string());
             events.push((replica_risks, message));
         } else if difference.field("replicas").is_some() {
             let message = match removed_and_added(difference, "replicas") {
@@ -256,10 +257,10 @@ impl Describer<'_> {
                 _ if self.is_cross_cluster => {
                     let [old, new] =
                         difference.old_and_new("replicas").map(|value| sorted_ids(value).len());
-                    Message::text(format!("replication factor {old} -> {new}"))
+                    Message::text(ReplicaChange::replication_factor(old, new).to_string())
                 }
                 (old, new) if old.is_empty() && new.is_empty() => {
-                    Message::text("replicas reordered")
+                    Message::text(ReplicaChange::Reordered.to_string())
                 }
                 (old, new) if old.is_empty() => Message::with_brokers("also on", new),
                 (old, new) if new.is_empty() => Message::with_brokers("no longer on", old),
@@ -480,13 +481,17 @@ impl Describer<'_> {
                 "fenced" | "inControlledShutdown" | "decommissioned" => {}
                 name if name.starts_with("features.")
                     && (is_mark_changed || parts.len() > status_parts) => {}
-                "logDirs" => parts.push("different log directories".to_owned()),
-                name => parts.push(
-                    self.describe_field(name.strip_prefix("endpoints.").unwrap_or(name), field),
-                ),
+                _ => parts.push(self.describe_node_field(field)),
             }
         }
         parts.join(", ")
+    }
+
+    fn describe_node_field(self, field: &FieldChange) -> String {
+        match &*field.name {
+            "logDirs" => describe_log_dirs_change(field),
+            name => self.describe_field(name.strip_prefix("endpoints.").unwrap_or(name), field),
+        }
     }
 
     fn describe_fields(self, difference: &Difference) -> String {
@@ -573,6 +578,44 @@ pub(crate) fn describe_as_sentence(
         (Kind::Voter | Kind::Scram, _) => format!("{subject} {message}"),
         _ => format!("{subject}: {message}"),
     }
+}
+
+/// What a node has registered differently, one phrase each: its rack, endpoints and log
+/// directories. Its state and its release are left out.
+pub(crate) fn describe_registration_changes(difference: &Difference, image: &Image) -> Vec<String> {
+    let describer =
+        Describer { before: image, after: image, reveals_secrets: false, is_cross_cluster: false };
+
+    let mut phrases = Vec::new();
+    for field in &difference.fields {
+        let is_state = matches!(&*field.name, "fenced" | "inControlledShutdown" | "decommissioned");
+        let is_release = field.name.starts_with("features.");
+        if !is_state && !is_release && !field.is_volatile && !field.has_no_values() {
+            phrases.push(describer.describe_node_field(field));
+        }
+    }
+    phrases
+}
+
+/// `log directory ID added`.
+fn describe_log_dirs_change(field: &FieldChange) -> String {
+    let [old, new] = [&field.before, &field.after].map(|value| match value {
+        Some(Value::List(all)) => all.iter().map(Value::to_line).collect(),
+        _ => BTreeSet::new(),
+    });
+    // Kafka: brokers register their directories only from metadata.version 3.7-IV2 on (KIP-858).
+    if old.is_empty() {
+        return "log directories are now reported".to_owned();
+    }
+
+    let mut parts = Vec::new();
+    for (ids, verb) in [(&old - &new, "removed"), (&new - &old, "added")] {
+        if !ids.is_empty() {
+            let noun = if ids.len() == 1 { "log directory" } else { "log directories" };
+            parts.push(format!("{noun} {} {verb}", join_and(ids)));
+        }
+    }
+    parts.join(", ")
 }
 
 /// The object's name, without its kind. Empty if the description of the change names the object.

@@ -9,6 +9,7 @@ mod describe;
 mod matching;
 mod message;
 mod record_losses;
+mod replica_change;
 mod risk;
 mod routine;
 mod selection;
@@ -21,8 +22,10 @@ pub(crate) use comparison::RiskFilter;
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use describe::{
-    describe_as_sentence, describe_setting_change, format_ids, format_setting_value,
+    describe_as_sentence, describe_registration_changes, describe_setting_change, format_ids,
+    format_setting_value,
 };
+pub(crate) use replica_change::ReplicaChange;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
 pub(crate) use server_properties::server_properties_differences;

@@ -4,9 +4,11 @@ use super::events::effects::MAX_KEPT_NAMES;
 use super::{ClusterEvent, Coverage, Elapsed, HistoryBounds, PointInTime};
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
 use crate::base::problem::Severity;
+use crate::base::sort::sort_by_key;
 use crate::diff::Selection;
 use crate::log::ServerProperties;
 use crate::model::nodes::{BrokerPhase, EventTime};
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -108,6 +110,8 @@ pub struct Reassignment {
     pub adding: BTreeSet<i32>,
     /// The brokers that lose one.
     pub removing: BTreeSet<i32>,
+    /// Whether it ended with the replicas that it began with.
+    pub is_canceled: bool,
 }
 
 /// The partitions of an outage or a reassignment.
@@ -119,6 +123,8 @@ pub struct AffectedPartitions {
     pub first_names: Vec<String>,
     /// The names of all their topics.
     pub topics: BTreeSet<Arc<str>>,
+    /// After how many milliseconds the outage was over for the first of them, if it is for any.
+    pub shortest_ms: Option<i64>,
 }
 
 impl AffectedPartitions {
@@ -134,6 +140,15 @@ impl AffectedPartitions {
 impl Interval {
     pub(crate) fn duration(&self) -> Elapsed {
         Elapsed { ms: self.end.millis_since(self.start), is_ongoing: self.is_ongoing }
+    }
+
+    /// Notes that the outage is over for one of its partitions, after this many milliseconds.
+    pub(super) fn note_recovery_after(&mut self, ms: i64) {
+        if let IntervalKind::PartitionsOffline(affected) | IntervalKind::WritesRefused(affected) =
+            &mut self.kind
+        {
+            affected.shortest_ms = Some(affected.shortest_ms.unwrap_or(ms).min(ms));
+        }
     }
 
     /// When it began, as exactly as the files show that.
@@ -213,6 +228,27 @@ impl ClusterHistory {
             events.sort_by_key(|event| event.start.offset);
         }
         all
+    }
+
+    /// What was already wrong when the period began, the worst first. `bounds` are those of this
+    /// history.
+    pub(crate) fn problems_at_start(&self, bounds: HistoryBounds) -> Vec<&Interval> {
+        let from_start = HistoryBounds { to: None, ..bounds };
+        let log_start = self.replayed_range.map(|(first, _)| first);
+
+        let mut problems = Vec::new();
+        for interval in &self.intervals {
+            let start = interval.start;
+            let began_earlier = (interval.began_before_log && Some(start) == log_start)
+                || !from_start.contains(start.offset, Some(start.time));
+            let is_absent_broker =
+                matches!(interval.kind, IntervalKind::Broker { .. }) && !interval.is_broker_up();
+            if began_earlier && (interval.is_partition_problem() || is_absent_broker) {
+                problems.push(interval);
+            }
+        }
+        sort_by_key(&mut problems, |interval| Reverse(interval.severity()));
+        problems
     }
 
     /// The event with which an interval began, if the history has it.

@@ -9,6 +9,9 @@
 mod cluster;
 mod contradiction;
 mod coverage;
+mod durations;
+mod event_finder;
+mod event_subject;
 mod events;
 mod last_healthy;
 pub mod log_activity;
@@ -23,6 +26,7 @@ pub(crate) use cluster::Interval;
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
+pub(crate) use event_subject::EventSubject;
 pub(crate) use events::HistoryRecorder;
 pub(crate) use events::effects::PartitionEffects;
 pub use events::event::PointInTime;
@@ -31,7 +35,6 @@ pub(crate) use events::event::{
     TopicChange,
 };
 pub use events::index::HistoryIndex;
-pub(crate) use events::subject::EventSubject;
 pub use last_healthy::find_last_healthy;
 pub(crate) use last_healthy::{ProblemOnset, last_intact_offset};
 pub(crate) use names::{

@@ -2,6 +2,7 @@
 
 use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_and};
 use crate::diff::{describe_setting_change, format_ids};
+use crate::history::durations::Durations;
 use crate::history::events::effects::{Effect, MAX_KEPT_NAMES};
 use crate::history::events::fold::node_id;
 use crate::history::events::unseen::describe_topic_deletion;
@@ -30,6 +31,17 @@ impl fmt::Display for Elapsed {
             span if self.is_ongoing => write!(f, "for {span} so far"),
             span => write!(f, "for {span}"),
         }
+    }
+}
+
+/// As one [`Elapsed`] if that is true of all, or else `for up to 6m`.
+impl fmt::Display for Durations {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.are_alike() {
+            return write!(f, "{}", self.longest);
+        }
+        let so_far = if self.longest.is_ongoing { " so far" } else { "" };
+        write!(f, "for up to {:#}{so_far}", self.longest)
     }
 }
 
@@ -198,6 +210,31 @@ impl ClusterEvent {
             .or_else(|| self.children.iter().find_map(Self::find_release_change))
     }
 
+    /// What its nodes registered differently. If it is about several, each is named.
+    fn describe_registration_changes(&self) -> Vec<String> {
+        if node_id(self).is_some() {
+            let parts = std::iter::once(self).chain(&self.children);
+            let phrases: Vec<&str> =
+                parts.flat_map(|it| &it.registration_changes).map(String::as_str).collect();
+            return if phrases.is_empty() { Vec::new() } else { vec![phrases.join(", ")] };
+        }
+
+        let mut all = Vec::new();
+        for child in &self.children {
+            let Some(id) = node_id(child) else { continue };
+            let role =
+                if matches!(child.kind, Kind::Controller(..)) { "controller" } else { "broker" };
+            for changes in child.describe_registration_changes() {
+                all.push(format!("{changes} on {role} {id}"));
+            }
+        }
+        if all.len() > MAX_LISTED_NAMES {
+            let more = all.split_off(MAX_LISTED_NAMES).len();
+            all.push(counted(more, "more registration changed", "more registrations changed"));
+        }
+        all
+    }
+
     /// The first few children, as `describe` names them.
     fn list_first_children(&self, describe: impl Fn(&Self) -> Option<String>) -> Option<String> {
         let names: Vec<String> =
@@ -219,6 +256,7 @@ impl ClusterEvent {
             .find_release_change()
             .map(|ReleaseChange { before, after }| format!("Kafka {before} -> {after}"));
         let mut details = Vec::from_iter(release);
+        details.extend(self.describe_registration_changes());
         match &self.kind {
             Kind::Election { no_leader_ms, .. } => {
                 details.extend(no_leader_ms.map(|ms| {
@@ -245,7 +283,7 @@ impl ClusterEvent {
             }
             Kind::Restart { .. } | Kind::RollingRestart => {
                 details.extend(self.describe_overlap());
-                details.push(self.describe_restart_outage());
+                details.extend(self.effects.describe_restart_outages());
                 details.extend(self.effects.describe_unclean_elections());
                 return details;
             }
@@ -268,26 +306,6 @@ impl ClusterEvent {
         details
     }
 
-    fn describe_restart_outage(&self) -> String {
-        let PartitionEffects { went_offline, offline_duration, .. } = &self.effects;
-        // A partition may have gone offline with several brokers, and for different times.
-        let is_total_of_restarts =
-            self.children.iter().filter(|child| child.effects.went_offline > 0).count() > 1;
-        let (mut subject, is_one) = self.effects.describe_partitions(Effect::WentOffline);
-        if is_total_of_restarts && *went_offline > MAX_KEPT_NAMES as u64 {
-            subject = format!("up to {subject}");
-        }
-        let verb = if is_one { "was" } else { "were" };
-        match offline_duration {
-            _ if *went_offline == 0 => "it took no partition offline".to_owned(),
-            Some(elapsed) if is_total_of_restarts && !elapsed.is_ongoing => {
-                format!("{subject} {verb} offline, at most {elapsed} at a time")
-            }
-            Some(elapsed) => format!("{subject} {verb} offline {elapsed}"),
-            None => format!("{subject} went offline"),
-        }
-    }
-
     /// The title and the details on one line.
     pub(crate) fn summary(&self) -> String {
         let summary = match self.details() {
@@ -304,59 +322,123 @@ impl ClusterEvent {
 }
 
 impl PartitionEffects {
-    /// One phrase for each effect. If the cause lasted until the log ends, that is not repeated.
-    fn describe(&self, elapsed: Option<Elapsed>) -> Vec<String> {
-        let phrase = |effect: Effect, one: &str, many: &str| {
-            if self.count(effect) == 0 {
-                return None;
-            }
-            let (subject, is_one) = self.describe_partitions(effect);
-            Some(format!("{subject} {}", if is_one { one } else { many }))
-        };
-
-        let mut offline = phrase(Effect::WentOffline, "goes offline", "go offline");
-        if let Some(text) = &mut offline
-            && let Some(duration) = self.offline_duration
-            && (!duration.is_ongoing || Some(duration) != elapsed)
-        {
-            text.push_str(&format!(" {duration}"));
-        }
-        let phrases = [
-            offline,
-            phrase(Effect::BackOnline, "is online again", "are online again"),
-            phrase(Effect::LeaderChange, "gets a new leader", "get a new leader"),
-            self.describe_unclean_elections(),
-            phrase(Effect::IsrShrink, "loses an in-sync replica", "lose an in-sync replica"),
-            phrase(Effect::UnknownIsrChange, "gets a new ISR", "get a new ISR"),
-            phrase(Effect::ReassignmentBegun, "begins a reassignment", "begin a reassignment"),
-            phrase(Effect::ReassignmentEnded, "ends a reassignment", "end a reassignment"),
-            phrase(
-                Effect::DirectoryMove,
-                "moves to another log directory",
-                "move to another log directory",
+    /// One phrase for each effect. `cause` is how long their cause lasted.
+    fn describe(&self, cause: Option<Elapsed>) -> Vec<String> {
+        let mut phrases = Vec::new();
+        for (effect, verbs) in [
+            (Effect::WentOffline, ["goes offline", "go offline"]),
+            (Effect::BackOnline, ["is online again", "are online again"]),
+            (
+                Effect::RefusedWrites,
+                ["refuses writes with acks=all", "refuse writes with acks=all"],
             ),
-        ];
-        phrases.into_iter().flatten().collect()
+            (Effect::LeaderChange, ["gets a new leader", "get a new leader"]),
+            (Effect::UnknownIsrChange, ["gets a new ISR", "get a new ISR"]),
+            (
+                Effect::DirectoryMove,
+                ["moves to another log directory", "move to another log directory"],
+            ),
+        ] {
+            phrases.extend(self.describe_effect(effect, verbs, cause));
+        }
+        phrases.extend(self.describe_unclean_elections());
+        phrases.extend(self.describe_isr_departures());
+
+        for effect in self.kinds() {
+            if let Effect::Replicas(change) = effect {
+                phrases.push(format!("{change} for {}", self.describe_partitions(effect).0));
+            }
+        }
+        phrases
+    }
+
+    /// What a restart cost the clients, in the past tense.
+    fn describe_restart_outages(&self) -> Vec<String> {
+        let offline =
+            self.describe_effect(Effect::WentOffline, ["was offline", "were offline"], None);
+        let refused =
+            self.describe_effect(Effect::RefusedWrites, ["refused writes with acks=all"; 2], None);
+
+        let mut phrases =
+            vec![offline.unwrap_or_else(|| "it took no partition offline".to_owned())];
+        phrases.extend(refused);
+        phrases
+    }
+
+    /// `orders-0 goes offline for 6m`. If the effect lasts until the log ends, as its `cause` does,
+    /// that time is not repeated.
+    fn describe_effect(
+        &self,
+        effect: Effect,
+        [one, many]: [&str; 2],
+        cause: Option<Elapsed>,
+    ) -> Option<String> {
+        if self.count(effect) == 0 {
+            return None;
+        }
+        let (subject, is_one) = self.describe_partitions(effect);
+        let text = format!("{subject} {}", if is_one { one } else { many });
+
+        let is_implied = match (self.durations(effect), cause) {
+            (Some(durations), Some(cause)) if cause.is_ongoing => {
+                let mut both = durations;
+                both.add(cause.into());
+                both.are_alike()
+            }
+            _ => false,
+        };
+        Some(if is_implied { text } else { text + &self.describe_duration(effect) })
+    }
+
+    /// ` for 6m`, or nothing if the effect has no duration.
+    fn describe_duration(&self, effect: Effect) -> String {
+        match self.durations(effect) {
+            Some(durations) if self.is_summed(effect) && !durations.longest.is_ongoing => {
+                format!(" {durations} at a time")
+            }
+            Some(durations) => format!(" {durations}"),
+            None => String::new(),
+        }
+    }
+
+    /// `broker 12 left the ISR of 4 partitions for 20s`, for each of the first few brokers.
+    fn describe_isr_departures(&self) -> Vec<String> {
+        let mut brokers = self.lagging_brokers();
+        let others = brokers.split_off(brokers.len().min(MAX_LISTED_NAMES));
+
+        let mut phrases = Vec::new();
+        for broker in brokers {
+            let effect = Effect::LeftIsr(broker);
+            let (partitions, _) = self.describe_partitions(effect);
+            let duration = self.describe_duration(effect);
+            phrases.push(format!("broker {broker} left the ISR of {partitions}{duration}"));
+        }
+        if !others.is_empty() {
+            phrases.push(format!("{} also left an ISR", format_brokers(&others)));
+        }
+        phrases
     }
 
     /// The names of a few partitions or the number of many, and whether that is a singular.
     fn describe_partitions(&self, effect: Effect) -> (String, bool) {
         let names = self.names(effect);
         // The parts of an event may count the same partition, which only the names show.
-        let count = match self.count(effect) {
-            count if count <= MAX_KEPT_NAMES as u64 => names.len() as u64,
-            count => count,
-        };
+        let are_all_named = self.count(effect) <= MAX_KEPT_NAMES as u64;
+        let count = if are_all_named { names.len() as u64 } else { self.count(effect) };
+        if !are_all_named && self.is_summed(effect) {
+            return (format!("up to {}", format_partition_count(count)), false);
+        }
         if let Some(topics) = self.unnamed_topics(effect) {
             let partitions = format_partition_count(count);
             let text = match topics.as_slice() {
-                [id] if count <= MAX_KEPT_NAMES as u64 => format!("{partitions} of topic ID {id}"),
+                [id] if are_all_named => format!("{partitions} of topic ID {id}"),
                 _ => partitions,
             };
             return (text, count == 1);
         }
+
         let text = match self.only_topic() {
-            _ if count <= MAX_LISTED_NAMES as u64 => join_and(&names),
+            _ if are_all_named && names.len() <= MAX_LISTED_NAMES => join_and(&names),
             Some(topic) => format!("{} of {topic}", format_partition_count(count)),
             None => format_partition_count(count),
         };
@@ -407,6 +489,20 @@ impl AffectedPartitions {
 }
 
 impl Interval {
+    /// How long it lasted, for all of its partitions.
+    pub(crate) fn durations(&self) -> Durations {
+        let mut durations = Durations::from(self.duration());
+        let shortest_ms = match self.kind {
+            // The old leader may have led on after its last record.
+            IntervalKind::NoQuorumLeader => Some(0),
+            _ => self.affected_partitions().and_then(|affected| affected.shortest_ms),
+        };
+        if let Some(ms) = shortest_ms {
+            durations.add(Elapsed { ms, is_ongoing: false }.into());
+        }
+        durations
+    }
+
     /// What was the case: `broker 2 down`.
     pub(crate) fn title(&self) -> String {
         match &self.kind {
@@ -430,8 +526,12 @@ impl Interval {
                 )
             }
             IntervalKind::Reassignment(reassignment) => {
-                reassignment.partitions.describe("being reassigned")
-                    + &reassignment.describe_direction()
+                let state = if reassignment.is_canceled {
+                    "in a canceled reassignment"
+                } else {
+                    "being reassigned"
+                };
+                reassignment.partitions.describe(state) + &reassignment.describe_direction()
             }
             IntervalKind::ClusterStateUnknown => "unknown state".to_owned(),
         }

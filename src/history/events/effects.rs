@@ -2,8 +2,11 @@
 
 use super::event::Elapsed;
 use crate::base::ids::Uuid;
+use crate::diff::ReplicaChange;
+use crate::history::durations::Durations;
 use crate::model::{Id, ObjectKey};
 use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -19,20 +22,16 @@ pub struct PartitionEffects {
     pub went_offline: u64,
     /// Got a leader after they had been offline.
     pub back_online: u64,
-    /// Got a leader that was not in sync.
+    /// Had an election that may have lost messages.
     pub unclean_elections: u64,
-    /// Lost an in-sync replica. Only counted when no broker event explains it.
-    pub unexplained_isr_shrinks: u64,
-    /// Got another ISR, where the files do not have the earlier one.
-    pub unknown_isr_changes: u64,
-    /// Began a reassignment.
-    pub reassignments_begun: u64,
-    /// Completed or canceled a reassignment.
-    pub reassignments_ended: u64,
     /// Had a replica moved to another log directory of its broker (KIP-858).
     pub directory_moves: u64,
-    /// How long it took until none of those that went offline was offline any more.
-    pub offline_duration: Option<Elapsed>,
+    /// The counts of the effects that have no field above.
+    other_counts: BTreeMap<Effect, u64>,
+    /// For the effects that last: how long they did for each partition.
+    durations: BTreeMap<Effect, Durations>,
+    /// The effects that several parts of the event have, which may count a partition twice.
+    summed: BTreeSet<Effect>,
     /// The first partitions of each effect, in log order.
     pub(super) named: Vec<(Effect, NamedPartition)>,
     /// Whether a partition that is counted belongs to another topic than the first one.
@@ -40,31 +39,20 @@ pub struct PartitionEffects {
 }
 
 /// One of the counts of [`PartitionEffects`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Effect {
     LeaderChange,
     WentOffline,
     BackOnline,
     UncleanElection,
-    IsrShrink,
+    /// They got another ISR, and the files do not have the earlier one.
     UnknownIsrChange,
-    ReassignmentBegun,
-    ReassignmentEnded,
+    /// They fell below min.insync.replicas.
+    RefusedWrites,
+    /// This broker left their ISR, and no broker event explains it.
+    LeftIsr(i32),
+    Replicas(ReplicaChange),
     DirectoryMove,
-}
-
-impl Effect {
-    const ALL: [Self; 9] = [
-        Self::LeaderChange,
-        Self::WentOffline,
-        Self::BackOnline,
-        Self::UncleanElection,
-        Self::IsrShrink,
-        Self::UnknownIsrChange,
-        Self::ReassignmentBegun,
-        Self::ReassignmentEnded,
-        Self::DirectoryMove,
-    ];
 }
 
 /// A partition, with the name that its topic had at the time.
@@ -97,11 +85,8 @@ impl PartitionEffects {
             Effect::WentOffline => self.went_offline,
             Effect::BackOnline => self.back_online,
             Effect::UncleanElection => self.unclean_elections,
-            Effect::IsrShrink => self.unexplained_isr_shrinks,
-            Effect::UnknownIsrChange => self.unknown_isr_changes,
-            Effect::ReassignmentBegun => self.reassignments_begun,
-            Effect::ReassignmentEnded => self.reassignments_ended,
             Effect::DirectoryMove => self.directory_moves,
+            other => self.other_counts.get(&other).copied().unwrap_or(0),
         }
     }
 
@@ -111,12 +96,43 @@ impl PartitionEffects {
             Effect::WentOffline => &mut self.went_offline,
             Effect::BackOnline => &mut self.back_online,
             Effect::UncleanElection => &mut self.unclean_elections,
-            Effect::IsrShrink => &mut self.unexplained_isr_shrinks,
-            Effect::UnknownIsrChange => &mut self.unknown_isr_changes,
-            Effect::ReassignmentBegun => &mut self.reassignments_begun,
-            Effect::ReassignmentEnded => &mut self.reassignments_ended,
             Effect::DirectoryMove => &mut self.directory_moves,
+            other => self.other_counts.entry(other).or_default(),
         }
+    }
+
+    /// The effects that it has.
+    pub(super) fn kinds(&self) -> BTreeSet<Effect> {
+        self.named.iter().map(|(effect, _)| *effect).collect()
+    }
+
+    /// The brokers that left an ISR without a known cause.
+    pub(super) fn lagging_brokers(&self) -> Vec<i32> {
+        let brokers = self.other_counts.keys().filter_map(|effect| match effect {
+            Effect::LeftIsr(broker) => Some(*broker),
+            _ => None,
+        });
+        brokers.collect()
+    }
+
+    /// Whether a partition may be counted twice under this effect.
+    pub(super) fn is_summed(&self, effect: Effect) -> bool {
+        self.summed.contains(&effect)
+    }
+
+    /// Notes how long an effect lasted for some of its partitions.
+    pub(super) fn add_duration(&mut self, effect: Effect, duration: impl Into<Durations>) {
+        let duration = duration.into();
+        self.durations.entry(effect).or_insert(duration).add(duration);
+    }
+
+    pub(super) fn durations(&self, effect: Effect) -> Option<Durations> {
+        self.durations.get(&effect).copied()
+    }
+
+    /// The longest time for which any of those that went offline was offline.
+    pub fn offline_duration(&self) -> Option<Elapsed> {
+        Some(self.durations(Effect::WentOffline)?.longest)
     }
 
     /// Counts a partition. `topic_name` is only called for those that are named.
@@ -139,9 +155,15 @@ impl PartitionEffects {
             self.spans_topics |= first.topic != next.topic;
         }
         self.spans_topics |= other.spans_topics;
-        self.offline_duration = self.offline_duration.max(other.offline_duration);
+        self.summed.extend(&other.summed);
+        for (effect, durations) in &other.durations {
+            self.add_duration(*effect, *durations);
+        }
 
-        for effect in Effect::ALL {
+        for effect in other.kinds() {
+            if self.count(effect) > 0 {
+                self.summed.insert(effect);
+            }
             let room = (MAX_KEPT_NAMES as u64).saturating_sub(self.count(effect));
             let named = other.named.iter().filter(|(its, _)| *its == effect);
             self.named.extend(named.take(room as usize).cloned());

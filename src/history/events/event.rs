@@ -1,11 +1,11 @@
 //! The events in the history of a cluster.
 
-use super::effects::PartitionEffects;
-use super::subject::EventSubject;
+use super::effects::{Effect, PartitionEffects};
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::Action;
+use crate::history::EventSubject;
 use crate::log::Reset;
 use crate::model::{Id, ObjectKey, Value};
 use ClusterEventKind as K;
@@ -57,6 +57,8 @@ pub struct ClusterEvent {
     pub children: Vec<Self>,
     /// Set if a node registered with another release than before.
     pub(crate) release_change: Option<ReleaseChange>,
+    /// What else a node registered differently than before, one phrase each, unescaped.
+    pub(crate) registration_changes: Vec<String>,
     /// Of a rolling restart: the most brokers that were down at once, if there were several.
     pub(crate) overlap: Option<Box<Overlap>>,
     /// Whether its own object is selected. It may be reported anyway, for its effects or its
@@ -126,6 +128,8 @@ named! {
         Down = "broker-down" => "down",
         /// It reported a failed log directory (KIP-858).
         DirectoryFailed = "broker-directory-failed" => "lost a log directory",
+        /// The path of a keystore or truststore was set again, to the same value.
+        CertificatesReloaded = "broker-certificates-reloaded" => "told to reload certificates",
         Unregistered = "broker-unregistered" => "unregistered",
         /// The record names an id that had no registration.
         UnknownIdUnregistered = "broker-unregistered-unknown" =>
@@ -216,6 +220,7 @@ impl ClusterEvent {
             duration: None,
             children: Vec::new(),
             release_change: None,
+            registration_changes: Vec::new(),
             overlap: None,
             is_object_selected: true,
             is_object_unseen: false,
@@ -309,8 +314,8 @@ impl ClusterEvent {
         }
     }
 
-    /// An error if partitions went offline or records were lost, a warning for other failures,
-    /// `None` for routine.
+    /// An error if clients failed or messages may be lost, a warning for other failures, `None`
+    /// for routine.
     pub(crate) fn severity(&self) -> Option<Severity> {
         use BrokerChange as B;
         let is_failure = match self.kind {
@@ -326,11 +331,12 @@ impl ClusterEvent {
         };
         let without_children = if self.effects.went_offline > 0
             || self.effects.unclean_elections > 0
+            || self.effects.count(Effect::RefusedWrites) > 0
             || matches!(self.kind, K::MissingOffsets { .. })
         {
             Some(Severity::Error)
         } else {
-            (is_failure || self.effects.unexplained_isr_shrinks > 0).then_some(Severity::Warning)
+            (is_failure || !self.effects.lagging_brokers().is_empty()).then_some(Severity::Warning)
         };
         self.children.iter().map(Self::severity).fold(without_children, Option::max)
     }

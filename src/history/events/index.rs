@@ -7,15 +7,17 @@ use super::HistoryRecorder;
 use super::partitions::PartitionTransition;
 use crate::base::ids::Uuid;
 use crate::diff::{Selection, SelectionTerm, for_each_record_diff};
+use crate::history::event_finder::EventFinder;
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, ControllerChange, Coverage, HistoryOptions,
-    IntervalKind, PartitionEffects,
+    BrokerChange, BrokerPhase, ClusterEvent, ClusterEventKind, ClusterHistory, ControllerChange,
+    Coverage, HistoryOptions, IntervalKind, PartitionEffects,
 };
 use crate::image::{Change, Progress, ReplayPass, Topic};
 use crate::log::Log;
 use crate::model::{Id, RecordSubject, Selector};
 use crate::source::RecordRef;
 use foldhash::HashMap;
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -64,7 +66,18 @@ pub(super) enum StepKind {
     },
     UnderReplicated(bool),
     RefusesWrites(bool),
-    Reassigning(bool),
+    /// No broker event explains it.
+    LeftIsr {
+        event: u32,
+        broker: i32,
+    },
+    RejoinedIsr {
+        broker: i32,
+    },
+    ReassignmentBegun,
+    ReassignmentEnded {
+        is_canceled: bool,
+    },
 }
 
 impl Step {
@@ -77,11 +90,15 @@ impl Step {
 
     fn event(&self) -> Option<u32> {
         match self.kind {
-            StepKind::Created { event, .. } | StepKind::Transition { event, .. } => Some(event),
+            StepKind::Created { event, .. }
+            | StepKind::Transition { event, .. }
+            | StepKind::LeftIsr { event, .. } => Some(event),
             StepKind::CreatedOffline { event } => event,
             StepKind::UnderReplicated(_)
             | StepKind::RefusesWrites(_)
-            | StepKind::Reassigning(_) => None,
+            | StepKind::RejoinedIsr { .. }
+            | StepKind::ReassignmentBegun
+            | StepKind::ReassignmentEnded { .. } => None,
         }
     }
 }
@@ -142,8 +159,13 @@ impl HistoryIndex {
             .filter(|step| partition.is_none_or(|number| step.partitions().contains(&number)))
             .collect();
         let mut first_records = BTreeMap::new();
+        let finder = LazyCell::new(|| EventFinder::new(&self.events));
         for step in &steps {
-            if let Some(event) = step.event() {
+            let event = match step.kind {
+                StepKind::RefusesWrites(true) => self.broker_event_of(step.record, &finder),
+                _ => step.event(),
+            };
+            if let Some(event) = event {
                 first_records.entry(event).or_insert(step.record);
             }
         }
@@ -153,7 +175,10 @@ impl HistoryIndex {
         for (old_position, event) in (0..).zip(&self.events) {
             let first_record = first_records.get(&old_position);
             let is_selected = self.is_selected(event, &recorder);
-            if first_record.is_none() && !is_selected {
+            // Whether the return of a broker matters shows only once the steps are replayed.
+            let is_return =
+                matches!(event.kind, ClusterEventKind::Broker(_, BrokerChange::UpAgain));
+            if first_record.is_none() && !is_selected && !is_return {
                 continue;
             }
 
@@ -180,6 +205,48 @@ impl HistoryIndex {
         recorder.replay_steps(topic, &steps, &positions);
         let offline_counts = recorder.end_what_is_ongoing();
         recorder.into_history(offline_counts, self.cluster.coverage.clone())
+    }
+
+    /// The position of the broker event that a record belongs to. If that only shrank an ISR, the
+    /// partition has no step for it.
+    fn broker_event_of(&self, record: RecordRef, finder: &EventFinder) -> Option<u32> {
+        let origin = self.log.origin(record).filter(|origin| !origin.in_snapshot)?;
+        let position = finder.find(origin.offset)?;
+        let is_of_broker = matches!(self.events[position].kind, ClusterEventKind::Broker(..));
+        is_of_broker.then_some(position as u32)
+    }
+
+    /// Adds to the history of some partitions the broker events because of which they are still
+    /// under-replicated, or one of their `replicas` is still away. It has no other event that only
+    /// shrank an ISR.
+    pub(crate) fn add_causes_of_under_replication(
+        &self,
+        history: &mut ClusterHistory,
+        replicas: &[i32],
+    ) {
+        let absences = self.cluster.intervals.iter().filter(|it| match it.kind {
+            IntervalKind::Broker { id, state } => {
+                state != BrokerPhase::Up && replicas.contains(&id)
+            }
+            _ => false,
+        });
+        let under_replicated = history
+            .intervals
+            .iter()
+            .filter(|it| matches!(it.kind, IntervalKind::UnderReplicated { .. }));
+
+        for interval in under_replicated.chain(absences).filter(|it| it.is_ongoing) {
+            let Some(cause) = self.cluster.cause(interval) else { continue };
+
+            let is_listed = history.expanded_events().iter().any(|event| {
+                event.kind == cause.kind && event.start <= cause.end && cause.start <= event.end
+            });
+            if !is_listed && matches!(cause.kind, ClusterEventKind::Broker(..)) {
+                let position = history.events.partition_point(|event| event.start <= cause.start);
+                let event = ClusterEvent { effects: PartitionEffects::default(), ..cause.clone() };
+                history.events.insert(position, event);
+            }
+        }
     }
 
     /// A recorder at the end of the log, with the intervals of all nodes and nothing else.
@@ -272,18 +339,29 @@ impl HistoryRecorder {
                     let change = transition.at(topic.id(), partition, record);
                     self.add_transitions_to_event(event, &[change]);
                 }
-                (StepKind::Created { .. } | StepKind::Transition { .. }, _) => {}
+                (StepKind::LeftIsr { broker, .. }, Some(event)) => {
+                    self.begin_isr_absence((topic.id(), partition), broker, record, event);
+                }
+                (
+                    StepKind::Created { .. }
+                    | StepKind::Transition { .. }
+                    | StepKind::LeftIsr { .. },
+                    _,
+                ) => {}
+                (StepKind::RejoinedIsr { broker }, _) => {
+                    self.end_isr_absence((topic.id(), partition), broker, record);
+                }
                 (StepKind::CreatedOffline { .. }, _) => {
                     self.mark_offline(topic.id(), partition, event);
                 }
                 (StepKind::UnderReplicated(is_now), _) => {
                     self.track_under_replicated(!is_now, is_now, record);
                 }
-                (StepKind::Reassigning(true), _) => {
+                (StepKind::ReassignmentBegun, _) => {
                     self.begin_reassignment(topic.id(), partition, record)
                 }
-                (StepKind::Reassigning(false), _) => {
-                    self.end_reassignment(topic.id(), partition, record)
+                (StepKind::ReassignmentEnded { is_canceled }, _) => {
+                    self.end_reassignment(topic.id(), partition, record, is_canceled)
                 }
                 (StepKind::RefusesWrites(true), _) => self.begin_refusal(topic, partition, record),
                 (StepKind::RefusesWrites(false), _) => {

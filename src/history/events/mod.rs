@@ -6,25 +6,25 @@ pub(super) mod effects;
 pub(crate) mod event;
 pub(crate) mod fold;
 pub(super) mod index;
+mod isr_absences;
 pub(super) mod node_changes;
 mod nodes;
 mod overlap;
 mod partitions;
 mod reassignments;
 mod refused_writes;
-pub(super) mod subject;
 pub(super) mod unseen;
 
-use super::Coverage;
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
+use super::{Coverage, EventSubject};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::base::problem::Defect;
 use crate::diff::{
     Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff,
 };
 use crate::history::events::event::{
-    ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
+    BrokerChange, ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
 };
 use crate::history::events::fold::fold;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
@@ -34,13 +34,13 @@ use crate::log::{BaseSnapshot, Batch, BridgedGap, Log};
 use crate::model::{Id, Kind, ObjectKey, RecordSubject, TopicNames, Value};
 use crate::source::RecordRef;
 use index::IndexEntries;
+use isr_absences::IsrAbsences;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
 use reassignments::ReassignmentTracker;
 use refused_writes::RefusalTracker;
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
-use subject::EventSubject;
 use unseen::UnseenPartitions;
 
 impl ClusterHistory {
@@ -112,6 +112,7 @@ pub(crate) struct HistoryRecorder {
     partitions: PartitionTracker,
     reassignments: ReassignmentTracker,
     refusals: RefusalTracker,
+    isr_absences: IsrAbsences,
     /// Whether records may be about objects that the image does not have.
     lacks_earlier_records: bool,
     unseen_partitions: UnseenPartitions,
@@ -145,6 +146,7 @@ impl HistoryRecorder {
             partitions: PartitionTracker::default(),
             reassignments: ReassignmentTracker::default(),
             refusals,
+            isr_absences: IsrAbsences::default(),
             lacks_earlier_records: unseen::lacks_earlier_records(log),
             unseen_partitions: UnseenPartitions::default(),
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
@@ -160,6 +162,7 @@ impl HistoryRecorder {
     /// Returns the events since the last call. What has not ended yet has no duration.
     pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
         self.flush_transitions();
+        self.add_refusals_to_events(None);
         let new = self.events[self.emitted_event_count..].to_vec();
         self.emitted_event_count = self.events.len();
         self.select_and_fold(new)
@@ -181,6 +184,8 @@ impl HistoryRecorder {
         for interval in self.intervals.iter_mut().filter(|interval| interval.is_ongoing) {
             interval.end = end;
         }
+        self.add_refusals_to_events(Some(end));
+        self.finish_isr_absences(end);
         self.finish_nodes(end);
         self.finish_offline_counts(end)
     }
@@ -215,6 +220,9 @@ impl HistoryRecorder {
     /// Applies the bounds and the selection, and folds what remains.
     fn select_and_fold(&self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let selects_partitions = self.options.selection.can_select(Kind::Partition);
+        if selects_partitions && !self.options.selection.selects_everything() {
+            self.select_returns_after_outages(&mut events);
+        }
         events.retain(|event| {
             let gap = self.log().gap_ending_at(event.start.offset);
             let bounds = self.options.bounds;
@@ -231,6 +239,27 @@ impl HistoryRecorder {
             overlap::mark_overlaps(&mut events, &self.intervals);
         }
         events
+    }
+
+    /// Selects the return of each broker that was shut down when the selected partitions failed.
+    /// Otherwise, of several that restarted together, only the last to stop would be blamed.
+    fn select_returns_after_outages(&self, events: &mut [ClusterEvent]) {
+        let outages = self.intervals.iter().filter(|it| it.affected_partitions().is_some());
+        let outage_starts: BTreeSet<Offset> = outages.map(|it| it.start.offset).collect();
+
+        let mut shutdowns = BTreeMap::new();
+        for event in events {
+            let ClusterEventKind::Broker(id, change) = event.kind else { continue };
+            if change == BrokerChange::ShuttingDown && !event.effects.is_empty() {
+                shutdowns.insert(id, event.start.offset);
+            } else if change == BrokerChange::UpAgain
+                && let Some(shutdown) = shutdowns.remove(&id)
+                && let Some(outage) = outage_starts.range(shutdown..).next()
+                && *outage <= event.end.offset
+            {
+                event.is_object_selected = true;
+            }
+        }
     }
 
     fn mark_inferred(&self, events: &mut [ClusterEvent]) {
@@ -361,6 +390,7 @@ impl HistoryRecorder {
         }
         self.flush_transitions();
         self.index_definitions(change);
+        self.note_certificate_reload(record_ref, change);
         for event in self.object_events(record_ref, change, false) {
             let topic = event.object_update().and_then(|update| match &update.id {
                 Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => {
@@ -525,13 +555,19 @@ impl Observer for HistoryRecorder {
             Change::Topic { after, .. } => self.topic_created(record_ref, after),
             Change::TopicRemoved { before, .. } => self.topic_deleted(record_ref, before, change),
             Change::Broker { id, before, after } => {
-                self.broker_changed(record_ref, *id, before.as_deref(), after.as_deref());
+                self.broker_changed(record_ref, *id, before.as_deref(), after.as_deref(), change);
                 if let (Some(before), Some(after)) = (before, after) {
                     self.static_configs_changed(before, after, change);
                 }
             }
             Change::Controller { id, before, after } => {
-                self.controller_changed(record_ref, *id, before.as_deref(), after.as_deref());
+                self.controller_changed(
+                    record_ref,
+                    *id,
+                    before.as_deref(),
+                    after.as_deref(),
+                    change,
+                );
             }
             Change::QuorumLeader { after } => self.leader_changed(after),
             Change::Voters { after, .. } => {

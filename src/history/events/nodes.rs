@@ -3,13 +3,14 @@
 use super::HistoryRecorder;
 use super::node_changes::{BrokerLife, controller_change};
 use crate::base::ids::{Epoch, NodeId};
-use crate::diff::Action;
+use crate::diff::{Action, describe_registration_changes, for_each_record_diff};
 use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime,
     ReleaseChange,
 };
 use crate::image::{Broker, Change, Controller, EpochLeader};
+use crate::kafka::codes::ConfigResourceType;
 use crate::log::Batch;
 use crate::model::{Id, Object, ObjectData, RecordSubject};
 use crate::source::RecordRef;
@@ -58,6 +59,7 @@ impl HistoryRecorder {
         id: i32,
         before: Option<&Broker>,
         after: Option<&Broker>,
+        image_change: &Change,
     ) {
         let life = self.nodes.broker_lives.entry(id).or_default();
         let old_state = life.phase;
@@ -78,6 +80,9 @@ impl HistoryRecorder {
                 self.selects_object(Id::Broker(id)),
             );
             self.events[index].release_change = release;
+            if matches!(change, BrokerChange::Started | BrokerChange::StartedUncleanly) {
+                self.events[index].registration_changes = self.registration_changes(image_change);
+            }
             self.flush_transitions();
             index
         });
@@ -138,6 +143,38 @@ impl HistoryRecorder {
         }
     }
 
+    /// What a node has registered differently, in the words of `diff`.
+    fn registration_changes(&self, change: &Change) -> Vec<String> {
+        let mut phrases = Vec::new();
+        for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
+            if !is_side_effect {
+                phrases = describe_registration_changes(&difference, &self.empty_image);
+            }
+        });
+        phrases
+    }
+
+    /// Adds an event if the path of a broker's keystore or truststore is set to the same value
+    /// again. That changes no object, but it is how certificates are renewed.
+    // Kafka: DynamicBrokerConfig.reloadUpdatedFilesWithoutConfigChange.
+    pub(super) fn note_certificate_reload(&mut self, record: RecordRef, change: &Change) {
+        let Change::Config { resource, key, before: Some(before), after: Some(after) } = change
+        else {
+            return;
+        };
+        let is_store =
+            key.ends_with("ssl.keystore.location") || key.ends_with("ssl.truststore.location");
+
+        if is_store
+            && resource.kind == ConfigResourceType::BROKER.0
+            && let Ok(id) = resource.name.parse()
+            && self.empty_image.config_value(*before) == self.empty_image.config_value(*after)
+        {
+            let kind = ClusterEventKind::Broker(id, BrokerChange::CertificatesReloaded);
+            self.push_event(kind, record, self.selects_object(Id::Broker(id)));
+        }
+    }
+
     fn release_change(&self, id: Id, registrations: [ObjectData<'_>; 2]) -> Option<ReleaseChange> {
         let [before, after] = registrations.map(|part| {
             let release = Object::new(self.log(), id.clone(), part).get("release")?;
@@ -153,6 +190,7 @@ impl HistoryRecorder {
         id: i32,
         before: Option<&Controller>,
         after: Option<&Controller>,
+        image_change: &Change,
     ) {
         if self.is_loading_initial_state {
             return;
@@ -176,6 +214,9 @@ impl HistoryRecorder {
             self.selects_object(Id::Controller(id)),
         );
         self.events[index].release_change = release;
+        if has_started {
+            self.events[index].registration_changes = self.registration_changes(image_change);
+        }
     }
 
     pub(super) fn voters_changed(&mut self, record: RecordRef, voters: BTreeSet<NodeId>) {

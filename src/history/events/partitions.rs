@@ -10,7 +10,7 @@ use super::effects::Effect;
 use super::index::StepKind;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
-use crate::diff::SelectionTerm;
+use crate::diff::{ReplicaChange, SelectionTerm};
 use crate::history::{
     AffectedPartitions, BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime,
     TopicChange,
@@ -35,6 +35,8 @@ pub(super) struct PartitionTracker {
     pending_transitions: Vec<RecordedTransition>,
     /// The batch of the first of them.
     pending_since: Option<PointInTime>,
+    /// Whether any of them has shrunk an ISR.
+    has_pending_shrink: bool,
     /// The offline partitions, each with its index in `outages`.
     outage_by_partition: HashMap<(Uuid, i32), usize>,
     outages: Vec<Outage>,
@@ -58,7 +60,7 @@ pub(super) struct PartitionTransition {
     /// The ISR has changed, and the files do not have the earlier one.
     pub(super) has_unknown_isr_change: bool,
     pub(super) has_changed_directory: bool,
-    pub(super) reassigning_changed_to: Option<bool>,
+    pub(super) replica_change: Option<ReplicaChange>,
 }
 
 /// A transition, with its partition and its record.
@@ -68,23 +70,25 @@ pub(super) struct RecordedTransition {
     topic: Uuid,
     partition: i32,
     transition: PartitionTransition,
+    /// The record that set the ISR before, if this one has shrunk it.
+    former_isr: Option<RecordRef>,
 }
 
 impl PartitionTransition {
     pub(super) fn at(self, topic: Uuid, partition: i32, record: RecordRef) -> RecordedTransition {
-        RecordedTransition { record, topic, partition, transition: self }
+        RecordedTransition { record, topic, partition, transition: self, former_isr: None }
     }
 
     /// Whether people look for it under the name of its topic.
     fn needs_event_for_topic(&self) -> bool {
-        self.is_unclean || self.reassigning_changed_to.is_some()
+        self.is_unclean || self.replica_change.is_some()
     }
 
     /// Whether it shows in an event that explains a smaller ISR.
     fn does_more_than_shrink_isr(&self) -> bool {
         self.old_leader != self.new_leader
             || self.has_changed_directory
-            || self.reassigning_changed_to.is_some()
+            || self.replica_change.is_some()
     }
 }
 
@@ -117,7 +121,10 @@ impl CandidateCause {
         let has_new_leader = change.old_leader != change.new_leader;
         match self.change {
             B::FirstUp | B::UpAgain => has_new_leader && change.new_leader == self.broker,
-            B::FirstRegistered | B::Started | B::UnknownIdUnregistered => false,
+            B::FirstRegistered
+            | B::Started
+            | B::CertificatesReloaded
+            | B::UnknownIdUnregistered => false,
             _ if has_new_leader => change.old_leader == self.broker,
             _ => change.has_isr_shrunk,
         }
@@ -194,8 +201,9 @@ impl HistoryRecorder {
         for partition in topic.partitions() {
             is_selected = is_selected || self.selects_object(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
+            self.end_isr_absences((id, partition.id()), record);
             if partition.is_reassigning() {
-                self.end_reassignment(id, partition.id(), record);
+                self.end_reassignment(id, partition.id(), record, false);
             }
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
                 self.track_under_replicated(true, false, record);
@@ -287,6 +295,12 @@ impl HistoryRecorder {
         let keeps_replicas = before.is_reassigning() == after.is_reassigning()
             && before.replica_count() == after.replica_count();
         let record = after.last_record();
+
+        if after.isr_count() > before.isr_count() && after.leader() == before.leader() {
+            self.flush_pending_shrinks();
+        }
+        self.track_isr_returns(topic, after);
+
         let change = PartitionTransition {
             old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
@@ -298,15 +312,19 @@ impl HistoryRecorder {
                 && after.isr_count() < before.isr_count(),
             has_unknown_isr_change: false,
             has_changed_directory: selected.replicas && self.has_changed_directory(before, after),
-            reassigning_changed_to: (selected.replicas && !keeps_replicas)
-                .then_some(after.is_reassigning()),
+            replica_change: if selected.replicas {
+                self.replica_change(before, after)
+            } else {
+                None
+            },
         };
         if selected.replicas && after.is_reassigning() {
             if after.last_reassignment_record() == Some(record) || !before.is_reassigning() {
                 self.begin_reassignment(topic, after.id(), record);
             }
         } else if before.is_reassigning() {
-            self.end_reassignment(topic, after.id(), record);
+            let is_canceled = change.replica_change == Some(ReplicaChange::ReassignmentCanceled);
+            self.end_reassignment(topic, after.id(), record, is_canceled);
         }
         let is_under_replicated = after.is_under_replicated();
         if selected.isr && is_under_replicated != before.is_under_replicated() {
@@ -314,23 +332,39 @@ impl HistoryRecorder {
             self.index_step(topic, after.id(), record, step);
             self.track_under_replicated(!is_under_replicated, is_under_replicated, record);
         }
-        self.queue_transition(change, topic, after.id(), record);
+        self.queue_transition(change, (topic, after.id()), record, Some(before.isr_record()));
     }
 
-    /// Lets a notable change wait for its cause.
+    /// Lets a notable change wait for its cause. `former_isr` is the record that set the ISR before.
     pub(super) fn queue_transition(
         &mut self,
         change: PartitionTransition,
-        topic: Uuid,
-        partition: i32,
+        (topic, partition): (Uuid, i32),
         record: RecordRef,
+        former_isr: Option<RecordRef>,
     ) {
         let has_new_isr = change.has_isr_shrunk || change.has_unknown_isr_change;
         if has_new_isr || change.does_more_than_shrink_isr() {
-            self.partitions.pending_transitions.push(change.at(topic, partition, record));
+            let mut recorded = change.at(topic, partition, record);
+            if change.has_isr_shrunk {
+                recorded.former_isr = former_isr;
+                self.partitions.has_pending_shrink = true;
+            }
+            self.partitions.pending_transitions.push(recorded);
             self.partitions.pending_since =
                 self.partitions.pending_since.or(self.current_batch_end);
         }
+    }
+
+    fn replica_change(&self, before: &Partition, after: &Partition) -> Option<ReplicaChange> {
+        if after.last_reassignment_record() != Some(after.last_record())
+            && before.is_reassigning() == after.is_reassigning()
+            && before.creation_record() == after.creation_record()
+        {
+            return None;
+        }
+        let image = &self.empty_image;
+        ReplicaChange::between(&image.partition_view(before), &image.partition_view(after))
     }
 
     /// Whether a replica moved between two disks of its broker. Its first assignment is no move,
@@ -347,9 +381,17 @@ impl HistoryRecorder {
             && pairs.any(|(old, new)| old != new && !old.is_reserved() && !new.is_reserved())
     }
 
+    /// A replica cannot be seen to return while its departure still waits for a cause.
+    pub(super) fn flush_pending_shrinks(&mut self) {
+        if self.partitions.has_pending_shrink {
+            self.flush_transitions();
+        }
+    }
+
     /// Adds each waiting transition to the recent broker event that explains it, or else to an
     /// event without a cause.
     pub(super) fn flush_transitions(&mut self) {
+        self.partitions.has_pending_shrink = false;
         let since = self.partitions.pending_since.take().unwrap_or(self.history_start);
         let Some(first) = self
             .partitions
@@ -396,9 +438,21 @@ impl HistoryRecorder {
                 })
             });
             self.add_transitions_to_event(event, run);
+            if cause_of(first).is_none() {
+                self.add_isr_departures_to_event(event, run);
+            }
         }
         transitions.clear();
         self.partitions.pending_transitions = transitions;
+    }
+
+    fn add_isr_departures_to_event(&mut self, index: usize, transitions: &[RecordedTransition]) {
+        for &RecordedTransition { record, topic, partition, former_isr, .. } in transitions {
+            let Some(former_isr) = former_isr else { continue };
+            for broker in self.brokers_that_left_isr(former_isr, record) {
+                self.begin_isr_absence((topic, partition), broker, record, index);
+            }
+        }
     }
 
     pub(super) fn add_transitions_to_event(
@@ -427,11 +481,12 @@ impl HistoryRecorder {
                 ),
                 (Effect::DirectoryMove, change.has_changed_directory),
                 (Effect::UncleanElection, change.is_unclean),
-                (Effect::IsrShrink, change.has_isr_shrunk && !has_cause),
                 (Effect::UnknownIsrChange, change.has_unknown_isr_change),
-                (Effect::ReassignmentBegun, change.reassigning_changed_to == Some(true)),
-                (Effect::ReassignmentEnded, change.reassigning_changed_to == Some(false)),
             ];
+            if let Some(replicas) = change.replica_change {
+                let name = || self.partitions.topic_name(topic);
+                event.effects.record(Effect::Replicas(replicas), topic, partition, name);
+            }
             for (effect, applies) in effects {
                 if applies {
                     event
@@ -440,7 +495,7 @@ impl HistoryRecorder {
                 }
             }
         }
-        for &RecordedTransition { record, topic, partition, transition } in transitions {
+        for &RecordedTransition { record, topic, partition, transition, .. } in transitions {
             if !has_cause || transition.does_more_than_shrink_isr() {
                 let step = StepKind::Transition { event: index as u32, transition };
                 self.index_step(topic, partition, record, step);
@@ -488,16 +543,20 @@ impl HistoryRecorder {
         };
         let outage = &mut self.partitions.outages[index];
         outage.still_offline -= 1;
-        if let Outage { event_index, interval_index, still_offline: 0 } = *outage {
+        let Outage { event_index, interval_index, still_offline } = *outage;
+
+        self.add_offline_duration(event_index, point, false);
+        let interval = &mut self.intervals[interval_index];
+        interval.note_recovery_after(point.millis_since(interval.start));
+        if still_offline == 0 {
             self.close_interval(interval_index, point);
-            self.set_offline_duration(event_index, point, false);
         }
     }
 
-    fn set_offline_duration(&mut self, event: Option<usize>, end: PointInTime, is_ongoing: bool) {
+    fn add_offline_duration(&mut self, event: Option<usize>, end: PointInTime, is_ongoing: bool) {
         if let Some(event) = event.map(|index| &mut self.events[index]) {
             let duration = Elapsed { ms: end.millis_since(event.start), is_ongoing };
-            event.effects.offline_duration = event.effects.offline_duration.max(Some(duration));
+            event.effects.add_duration(Effect::WentOffline, duration);
         }
     }
 
@@ -566,7 +625,7 @@ impl HistoryRecorder {
     pub(super) fn finish_offline_counts(&mut self, end: PointInTime) -> Vec<(PointInTime, u64)> {
         let PartitionTracker { outages, offline_counts, .. } = std::mem::take(&mut self.partitions);
         for outage in outages.into_iter().filter(|outage| outage.still_offline > 0) {
-            self.set_offline_duration(outage.event_index, end, true);
+            self.add_offline_duration(outage.event_index, end, true);
         }
         offline_counts
     }

@@ -28,7 +28,7 @@ struct RunningReassignment {
 impl HistoryRecorder {
     /// Begins the reassignment of a partition, or changes its target.
     pub(super) fn begin_reassignment(&mut self, topic: Uuid, partition: i32, record: RecordRef) {
-        self.index_step(topic, partition, record, StepKind::Reassigning(true));
+        self.index_step(topic, partition, record, StepKind::ReassignmentBegun);
         let new = RunningReassignment {
             start: self.log_point_of(record),
             began_before_log: self.is_loading_initial_state,
@@ -37,12 +37,18 @@ impl HistoryRecorder {
         self.reassignments.running.entry((topic, partition)).or_insert(new).records.push(record);
     }
 
-    pub(super) fn end_reassignment(&mut self, topic: Uuid, partition: i32, record: RecordRef) {
+    pub(super) fn end_reassignment(
+        &mut self,
+        topic: Uuid,
+        partition: i32,
+        record: RecordRef,
+        is_canceled: bool,
+    ) {
         let Some(running) = self.reassignments.running.remove(&(topic, partition)) else { return };
-        self.index_step(topic, partition, record, StepKind::Reassigning(false));
+        self.index_step(topic, partition, record, StepKind::ReassignmentEnded { is_canceled });
         if !self.is_loading_initial_state {
             let end = self.log_point_of(record);
-            self.add_reassignment(topic, partition, &running, Some(end));
+            self.add_reassignment(topic, partition, &running, Some(end), is_canceled);
         }
     }
 
@@ -51,7 +57,7 @@ impl HistoryRecorder {
         let ReassignmentTracker { running, .. } = std::mem::take(&mut self.reassignments);
         let in_order = running.into_iter().sorted_by_key(|(partition, it)| (it.start, *partition));
         for ((topic, partition), running) in in_order {
-            self.add_reassignment(topic, partition, &running, None);
+            self.add_reassignment(topic, partition, &running, None, false);
         }
     }
 
@@ -61,9 +67,11 @@ impl HistoryRecorder {
         partition: i32,
         running: &RunningReassignment,
         end: Option<PointInTime>,
+        is_canceled: bool,
     ) {
         let is_shared = |interval: &Interval| {
-            interval.start.time == running.start.time
+            matches!(&interval.kind, IntervalKind::Reassignment(it) if it.is_canceled == is_canceled)
+                && interval.start.time == running.start.time
                 && interval.began_before_log == running.began_before_log
                 && end.is_none_or(|end| end.millis_since(interval.end) <= MAX_CAUSE_DELAY_MS)
         };
@@ -80,6 +88,7 @@ impl HistoryRecorder {
         interval.start = interval.start.min(running.start);
         interval.began_before_log = running.began_before_log;
         let IntervalKind::Reassignment(reassignment) = &mut interval.kind else { return };
+        reassignment.is_canceled = is_canceled;
         reassignment.partitions.add(&self.partitions.topic_name(topic), partition);
         for record in &running.records {
             if let Some(record) = self.empty_image.records().read(*record) {

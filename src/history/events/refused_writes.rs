@@ -3,9 +3,11 @@
 //! That depends on configs, so changed partitions wait here until the image is at hand.
 
 use super::HistoryRecorder;
+use super::effects::Effect;
 use super::index::StepKind;
 use crate::base::ids::Uuid;
-use crate::history::{AffectedPartitions, IntervalKind, PointInTime};
+use crate::history::event_finder::EventFinder;
+use crate::history::{AffectedPartitions, Elapsed, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
@@ -28,11 +30,26 @@ pub(super) struct RefusalTracker {
     changed_partitions: Vec<(Uuid, i32, RecordRef)>,
     changed_topics: Vec<(Arc<str>, RecordRef)>,
     changed_default: Option<RecordRef>,
-    /// The partitions that refuse writes, each with the index of its interval.
-    interval_by_partition: HashMap<(Uuid, i32), usize>,
+    /// In the order in which they began.
+    all: Vec<Refusal>,
+    /// How many of them have been added to their events.
+    attributed_count: usize,
+    /// The partitions that refuse writes, each with its index in `all`.
+    open_by_partition: HashMap<(Uuid, i32), usize>,
     /// How many of these each open interval has.
     count_by_interval: HashMap<usize, u64>,
     newest_interval: Option<usize>,
+}
+
+/// A period in which one partition refused writes.
+#[derive(Clone, Copy, Debug)]
+struct Refusal {
+    topic: Uuid,
+    partition: i32,
+    interval_index: usize,
+    start: PointInTime,
+    /// In milliseconds. `None` until it has ended.
+    duration_ms: Option<i64>,
 }
 
 impl RefusalTracker {
@@ -156,15 +173,23 @@ impl HistoryRecorder {
 
     pub(super) fn begin_refusal(&mut self, topic: &Topic, number: i32, record: RecordRef) {
         let key = (topic.id(), number);
-        if self.refusals.interval_by_partition.contains_key(&key)
+        if self.refusals.open_by_partition.contains_key(&key)
             || !self.selected_fields(topic.id(), number).isr
         {
             return;
         }
 
         self.index_step(topic.id(), number, record, StepKind::RefusesWrites(true));
-        let index = self.refusal_interval_at(self.log_point_of(record));
-        self.refusals.interval_by_partition.insert(key, index);
+        let start = self.log_point_of(record);
+        let index = self.refusal_interval_at(start);
+        self.refusals.open_by_partition.insert(key, self.refusals.all.len());
+        self.refusals.all.push(Refusal {
+            topic: topic.id(),
+            partition: number,
+            interval_index: index,
+            start,
+            duration_ms: None,
+        });
         *self.refusals.count_by_interval.entry(index).or_default() += 1;
         if let IntervalKind::WritesRefused(affected) = &mut self.intervals[index].kind {
             affected.add(topic.name(), number);
@@ -189,14 +214,48 @@ impl HistoryRecorder {
     }
 
     pub(super) fn end_refusal(&mut self, topic: Uuid, number: i32, record: RecordRef) {
-        let Some(index) = self.refusals.interval_by_partition.remove(&(topic, number)) else {
+        let Some(position) = self.refusals.open_by_partition.remove(&(topic, number)) else {
             return;
         };
         self.index_step(topic, number, record, StepKind::RefusesWrites(false));
+
+        let end = self.log_point_of(record);
+        let refusal = &mut self.refusals.all[position];
+        let ms = end.millis_since(refusal.start);
+        refusal.duration_ms = Some(ms);
+
+        let index = refusal.interval_index;
+        self.intervals[index].note_recovery_after(ms);
         let count = self.refusals.count_by_interval.entry(index).or_insert(1);
         *count -= 1;
         if *count == 0 {
-            self.close_interval(index, self.log_point_of(record));
+            self.close_interval(index, end);
+        }
+    }
+
+    /// Counts each new refusal under the event that has its record. That event is known only once
+    /// the transitions have been flushed. `log_end` is `None` if the log may still grow.
+    pub(super) fn add_refusals_to_events(&mut self, log_end: Option<PointInTime>) {
+        let first_new =
+            std::mem::replace(&mut self.refusals.attributed_count, self.refusals.all.len());
+        let new = &self.refusals.all[first_new..];
+        if new.is_empty() {
+            return;
+        }
+
+        let events = &mut self.events[self.emitted_event_count..];
+        let finder = EventFinder::new(events);
+        for refusal in new.iter().filter(|it| !self.intervals[it.interval_index].began_before_log) {
+            let Some(index) = finder.find(refusal.start.offset) else { continue };
+            let effects = &mut events[index].effects;
+            let name = || self.partitions.topic_name(refusal.topic);
+            effects.record(Effect::RefusedWrites, refusal.topic, refusal.partition, name);
+
+            let so_far = log_end.map(|end| end.millis_since(refusal.start));
+            if let Some(ms) = refusal.duration_ms.or(so_far) {
+                let is_ongoing = refusal.duration_ms.is_none();
+                effects.add_duration(Effect::RefusedWrites, Elapsed { ms, is_ongoing });
+            }
         }
     }
 }

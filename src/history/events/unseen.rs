@@ -5,10 +5,10 @@ use super::HistoryRecorder;
 use super::event::{ClusterEventKind, ObjectUpdate, TopicChange};
 use super::node_changes::BrokerLife;
 use super::partitions::PartitionTransition;
-use super::subject::EventSubject;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, Defect};
-use crate::diff::Action;
+use crate::diff::{Action, ReplicaChange};
+use crate::history::EventSubject;
 use crate::history::{BrokerChange, BrokerPhase, ControllerChange};
 use crate::image::{Change, Partition, RecordResolver, VoterSet};
 use crate::kafka::codes::{
@@ -41,6 +41,7 @@ pub(super) struct UnseenPartitions {
 struct KnownFields {
     leader: Option<NodeId>,
     isr_count: Option<usize>,
+    isr_record: Option<RecordRef>,
     directories: Option<Vec<Uuid>>,
 }
 
@@ -219,6 +220,7 @@ impl HistoryRecorder {
                 let fields = KnownFields {
                     leader: Some(partition.leader()),
                     isr_count: Some(partition.isr_count()),
+                    isr_record: Some(record_ref),
                     directories: None,
                 };
                 self.unseen_partitions.fields.insert((new.topic_id, partition.id()), fields);
@@ -272,7 +274,8 @@ impl HistoryRecorder {
         partitions.sort_unstable();
         for partition in partitions {
             self.mark_online(id, partition, point);
-            self.end_reassignment(id, partition, record_ref);
+            self.end_isr_absences((id, partition), record_ref);
+            self.end_reassignment(id, partition, record_ref, false);
         }
         self.record_offline_count(point);
 
@@ -309,6 +312,11 @@ impl HistoryRecorder {
         }
         if let Some(isr) = change.isr.value() {
             after.isr_count = Some(isr.len());
+            after.isr_record = Some(record_ref);
+            if after.isr_count > before.isr_count && after.leader == before.leader {
+                self.flush_pending_shrinks();
+            }
+            self.end_isr_absences_of(key, isr, record_ref);
         }
         if let Some(directories) = change.directories.value() {
             after.directories = Some(directories.iter().collect());
@@ -331,12 +339,12 @@ impl HistoryRecorder {
         };
 
         let selected = self.selected_fields(change.topic_id, change.partition_id);
-        let reassigning_changed_to = if selected.replicas {
+        let replica_change = if selected.replicas {
             self.track_unseen_reassignment(record_ref, change)
         } else {
             None
         };
-        let keeps_replicas = change.replicas.value().is_none() && reassigning_changed_to.is_none();
+        let keeps_replicas = change.replicas.value().is_none() && replica_change.is_none();
         let is_isr_selected = selected.isr && keeps_replicas;
         let transition = PartitionTransition {
             old_leader: if selected.leader { old_leader } else { new_leader },
@@ -351,28 +359,28 @@ impl HistoryRecorder {
             has_changed_directory: selected.replicas
                 && keeps_replicas
                 && has_moved_directory(&before, &after),
-            reassigning_changed_to,
+            replica_change,
         };
         self.unseen_partitions.fields.insert(key, after);
-        self.queue_transition(transition, change.topic_id, change.partition_id, record_ref);
+        self.queue_transition(transition, key, record_ref, before.isr_record);
     }
 
-    /// Returns whether the partition is being reassigned, if the record says so.
+    /// Returns what the record does to the replicas, as far as it shows that by itself.
     fn track_unseen_reassignment(
         &mut self,
         record_ref: RecordRef,
         change: &PartitionChangeRecord<'_>,
-    ) -> Option<bool> {
+    ) -> Option<ReplicaChange> {
         let lists = [change.adding_replicas.value(), change.removing_replicas.value()];
         if lists.iter().flatten().any(|ids| !ids.is_empty()) {
             self.begin_reassignment(change.topic_id, change.partition_id, record_ref);
-            return Some(true);
+            return Some(ReplicaChange::ReassignmentStarted);
         }
         if lists.iter().all(Option::is_none) && change.replicas.value().is_none() {
             return None;
         }
-        self.end_reassignment(change.topic_id, change.partition_id, record_ref);
-        Some(false)
+        self.end_reassignment(change.topic_id, change.partition_id, record_ref, false);
+        Some(ReplicaChange::Unknown)
     }
 
     /// The broker record that led to a change. A controlled shutdown precedes its changes, and the

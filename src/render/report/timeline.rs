@@ -67,7 +67,14 @@ struct Bar<'a> {
 impl LaneInterval {
     pub(super) fn duration_text(&self) -> String {
         let is_cut = self.interval.is_ongoing || self.interval.began_before_log;
-        format!("{}{:#}", if is_cut { "≥ " } else { "" }, self.interval.duration())
+        let bound = if !self.interval.durations().are_alike() {
+            "up to "
+        } else if is_cut {
+            "≥ "
+        } else {
+            ""
+        };
+        format!("{bound}{:#}", self.interval.duration())
     }
 }
 

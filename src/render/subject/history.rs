@@ -141,7 +141,12 @@ impl<'a> PageBuilder<'_, 'a> {
 
     /// Adds the history of a topic or a partition.
     pub(super) fn add_availability_history(&self, object: &Object<'a>, page: &mut Page) {
-        let Some(history) = self.read_history() else { return };
+        let Some(mut history) = self.read_history() else { return };
+        if let Some(index) = self.options.history {
+            let view = object.partition().map(|it| self.image().partition_view(it));
+            let replicas: Vec<i32> = view.iter().flat_map(|view| view.replicas.iter()).collect();
+            index.add_causes_of_under_replication(&mut history, &replicas);
+        }
         let created = self.derived.lifetime(object).map(|lifetime| lifetime.created);
 
         let mut writable = Lane::with_share("writable");
@@ -157,7 +162,8 @@ impl<'a> PageBuilder<'_, 'a> {
                 IntervalKind::WritesRefused(_) => {
                     writable.add(LaneState::Down, interval.start, interval.end);
                 }
-                IntervalKind::UnderReplicated { .. } => {
+                // A reassignment lasts only as long as one of its replicas is not in sync.
+                IntervalKind::UnderReplicated { .. } | IntervalKind::Reassignment(_) => {
                     in_sync.add(LaneState::Degraded, interval.start, interval.end);
                 }
                 _ => {}

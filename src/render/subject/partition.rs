@@ -7,6 +7,7 @@ use crate::model::Id;
 use crate::model::availability::{
     ElectionLoss, OfflineCause, ReplicaSet, brokers_awaited_by_reassignment, refuses_writes,
 };
+use crate::model::nodes::BrokerPhase;
 use crate::render::{Page, Row, Tone};
 
 /// The state of a partition, the worst first.
@@ -168,8 +169,16 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut rows = Vec::new();
         for &(id, state) in replicas.iter().take(self.row_limit()) {
-            let is_registered = self.image().cluster().brokers().contains_key(&id);
-            let mut parts = vec![state.label()];
+            let broker = self.image().cluster().brokers().get(&id);
+            let is_registered = broker.is_some();
+            let label = match broker {
+                Some(broker) if state == ReplicaState::BrokerDown => {
+                    format!("broker {}", BrokerPhase::of(broker, self.image().records()).label())
+                }
+                _ => state.label().to_owned(),
+            };
+
+            let mut parts = vec![label.as_str()];
             if !is_registered && self.image().is_incomplete() {
                 parts.push("registration unknown");
             } else if !is_registered {

@@ -195,7 +195,7 @@ fn rolling_restart_folds_into_one_event() {
     let rolling = history.events.last().unwrap();
     assert_eq!(rolling.duration.unwrap().ms, 460_000);
     assert_eq!(rolling.effects.offline_names(), ["t-1"]);
-    assert_eq!(rolling.effects.offline_duration.unwrap().ms, 60_000);
+    assert_eq!(rolling.effects.offline_duration().unwrap().ms, 60_000);
     assert_eq!(
         Vec::from_iter(rolling.children.iter().map(|child| child.children.len())),
         [4, 0, 4]
@@ -631,5 +631,65 @@ fn the_same_value_is_no_change_and_a_deletion_ends_a_lifetime() {
         let table = run_json(&["list", kind, arg(directory.path())]);
         assert_eq!(table["rows"][0]["created"], created);
         assert_eq!(table["rows"][0]["changed"], "2026-01-01T00:00:40Z");
+    }
+}
+
+#[test]
+fn a_duration_is_true_of_each_partition() {
+    let offline_until = |seconds: i64| {
+        let script = LogScript::new()
+            .batch_at(10, &[leader(0, -1), leader(1, -1)])
+            .batch_at(70, &[leader(0, 1)])
+            .batch_at(seconds, &[leader(1, 3)])
+            .batch_at(900, &[no_op()]);
+        let dir = script.write();
+        [&[][..], &["--intervals"]]
+            .map(|args| kraftlens([&["history", arg(dir.path())], args].concat()).out)
+    };
+    for answer in offline_until(70) {
+        assert!(answer.contains("offline for 1m"), "{answer}");
+    }
+    for answer in offline_until(610) {
+        assert!(answer.contains("offline for up to 10m"), "{answer}");
+    }
+}
+
+#[test]
+fn a_replica_that_returns_to_the_isr_has_a_duration() {
+    let isr = |ids: &[i32]| partition_change(0).set("Isr", ids.to_vec());
+    // The first return comes before the departure has stopped waiting for a cause.
+    let script = LogScript::new()
+        .batch_at(10, &[isr(&[1, 3])])
+        .batch_at(11, &[isr(&[1, 3, 2])])
+        .batch_at(1000, &[isr(&[1, 2])])
+        .batch_at(1020, &[no_op()]);
+    assert_eq!(
+        rows(script.write().path(), &["--from", "7"], &["summary"]),
+        json!([
+            ["broker 2 left the ISR of t-0 for 1s"],
+            ["broker 3 left the ISR of t-0 for 20s so far"]
+        ])
+    );
+}
+
+#[test]
+fn only_the_election_of_another_replica_is_unclean() {
+    let change = || partition_change(0);
+    for (elected, is_unclean) in [(1, false), (2, true)] {
+        let offline = change().set("Isr", Vec::<i32>::new()).set("LastKnownElr", vec![1]);
+        let election = change().set("Isr", vec![elected]).set("LeaderRecoveryState", 1i8);
+        let dir = LogScript::new()
+            .batch_at(10, &[offline.set("Leader", -1)])
+            .batch_at(20, &[election.set("Leader", elected)])
+            .write();
+        let path = arg(dir.path());
+
+        let events = rows(dir.path(), &["--from", "8"], &["unclean"]);
+        assert_eq!(events, json!([[u8::from(is_unclean)]]));
+        let diff = run_json(&["diff", path, "--from", "6"]);
+        let has_risk = items(&diff["risks"]).iter().any(|it| it["code"] == "unclean-election");
+        assert_eq!(has_risk, is_unclean);
+        assert_eq!(kraftlens(["cat", path, "t-0"]).out.contains("may be lost"), is_unclean);
+        assert_eq!(kraftlens(["audit", path]).out.contains("recovering-partition"), is_unclean);
     }
 }

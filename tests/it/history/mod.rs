@@ -8,6 +8,8 @@ pub(crate) mod object;
 #[cfg(feature = "cli")]
 mod coverage;
 #[cfg(feature = "cli")]
+mod one_story;
+#[cfg(feature = "cli")]
 mod same_answers;
 #[cfg(feature = "cli")]
 mod same_facts;

@@ -5,24 +5,27 @@ use super::{
     DayHeadings, HistoryArgs, HistoryFormat, check_contradictions, gaps_before_following,
     gaps_page, markdown,
 };
-use crate::base::text::shell_quote;
+use crate::base::text::{HumanTime, shell_quote};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::object_name::absence_error;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
+use crate::diff::SelectionTerm;
 use crate::history::{
     ClusterEvent, ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, HistoryRecorder,
-    Presence, is_mentioned_in_log,
+    Interval, Presence, is_mentioned_in_log,
 };
 use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Log, Moment};
-use crate::model::Selector;
+use crate::model::{Kind, Selector};
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
-use crate::render::{Page, Tone};
+use crate::render::time_axis::format_since;
+use crate::render::{Page, Row, Tone};
 use std::io;
+use std::sync::Arc;
 
 pub(super) fn run(
     args: &HistoryArgs,
@@ -63,7 +66,12 @@ pub(super) fn run(
         let hint = "a snapshot has no history; open the whole metadata directory to read the log";
         writeln!(console.err, "note: {hint}")?;
     } else if history.events.is_empty() && !args.intervals && damage.is_empty() {
-        global.queue_note("no events; name an object to see all of its changes".to_owned());
+        let note = if history.problems_at_start(bounds).is_empty() {
+            "no events; name an object to see all of its changes"
+        } else {
+            "the problems of this period began before it; --intervals lists them with their causes"
+        };
+        global.queue_note(note.to_owned());
     } else if history.intervals.is_empty() && args.intervals && damage.is_empty() {
         global.queue_note("no outages match; without --intervals, events are listed".to_owned());
     }
@@ -89,13 +97,14 @@ fn print(
 
     match args.format.row_format() {
         None if args.format == HistoryFormat::Text => {
-            console.show(&build_page(args, log, history, caveats.gaps))
+            console.show(&build_page(args, log, history, bounds, caveats.gaps))
         }
         None => {
             markdown::begin(args, bounds, caveats, console.out)?;
             if args.intervals {
                 markdown::write_intervals(history, args.verbose, console.out)
             } else {
+                markdown::write_problems_at_start(&history.problems_at_start(bounds), console.out)?;
                 markdown::write_events(&history.events, args.verbose, console.out)
             }
         }
@@ -177,7 +186,13 @@ pub(super) fn follow(
     Ok(Outcome::from_state(&following.live_state.to_state()))
 }
 
-fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory, gaps: &[Gap]) -> Page {
+fn build_page(
+    args: &HistoryArgs,
+    log: &Log,
+    history: &ClusterHistory,
+    bounds: HistoryBounds,
+    gaps: &[Gap],
+) -> Page {
     let mut page = gaps_page(gaps);
     let first_record = log.applicable_batches().next().map(|batch| batch.header.base_offset);
     if gaps.first().is_some_and(|gap| gap.first_offset.is_none())
@@ -208,7 +223,7 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory, gaps: &[G
             } else {
                 String::new()
             };
-            let text = format!("{} {}{cause}{earlier}", interval.title(), interval.duration());
+            let text = format!("{} {}{cause}{earlier}", interval.title(), interval.durations());
             days.add_line(
                 interval.start.time,
                 text,
@@ -218,6 +233,7 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory, gaps: &[G
         }
         return page;
     }
+    add_problems_at_start(&history.problems_at_start(bounds), args.verbose, &mut page);
     history.events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
     if !args.verbose && history.events.iter().any(ClusterEvent::is_aggregate) {
         page.blank_line();
@@ -227,6 +243,48 @@ fn build_page(args: &HistoryArgs, log: &Log, history: &ClusterHistory, gaps: &[G
         );
     }
     page
+}
+
+/// What was already wrong with an object when a period began. Finding out takes a replay.
+pub(super) fn problems_at_start_page(
+    object: &Selector,
+    options: &HistoryOptions,
+    log: &Arc<Log>,
+) -> Page {
+    let mut page = Page::default();
+    let can_fail = object.can_match(Kind::Partition) || object.can_match(Kind::Broker);
+    if !can_fail || options.bounds.from.is_none() || !options.selection.selects_everything() {
+        return page;
+    }
+
+    let mut options = options.clone();
+    options.selection.only.push(SelectionTerm::Objects(object.clone()));
+    if let Some(history) = ClusterHistory::replay(log, &options, &()) {
+        add_problems_at_start(&history.problems_at_start(options.bounds), false, &mut page);
+    }
+    page
+}
+
+/// Without these, a period in the middle of an outage would look calm.
+fn add_problems_at_start(problems: &[&Interval], lists_all: bool, page: &mut Page) {
+    const MAX_ROWS: usize = 8;
+    if problems.is_empty() {
+        return;
+    }
+
+    let mut rows = Vec::new();
+    for interval in problems.iter().take(if lists_all { usize::MAX } else { MAX_ROWS }) {
+        let since = format_since(interval.start_time(), |time| HumanTime(time).to_string());
+        let text = format!("{} {}", interval.title(), interval.durations());
+        rows.push(
+            Row::new(since, text).with_tone(interval.severity().and_then(Tone::from_severity)),
+        );
+    }
+    rows.extend(Row::and_n_more((problems.len() - rows.len()) as u64));
+
+    page.blank_line();
+    page.line("Problems at the start of this period", Tone::Heading);
+    page.rows(rows);
 }
 
 fn add_event(

@@ -2,7 +2,9 @@
 
 use super::HistoryArgs;
 use crate::base::text::HumanTime;
-use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, ObjectEvent, ObjectEventKind};
+use crate::history::{
+    ClusterEvent, ClusterHistory, HistoryBounds, Interval, ObjectEvent, ObjectEventKind,
+};
 use crate::log::Moment;
 use crate::render::formats::caveats::Caveats;
 use crate::render::formats::markdown::{write_header, write_page, write_row};
@@ -45,6 +47,23 @@ pub(super) fn begin(
     }
 }
 
+/// Writes a row for each problem that the period began with.
+pub(super) fn write_problems_at_start(
+    problems: &[&Interval],
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    for interval in problems {
+        let before = if interval.began_before_log { "before " } else { "" };
+        let cells = [
+            format!("{before}{}", HumanTime(interval.start.time)),
+            interval.start.offset.to_string(),
+            format!("began earlier: {} {}", interval.title(), interval.durations()),
+        ];
+        write_row(&cells, out)?;
+    }
+    Ok(())
+}
+
 /// Its reader cannot add -v, so a group of settings is always unfolded.
 pub(super) fn write_events(
     events: &[ClusterEvent],
@@ -81,7 +100,7 @@ pub(super) fn write_intervals(
             format!("{before}{}", HumanTime(interval.start.time)),
             interval.start.offset.to_string(),
             interval.title(),
-            interval.duration().to_string(),
+            interval.durations().to_string(),
             cause.map(ClusterEvent::title_without_duration).unwrap_or_default(),
         ];
         write_row(&cells, out)?;

@@ -54,6 +54,10 @@ pub(super) fn run(
     }
     let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
     printer.begin(&log, caveats, &mut out)?;
+    if is_text {
+        let problems = super::cluster::problems_at_start_page(object, options, &log);
+        printer.paint.write_page(&problems, printer.width, &mut out)?;
+    }
     let former_event_count = printer.print_former_logs(object, &log, options.bounds, &mut out)?;
     let write_error = std::cell::OnceCell::new();
     let history =
@@ -201,7 +205,7 @@ struct PartitionEventGroup {
     end: Timestamp,
     event_count: u64,
     partitions: HashSet<Id>,
-    went_offline_count: u64,
+    went_offline: HashSet<Id>,
 }
 
 impl PartitionEventGroup {
@@ -223,10 +227,10 @@ impl PartitionEventGroup {
         if self.end.0 / 1000 != self.start.0 / 1000 {
             line += &format!(", until {}", HumanTime(self.end));
         }
-        if self.went_offline_count > 0 {
-            line += &format!("; {} went offline", Thousands(self.went_offline_count));
+        if !self.went_offline.is_empty() {
+            line += &format!("; {} went offline", Thousands(self.went_offline.len() as u64));
         }
-        vec![(self.start, line, (self.went_offline_count > 0).then_some(Tone::Error))]
+        vec![(self.start, line, (!self.went_offline.is_empty()).then_some(Tone::Error))]
     }
 }
 
@@ -374,7 +378,7 @@ impl<'a> EventPrinter<'a> {
             end: time,
             event_count: 0,
             partitions: HashSet::new(),
-            went_offline_count: 0,
+            went_offline: HashSet::new(),
         });
         run.end = time;
         run.event_count += 1;
@@ -382,9 +386,9 @@ impl<'a> EventPrinter<'a> {
             run.first_event_lines.push((time, line(), event_tone(event)));
         }
         run.partitions.insert(partition.clone());
-        run.went_offline_count += u64::from(
-            event.field_changes.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)),
-        );
+        if event.field_changes.iter().any(|f| f.name == "leader" && f.after == Some(Value::Null)) {
+            run.went_offline.insert(partition.clone());
+        }
         Ok(())
     }
 

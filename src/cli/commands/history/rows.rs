@@ -79,7 +79,7 @@ pub(crate) struct EventRow<'a> {
     still_offline: bool,
     /// Got a leader after being offline.
     online: u64,
-    /// Got a leader that was not in sync.
+    /// Had an election that may have lost messages.
     unclean: u64,
     /// Had a replica moved to another log directory.
     directory_moves: u64,
@@ -206,8 +206,8 @@ fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 ongoing: event.duration.is_some_and(|lasted| lasted.is_ongoing),
                 moved: effects.leader_changes,
                 offline: effects.went_offline,
-                offline_ms: effects.offline_duration.map(|lasted| lasted.ms),
-                still_offline: effects.offline_duration.is_some_and(|lasted| lasted.is_ongoing),
+                offline_ms: effects.offline_duration().map(|lasted| lasted.ms),
+                still_offline: effects.offline_duration().is_some_and(|lasted| lasted.is_ongoing),
                 online: effects.back_online,
                 unclean: effects.unclean_elections,
                 directory_moves: effects.directory_moves,
