@@ -25,11 +25,20 @@ pub(super) fn loss_rows(assessment: &Assessment, lead: &str) -> Vec<Row> {
 
 /// The steps. Alternatives are not numbered, so that nobody works through them as well.
 pub(crate) fn step_rows(assessment: &Assessment, options: InstructionOptions<'_>) -> Vec<Row> {
+    marked_step_rows(assessment, options, "help:")
+}
+
+/// Like [`step_rows`], with this marker before each alternative.
+pub(crate) fn marked_step_rows(
+    assessment: &Assessment,
+    options: InstructionOptions<'_>,
+    alternative_marker: &str,
+) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut number = 0;
     let mut last_alternative = None;
     for Instruction { alternative, text, commands, .. } in assessment.instructions(options) {
-        let mut marker = "help:".to_owned();
+        let mut marker = alternative_marker.to_owned();
         let text = match &alternative {
             None => {
                 number += 1;

@@ -1,6 +1,6 @@
 //! A problem as people read it: what is wrong, what follows, what helps.
 
-use super::plan::{fix_rows, loss_rows};
+use super::plan::{fix_rows, help_rows, loss_rows};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
@@ -14,6 +14,69 @@ use crate::plan::{Assessment, Safety};
 use crate::render::{Link, Page, Row, Tone};
 use itertools::Itertools as _;
 use std::path::Path;
+
+/// The most objects, batches or symptoms in a verbose answer. It is enough to see the pattern, and
+/// JSON has more.
+const MAX_VERBOSE_ITEMS: usize = 10;
+
+/// A cause in the parts of the report's card. The texts are unescaped.
+#[derive(Default)]
+pub(crate) struct CauseCard {
+    /// What follows from it, a sentence each.
+    pub(crate) effects: Vec<String>,
+    /// The objects that it is about.
+    pub(crate) subjects: Vec<String>,
+    /// Instructions and their commands. Empty if the plan puts the fixes in an order.
+    pub(crate) advice: Vec<Row>,
+    /// What the code means, and where the problem was found.
+    pub(crate) background: Vec<Row>,
+}
+
+impl CauseCard {
+    /// `index` is that of a cause in the diagnosis.
+    pub(crate) fn new(assessment: &Assessment, index: usize) -> Self {
+        let cause = &assessment.diagnosis.causes[index];
+        let problem = &cause.problem;
+        let dir = only_metadata_dir(assessment, cause);
+        let mut card = Self::default();
+
+        for row in effect_rows(problem, &assessment.diagnosis.impact_of(cause)) {
+            card.effects.push(row.text);
+        }
+        for note in &problem.notes {
+            card.effects.push(note_row(note).text);
+        }
+        if assessment.plan.has_only_advice_steps() {
+            for (fix, _) in assessment.fixes_for_cause(index) {
+                card.effects.extend(fix.as_note().as_deref().map(to_sentence));
+            }
+            card.advice = help_rows(assessment, index, 0);
+        }
+
+        card.background.extend(general_remarks(problem).into_iter().map(sentence_row));
+        if let Some(place) = verbose_place_row(problem, dir) {
+            card.background.push(Row::new("Location", place.text));
+        }
+        for row in subject_rows(problem, MAX_VERBOSE_ITEMS) {
+            // An explanation has already said what the list would.
+            if is_explained(problem) {
+                card.background.push(Row::new("Affects", row.text));
+            } else {
+                card.subjects.push(row.text);
+            }
+        }
+        card.background.extend(finding_rows(problem, dir));
+
+        for symptom in cause.symptoms.iter().take(MAX_VERBOSE_ITEMS) {
+            card.background.push(Row::new(symptom.code.as_str(), describe_symptom(symptom, dir)));
+        }
+        let hidden = cause.symptoms.len().saturating_sub(MAX_VERBOSE_ITEMS);
+        if let Some(row) = hidden_symptoms_row(cause, hidden) {
+            card.background.push(sentence_row(row.text));
+        }
+        card
+    }
+}
 
 impl Page {
     /// Adds a cause, given by its index, with its consequences. Its fixes follow, unless the plan
@@ -49,23 +112,23 @@ impl Page {
 
     /// Like [`Page::add_cause`], with all the evidence and the first few symptoms.
     pub(crate) fn add_verbose_cause(&mut self, assessment: &Assessment, index: usize) {
-        const MAX_SYMPTOMS: usize = 10;
-        let cluster = &assessment.cluster;
         let cause = &assessment.diagnosis.causes[index];
-        let dir = match cause.nodes.first() {
-            Some(&node) if cluster.nodes.len() == 1 => cluster.nodes[node].log.dir(),
-            _ => None,
-        };
+        let problem = &cause.problem;
+        let dir = only_metadata_dir(assessment, cause);
 
-        let mut rows = verbose_rows(cause, &assessment.diagnosis.impact_of(cause), dir);
-        for symptom in cause.symptoms.iter().take(MAX_SYMPTOMS) {
-            let mut text = symptom.summary.clone();
-            if symptom.location != Location::default() {
-                text += &format!(" ({})", format_relative_location(&symptom.location, dir));
-            }
-            rows.push(Row::prose(format!("note[{}]:", symptom.code), text));
+        let mut rows = Vec::from_iter(verbose_place_row(problem, dir));
+        rows.extend(effect_rows(problem, &assessment.diagnosis.impact_of(cause)));
+        rows.extend(subject_rows(problem, MAX_VERBOSE_ITEMS));
+        rows.extend(finding_rows(problem, dir));
+        rows.extend(problem.notes.iter().map(note_row));
+        rows.extend(general_remarks(problem).into_iter().map(Row::note));
+
+        for symptom in cause.symptoms.iter().take(MAX_VERBOSE_ITEMS) {
+            let marker = format!("note[{}]:", symptom.code);
+            rows.push(Row::prose(marker, describe_symptom(symptom, dir)));
         }
-        rows.extend(hidden_symptoms_row(cause, cause.symptoms.len().saturating_sub(MAX_SYMPTOMS)));
+        let hidden = cause.symptoms.len().saturating_sub(MAX_VERBOSE_ITEMS);
+        rows.extend(hidden_symptoms_row(cause, hidden));
         self.add_cause_block(assessment, index, rows);
     }
 
@@ -202,9 +265,8 @@ fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
 
-    let is_explained = matches!(problem.notes.first(), Some(Note::Explanation(_)));
     let mut rows =
-        if is_explained { Vec::new() } else { subject_rows(problem, MAX_LISTED_OBJECTS) };
+        if is_explained(problem) { Vec::new() } else { subject_rows(problem, MAX_LISTED_OBJECTS) };
     for note in &problem.notes {
         if !is_loss_stated || !matches!(note, Note::AtRisk(_)) {
             rows.push(note_row(note));
@@ -233,6 +295,10 @@ fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
     rows
 }
 
+fn is_explained(problem: &Problem) -> bool {
+    matches!(problem.notes.first(), Some(Note::Explanation(_)))
+}
+
 fn note_row(note: &Note) -> Row {
     match note {
         Note::Explanation(text) => sentence_row(text),
@@ -246,24 +312,46 @@ fn hidden_symptoms_row(cause: &Cause, hidden: usize) -> Option<Row> {
     (count > 0).then(|| Row::note(&format!("{subject} not shown")))
 }
 
-fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> {
-    /// Enough to see the pattern; JSON has more.
-    const MAX_OBJECTS_OR_BATCHES: usize = 10;
-    let problem = &cause.problem;
-
-    let mut rows = Vec::new();
-    if problem.has_itemized_subjects() {
-        rows.extend(place_row(problem));
-    } else if problem.location != Location::default() {
-        rows.push(Row::prose("-->", format_relative_location(&problem.location, dir)));
+/// The directory that locations are relative to, if only one node was read.
+fn only_metadata_dir<'a>(assessment: &'a Assessment, cause: &Cause) -> Option<&'a Path> {
+    let nodes = &assessment.cluster.nodes;
+    match cause.nodes.first() {
+        Some(&node) if nodes.len() == 1 => nodes[node].log.dir(),
+        _ => None,
     }
+}
+
+fn describe_symptom(symptom: &Problem, dir: Option<&Path>) -> String {
+    if symptom.location == Location::default() {
+        return symptom.summary.clone();
+    }
+    format!("{} ({})", symptom.summary, format_relative_location(&symptom.location, dir))
+}
+
+fn verbose_place_row(problem: &Problem, dir: Option<&Path>) -> Option<Row> {
+    if problem.has_itemized_subjects() {
+        place_row(problem)
+    } else if problem.location == Location::default() {
+        None
+    } else {
+        Some(Row::prose("-->", format_relative_location(&problem.location, dir)))
+    }
+}
+
+/// All the consequences of a problem, and what Kafka would do about it.
+fn effect_rows(problem: &Problem, impact: &Impact) -> Vec<Row> {
+    let mut rows = Vec::new();
     rows.extend(describe_consequences(problem, 0).map(sentence_row));
     for text in [&problem.kafka_behavior, &impact.main, &impact.further] {
         rows.extend(text.as_ref().map(sentence_row));
     }
     rows.extend(custom_consequence_rows(problem));
-    rows.extend(subject_rows(problem, MAX_OBJECTS_OR_BATCHES));
+    rows
+}
 
+/// What was expected and found, what is lost, and what is still readable.
+fn finding_rows(problem: &Problem, dir: Option<&Path>) -> Vec<Row> {
+    let mut rows = Vec::new();
     for (label, value) in [("Expected", &problem.expected), ("Found", &problem.found)] {
         rows.extend(value.as_ref().map(|value| Row::new(label, value)));
     }
@@ -279,21 +367,25 @@ fn verbose_rows(cause: &Cause, impact: &Impact, dir: Option<&Path>) -> Vec<Row> 
             problem.lost.as_ref().and_then(describe_loss).map(|text| Row::new("Loss", text)),
         );
     }
-    rows.extend(salvageable_batch_rows(problem, MAX_OBJECTS_OR_BATCHES));
+    rows.extend(salvageable_batch_rows(problem, MAX_VERBOSE_ITEMS));
+    rows
+}
 
-    rows.extend(problem.notes.iter().map(note_row));
+/// Whether skipping the record would help, and what the code means.
+fn general_remarks(problem: &Problem) -> Vec<&'static str> {
+    let mut remarks = Vec::new();
     match problem.loads_if_record_skipped {
-        Some(true) => rows.push(Row::note("Without this record, the rest of the log would load.")),
-        Some(false) => rows.push(Row::note("The log would not load even without this record.")),
+        Some(true) => remarks.push("Without this record, the rest of the log would load."),
+        Some(false) => remarks.push("The log would not load even without this record."),
         None => {}
     }
     // The general meaning does not apply to a problem that another one caused.
     if problem.caused_by.is_none()
         && let Some(rule) = find_rule(problem.code)
     {
-        rows.push(Row::note(rule.meaning));
+        remarks.push(rule.meaning);
     }
-    rows
+    remarks
 }
 
 fn related_place_row(label: &str, what: &str, location: &Location, dir: Option<&Path>) -> Row {

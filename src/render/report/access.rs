@@ -1,6 +1,6 @@
 //! The report's tables of who has access, and who lost it.
 
-use super::markup::{MAX_ROWS, name_to_html, table, text_to_html, truncation_note};
+use super::markup::{MAX_ROWS, name_to_html, prose_to_html, table, text_to_html, truncation_note};
 use crate::base::text::capitalize;
 use crate::history::HistoryBounds;
 use crate::image::Image;
@@ -22,7 +22,7 @@ pub(super) fn to_html(image: &Image, files: &[ServerProperties], bounds: History
         h3 { "Permissions as of the last record" }
         p { (text_to_html(&summarize_rights(&history.authorizer, &current, &filter, None))) }
         @for note in access_notes(&history, image, &filter) {
-            p.intro { (text_to_html(&note)) }
+            p.intro { (prose_to_html(&note)) }
         }
         @if !current.is_empty() { (rights_to_html(&current, "kraftlens access")) }
         @if !ended.is_empty() {

@@ -1,6 +1,8 @@
 //! The report's grid of the broker configs that differ.
 
-use super::markup::{MAX_ROWS, severity_class, table, text_to_html, truncation_note};
+use super::markup::{
+    MAX_ROWS, nothing_found, severity_class, table, text_to_html, truncation_note,
+};
 use crate::base::problem::Severity;
 use crate::model::DerivedState;
 use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
@@ -17,7 +19,7 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
     let mut notable = Vec::from_iter(&grid.rows);
     notable.retain(|row| row.is_notable() || severity(row).is_some());
     if notable.is_empty() {
-        return html! { p.empty { "None found." } };
+        return nothing_found(derived);
     }
 
     let fits = grid.fits();

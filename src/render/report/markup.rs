@@ -23,18 +23,32 @@ pub(super) const MAX_ROWS: usize = 200;
 const MAX_ROWS_WITHOUT_FOLD: usize = 15;
 const UNFOLDED_ROWS: usize = 10;
 
-/// A sentence, with invisible characters spelled out as in a terminal. A command of ours is set as
-/// code.
-pub(super) fn text_to_html(sentence: &str) -> Markup {
-    let escaped = escape_keeping_shell_quotes(sentence);
-    match escaped
-        .split_once("`kraftlens ")
-        .and_then(|(before, rest)| Some((before, rest.split_once('`')?)))
-    {
-        Some((before, (command, after))) => {
-            html! { (before) code { "kraftlens " (command) } (after) }
-        }
-        None => html! { (escaped) },
+/// It goes before each row, lane and section, to keep the file readable for diff and grep.
+pub(super) const LINE_BREAK: &str = "\n";
+
+/// Any text, with invisible characters spelled out as in a terminal.
+pub(super) fn text_to_html(text: &str) -> Markup {
+    html! { (escape_keeping_shell_quotes(text)) }
+}
+
+/// One of our sentences, in which backticks mark code as they do in Markdown.
+pub(super) fn prose_to_html(sentence: &str) -> Markup {
+    let parts: Vec<&str> = sentence.split('`').collect();
+    // A backtick without a partner is part of a name.
+    if parts.len() % 2 != 1 {
+        return text_to_html(sentence);
+    }
+    html! { @for (index, part) in parts.into_iter().enumerate() {
+        @if index % 2 == 1 { code { (text_to_html(part)) } } @else { (text_to_html(part)) }
+    } }
+}
+
+/// Stands in for an empty table. The records that could not be read may have had its rows.
+pub(super) fn nothing_found(derived: &DerivedState<'_>) -> Markup {
+    if derived.state().image().is_incomplete() {
+        html! { p.empty { "Unknown: some records could not be read." } }
+    } else {
+        html! { p.empty { "None found." } }
     }
 }
 
@@ -78,17 +92,19 @@ fn tone_class(tone: Option<Tone>) -> &'static str {
 
 pub(super) fn page_to_html(page: &Page) -> Markup {
     html! { @for block in &page.blocks { @match block {
-        Block::Text(sentence, tone) => p.(tone_class(*tone)) { (text_to_html(sentence)) },
-        Block::LinkedText(row) => p.(tone_class(row.tone)) { (text_to_html(&row.text)) },
-        Block::ProblemHeading(row) => h4.(tone_class(row.tone)) {
-            b { (row.label) } " " span { (text_to_html(&row.text)) }
+        Block::Text(sentence, tone) => p.(tone_class(*tone)) { (prose_to_html(sentence)) },
+        Block::LinkedText(row) | Block::ProblemHeading(row) => p.(tone_class(row.tone)) {
+            (prose_to_html(&row.text))
         },
         Block::Rows(_, all) => (rows_to_html(all)),
         Block::Note(_) | Block::Line(_) | Block::Lanes(_) | Block::Section(_) => pre {
             (block.plain_lines().join("\n"))
         },
         Block::Table(all, _) => table {
-            @for cells in all { tr { @for cell in cells { td { (text_to_html(cell)) } } } }
+            @for cells in all {
+                (LINE_BREAK)
+                tr { @for cell in cells { td { (text_to_html(cell)) } } }
+            }
         },
     } } }
 }
@@ -102,7 +118,7 @@ pub(super) fn rows_to_html(rows: &[Row]) -> Markup {
             @if row.is_command {
                 pre { (escape_keeping_shell_quotes(&row.text)) }
             } @else {
-                (text_to_html(&row.text))
+                (prose_to_html(&row.text))
             }
         }
     } } }
@@ -132,16 +148,21 @@ fn unfolded_table(head: &[impl AsRef<str>], rows: &[Markup]) -> Markup {
         labels.push(format!("--h{}:'{}'", index + 1, name.as_ref()));
     }
     html! { div.scroll { table style=(labels.join(";")) {
-        thead { tr { @for name in head { th { (name.as_ref()) } } } }
-        tbody { @for row in rows { (row) } }
+        thead { (LINE_BREAK) tr { @for name in head { th { (name.as_ref()) } } } }
+        tbody { @for row in rows { (LINE_BREAK) (row) } }
     } } }
 }
 
 /// Says that a list of `count` entries was cut, and which command has all of them.
 pub(super) fn truncation_note(count: usize, command: &str) -> Markup {
-    html! { @if count > MAX_ROWS {
+    shortened_list_note(MAX_ROWS, count, command)
+}
+
+/// The same for a list with another limit than [`MAX_ROWS`].
+pub(super) fn shortened_list_note(limit: usize, count: usize, command: &str) -> Markup {
+    html! { @if count > limit {
         p.intro {
-            "These are " (MAX_ROWS) " of " (Thousands(count as u64)) ". "
+            "These are " (Thousands(limit as u64)) " of " (Thousands(count as u64)) ". "
             code { (command) } " shows all."
         }
     } }
@@ -185,10 +206,8 @@ pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind, marks: &Probl
         } });
     }
     html! {
-        @if rows.is_empty() && derived.state().image().is_incomplete() {
-            p.empty { "Unknown: some records could not be read." }
-        } @else if rows.is_empty() {
-            p.empty { "None found." }
+        @if rows.is_empty() {
+            (nothing_found(derived))
         } @else {
             (table(&head, rows.into_iter()))
         }

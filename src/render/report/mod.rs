@@ -5,14 +5,16 @@
 
 mod access;
 mod configs;
+mod events;
 mod incidents;
 mod input_files;
 mod markup;
+mod problems;
 mod timeline;
 
 use super::pages::info::cluster_summary_rows;
 use super::subject::ProblemMarks;
-use super::{Page, Row, describe_not_checked, loss_on_start_rows, step_rows, stopped_cluster_note};
+use super::{Page, Row, describe_not_checked, stopped_cluster_note};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::text::{
@@ -26,8 +28,7 @@ use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
-use crate::plan::InstructionOptions;
-use markup::{MAX_ROWS, object_table, page_to_html, table, text_to_html, truncation_note};
+use markup::{MAX_ROWS, object_table, page_to_html, prose_to_html, table, text_to_html};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -109,12 +110,7 @@ impl Report<'_> {
                 }
             }
         };
-        // Line breaks keep the file readable for diff and grep.
-        page.into_string()
-            .replace("<tr", "\n<tr")
-            .replace("<g>", "\n<g>")
-            .replace("<section", "\n<section")
-            + "\n"
+        page.into_string() + "\n"
     }
 
     fn verdict_table(&self, title: &str) -> Markup {
@@ -122,13 +118,13 @@ impl Report<'_> {
             html! { tr.(cluster.verdict_class(self)) {
                 td { a href={ "#c" (index + 1) } { (text_to_html(&cluster.title())) } }
                 td { (text_to_html(cluster.assessment.cluster.id().unwrap_or_default())) }
-                td.what { (text_to_html(&cluster.assessment.headline())) }
+                td.what { (prose_to_html(&cluster.assessment.headline())) }
             } }
         });
         html! {
             header { p.kicker { "Metadata report" } h1 { (title) } }
             (table(&["Cluster", "ID", "Verdict"], rows))
-            @for note in &self.id_collision_notes { p.notice { (text_to_html(note)) } }
+            @for note in &self.id_collision_notes { p.notice { (prose_to_html(note)) } }
         }
     }
 }
@@ -198,14 +194,14 @@ impl ClusterReport<'_> {
         let lineages = self.histories_by_lineage.iter().zip(&timelines);
         let first_fork = cluster.forks.iter().map(|fork| fork.offset).min();
         let sections = [
-            self.problems_section(),
+            problems::to_html(self.assessment, &derived, &format!("c{cluster_number}-plan")),
             html! { @for (index, ((nodes, history), timeline)) in lineages.enumerate() {
                 // What all copies have is listed once.
                 @let fork = if index > 0 { first_fork } else { None };
                 (self.source_nodes_note(nodes, fork))
                 @if let Some(timeline) = timeline {
                     (incidents::to_html(timeline.outages(fork), history))
-                    (event_table(history, fork))
+                    (events::to_html(history, fork))
                 }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
@@ -235,7 +231,7 @@ impl ClusterReport<'_> {
             html! { ul {
                 @let unknowns = self.describe_unknowns();
                 @for gap in caveats.iter().chain(&unknown_configs).chain(&unknowns) {
-                    li { (text_to_html(gap)) }
+                    li { (prose_to_html(gap)) }
                 }
             } },
             input_files::to_html(self, report),
@@ -269,6 +265,7 @@ impl ClusterReport<'_> {
                 }
             }
             @for (index, (name, content)) in SECTION_TITLES.iter().zip(sections).enumerate() {
+                (markup::LINE_BREAK)
                 section #{ "c" (cluster_number) "-" (index + 1) } {
                     h2 { span { (index + 1) } (name) } (content)
                 }
@@ -292,9 +289,9 @@ impl ClusterReport<'_> {
                         @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
                     }
                 }
-                p.headline { (text_to_html(&self.assessment.headline())) }
-                @if let Some(step) = self.assessment.next_step() { p { (text_to_html(&step)) } }
-                @for caveat in caveats.iter().take(3) { p { strong { (text_to_html(caveat)) } } }
+                p.headline { (prose_to_html(&self.assessment.headline())) }
+                @if let Some(step) = self.assessment.next_step() { p { (prose_to_html(&step)) } }
+                @for caveat in caveats.iter().take(3) { p { strong { (prose_to_html(caveat)) } } }
             }
         }
     }
@@ -305,43 +302,6 @@ impl ClusterReport<'_> {
             "According to " (text_to_html(&self.assessment.cluster.node_names(nodes)))
             @if let Some(offset) = from { ", from offset " (offset) " on" }
         } } }
-    }
-
-    /// The problems as `audit -v` shows them, and the plan. Notes come without their advice, which
-    /// is no part of it.
-    fn problems_section(&self) -> Markup {
-        let assessment @ Assessment { cluster, diagnosis, plan } = self.assessment;
-        let steps = if plan.has_only_advice_steps() {
-            Vec::new()
-        } else {
-            step_rows(assessment, InstructionOptions::brief(&|_| true))
-        };
-        let plan_rows: Vec<Row> = [loss_on_start_rows(assessment), steps].concat();
-        let (problems, notes): (Vec<_>, Vec<_>) =
-            diagnosis.causes.iter().enumerate().partition(|(_, cause)| cause.needs_action());
-        let card = |index: usize| {
-            let mut lines = Page::default();
-            lines.add_verbose_cause(assessment, index);
-            page_to_html(&lines)
-        };
-        let notes = notes.iter().take(MAX_ROWS).map(|(_, note)| {
-            Row::new(note.problem.code.as_str(), to_sentence(&note.title(cluster)))
-        });
-        html! {
-            @if problems.is_empty() { p.empty { "No problems found in the files that were read." } }
-            @for (index, _) in problems.iter().take(MAX_ROWS) { div.card { (card(*index)) } }
-            (truncation_note(problems.len(), "kraftlens audit -v"))
-            @if !plan_rows.is_empty() {
-                h3 { "Plan" }
-                @if let Some(summary) = self.assessment.plan_summary() {
-                    p { (text_to_html(&summary)) }
-                }
-                (markup::rows_to_html(&plan_rows))
-            }
-            @if notes.len() > 0 {
-                h3 { "Notes" } (markup::rows_to_html(&notes.collect::<Vec<_>>()))
-            }
-        }
     }
 
     /// Every change, however many there are. Of diverged copies, each has its own.
@@ -376,6 +336,9 @@ impl ClusterReport<'_> {
                     @if changes.is_empty() { "no changes" }
                     @else { (counted(changes.len(), "change", "changes")) }
                     " to ACLs, SCRAM users, delegation tokens and quotas."
+                    @if self.assessment.cluster.best_node().state().image().is_incomplete() {
+                        " Any changes in the records that could not be read are unknown."
+                    }
                 }
                 @if !changes.is_empty() { (table(head, rows)) }
             }
@@ -410,7 +373,16 @@ impl ClusterReport<'_> {
 /// A verdict has these counts only if they are part of its problem.
 fn partition_counts(image: &Image) -> Markup {
     let counts = image.topics().partition_counts();
-    let row = |label: &str, count: usize| Row::new(label, Thousands(count as u64).to_string());
+    let row = |label: &str, count: usize| {
+        let number = Thousands(count as u64);
+        if !image.is_incomplete() {
+            Row::new(label, number.to_string())
+        } else if count == 0 {
+            Row::new(label, "unknown")
+        } else {
+            Row::new(label, format!("unknown ({number} in the records that were read)"))
+        }
+    };
     let rows = [
         row("Total", counts.total),
         row("Offline", counts.offline),
@@ -436,24 +408,4 @@ fn is_access_change(event: &ClusterEvent) -> bool {
     event.object_update().is_some_and(|update| {
         ACCESS_CONTROL_KINDS.iter().any(|(kind, _)| *kind == update.id.kind())
     })
-}
-
-/// The newest events, folded as in `history`. Changes of access have their own section.
-fn event_table(history: &ClusterHistory, from_offset: Option<Offset>) -> Markup {
-    let is_listed = |event: &&ClusterEvent| {
-        Some(event.end.offset) >= from_offset
-            && !is_access_change(event.children.first().unwrap_or(event))
-    };
-    let events: Vec<_> = history.events.iter().filter(is_listed).collect();
-    let rows = events.iter().rev().take(MAX_ROWS).map(|event| {
-        html! { tr.(markup::severity_class(event.severity())) {
-            td.time { (HumanTime(event.start.time)) } td.number { (event.start.offset) }
-            td.what { (text_to_html(&capitalize(&event.summary()))) }
-        } }
-    });
-    html! { @if !events.is_empty() {
-        h3 { "Events " span.intro { "newest first" } }
-        (table(&["Time", "Offset", "Event"], rows))
-        (truncation_note(events.len(), "kraftlens history"))
-    } }
 }

@@ -1,6 +1,7 @@
 //! The history as a picture with one lane for each subject.
 
 use super::is_access_change;
+use super::markup::LINE_BREAK;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::{sort_by_key, sorted_by_key};
 use crate::base::text::{BareTime, DAY_MS, HumanTime, escape, named, wall_clock, zone_offset_ms};
@@ -355,7 +356,7 @@ impl Picture {
         };
         let margin = height / 9;
         let baseline = top + height / 2 + 4;
-        html! { g {
+        html! { (LINE_BREAK) g {
             text.lane x=(LANE_LABEL_WIDTH - 8) y=(baseline) { (name) }
             @for bar in bars.values().flatten() {
                 @let span = bar.longest;

@@ -62,7 +62,10 @@ fn page_agrees_with_audit_and_history() {
     let page = report(&[DEMO]);
     let history = run_json(&["history", DEMO]);
     let audit = crate::cli::only_cluster(&["audit", DEMO]);
-    assert_eq!(captures(r"<b>[a-z]+\[([a-z-]+)\]:</b>", &page), crate::cli::codes(&audit));
+    assert_eq!(
+        captures(r"Background and evidence \(<code>([a-z-]+)<", &page),
+        crate::cli::codes(&audit)
+    );
     let is_access = |kind: &str| ["acl", "scram", "token", "quota"].contains(&kind);
     let changes = items(&history["events"])
         .iter()
@@ -289,4 +292,62 @@ fn nodes_and_configs_are_marked_by_their_problems() {
 
     let no_leader = report(&[arg(&case("quorum/two-of-three-run-and-none-leads"))]);
     assert!(nodes.contains("state good") && !no_leader.contains("state good"));
+}
+
+#[test]
+fn card_has_the_fault_then_the_action_then_the_background() {
+    let problems = section(&report(&[DEMO]), 1);
+    let cards = captures(r#"(?s)<div class="card">(.*?)</details>"#, &problems);
+    assert_eq!(captures(r#"<h4 class="(\w+)""#, &problems), ["error", "warning", "warning"]);
+    for card in &cards {
+        assert_eq!(captures("(<h4|What to do|<details)", card), ["<h4", "What to do", "<details"]);
+    }
+
+    // The second has a plan in place of advice.
+    let damaged = section(&report(&["sample-snapshots/broken"]), 1);
+    assert!(damaged.contains(r##"href="#c1-plan""##) && damaged.contains(r#"id="c1-plan""#));
+    for marker in ["error[", "note[", "--&gt;", "help:", "note:"] {
+        assert!(!problems.contains(marker) && !damaged.contains(marker), "{marker}");
+    }
+}
+
+#[test]
+fn affected_topics_are_listed_with_the_worst_first() {
+    let problems = section(&report(&[DEMO]), 1);
+    let topics = captures(r#"<td class="what">([^<]*)"#, &problems);
+    assert_eq!((topics.len(), &*topics[0]), (20, "audit"));
+
+    let healthy = report(&[arg(&samples().join("kafka-4.4.0-dynamic"))]);
+    assert!(!healthy.contains("Affected topics"));
+}
+
+#[test]
+fn what_damage_hides_is_unknown() {
+    let offline = |page: &str| captures(r"Offline</dt><dd[^>]*>(\w+)", &section(page, 3));
+    let damaged = report(&["sample-snapshots/broken"]);
+    assert_eq!(offline(&damaged), ["unknown"]);
+    assert!(section(&damaged, 4).contains("Unknown") && !damaged.contains("None found"));
+    assert_eq!(offline(&report(&[DEMO])), ["1"]);
+}
+
+#[test]
+fn topics_that_came_and_went_are_left_out_before_older_changes() {
+    let mut records = vec![
+        builder::feature("metadata.version", 29),
+        record("TopicRecord", 0).set("Name", "lasting").set("TopicId", Uuid([1; 16])),
+    ];
+    for run in 0..300_u128 {
+        let id = Uuid((run + 100).to_be_bytes());
+        records.push(record("TopicRecord", 0).set("Name", "temporary").set("TopicId", id));
+        records.push(record("RemoveTopicRecord", 0).set("TopicId", id));
+    }
+
+    // Events that are an hour apart are not folded.
+    let times = (1..).map(|hour| Timestamp(hour * 3_600_000));
+    let dir = tempdir().unwrap();
+    LogBuilder::from_timed(times.zip(&records)).write(&dir.path().join("__cluster_metadata-0"));
+
+    let events = section(&report(&[arg(dir.path())]), 2);
+    assert!(events.contains("These are 200 of"), "{events}");
+    assert!(events.contains("lasting"), "{events}");
 }
