@@ -15,8 +15,8 @@ use crate::base::text::join_with_noun;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::secrets::{REDACTED, is_secret_config};
-use crate::model::Id;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, NOT_READ, Setting};
+use crate::model::{Id, Value};
 use crate::query::table::quote_value;
 use crate::query::tree::Node;
 use crate::render::{self, Page};
@@ -101,18 +101,22 @@ fn broker_row(
             ConfigResourceType::BROKER,
         ),
         None if !layer_renderer.configs.is_read(broker, key) => {
-            ListRow::new(Status::Inactive, [key, "-", NOT_READ])
+            row_without_value(Status::Inactive, key, NOT_READ)
         }
-        None => ListRow::new(Status::Inactive, [key, "-", "not set"]),
+        None => row_without_value(Status::Inactive, key, "not set"),
     };
     let node = setting.and_then(|setting| setting_node(&setting, "", broker));
     let items = config_items(key, layer_renderer.plain_value(broker, key).as_deref());
     row.with_copy_items(items).with_details(key, details, node.as_ref().map(|node| (node, ctx)))
 }
 
+fn row_without_value(status: Status, key: &str, reason: &str) -> ListRow {
+    ListRow::new(status, [key, "-", reason]).with_saved_value(1, Value::Null)
+}
+
 fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     let image = ctx.state.image();
-    let show = |setting: &Setting| {
+    let is_masked = |setting: &Setting| {
         let is_secret = setting
             .value
             .as_ref()
@@ -120,7 +124,10 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
         let is_hidden = is_secret
             || setting.source == ConfigSource::File && setting.is_secret_on_broker()
             || setting.record.is_some_and(|record| !image.records().has_valid_crc(record));
-        if is_hidden && !ctx.tree().reveals_secrets() {
+        is_hidden && !ctx.tree().reveals_secrets()
+    };
+    let show = |setting: &Setting| {
+        if is_masked(setting) {
             REDACTED.to_owned()
         } else {
             with_unit(key, setting.value.as_deref().unwrap_or("-"))
@@ -164,13 +171,13 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
     {
         Some((value, broker, setting)) => {
             let node = setting_node(setting, topic, broker);
-            let plain_value = if value == REDACTED { None } else { setting.value.as_deref() };
+            let plain_value = if is_masked(setting) { None } else { setting.value.as_deref() };
             let row = setting_row(key, value, setting, ConfigResourceType::TOPIC)
                 .with_copy_items(config_items(key, plain_value));
             row.with_details(key, details, node.as_ref().map(|node| (node, ctx)))
         }
-        None if only.is_some() => ListRow::new(Status::Inactive, [key, "-", "not set"]),
-        None => ListRow::new(Status::Plain, [key, "-", "differs between brokers"])
+        None if only.is_some() => row_without_value(Status::Inactive, key, "not set"),
+        None => row_without_value(Status::Plain, key, "differs between brokers")
             .with_details(key, details, None),
     }
 }

@@ -36,8 +36,8 @@ pub(super) struct ListRow {
     copy_items: Vec<CopyItem>,
     /// In the list of problems, its index in the diagnosis.
     pub(super) problem_index: Option<usize>,
-    /// The times that cells show in short, by column.
-    saved_times: Vec<(usize, EventTime)>,
+    /// What a file gets in place of a cell's text, by column.
+    saved_values: Vec<(usize, Value)>,
 }
 
 impl ListRow {
@@ -94,31 +94,35 @@ impl ListRow {
         Self { enter_target: Some(target), ..self }
     }
 
-    /// Gives a file the full time of a cell, with its date and zone.
-    pub(super) fn with_saved_time(mut self, column: usize, time: Option<EventTime>) -> Self {
-        if let Some(time) = time {
-            self.saved_times.push((column, time));
-        }
+    /// Gives a file this value in place of the text of a cell.
+    pub(super) fn with_saved_value(mut self, column: usize, value: Value) -> Self {
+        self.saved_values.push((column, value));
         self
+    }
+
+    /// Gives a file the full time of a cell, with its date and zone.
+    pub(super) fn with_saved_time(self, column: usize, time: Option<EventTime>) -> Self {
+        let value = match time {
+            Some(when) if when.is_exact && when.time.0 >= 0 => {
+                Value::Text(Rfc3339(when.time).to_string())
+            }
+            Some(when) => Value::Text(when.to_string()),
+            None => Value::Null,
+        };
+        self.with_saved_value(column, value)
     }
 
     /// The cells for a file.
     fn values(&self, columns: &[Column]) -> Vec<Value> {
         let mut values = Vec::new();
-        for (index, column) in columns.iter().enumerate().filter(|(_, column)| !column.is_bar()) {
-            if let Some((_, when)) = self.saved_times.iter().find(|(timed, _)| *timed == index) {
-                let is_known = when.is_exact && when.time.0 >= 0;
-                let text = if is_known { Rfc3339(when.time).to_string() } else { when.to_string() };
-                values.push(Value::Text(text));
+        for (index, _) in columns.iter().enumerate().filter(|(_, column)| !column.is_bar()) {
+            if let Some((_, value)) = self.saved_values.iter().find(|(saved, _)| *saved == index) {
+                values.push(value.clone());
                 continue;
             }
 
             let text = self.grid_row.cells.get(index).map(Line::to_string).unwrap_or_default();
-            values.push(match text.replace(',', "").parse() {
-                Ok(number) if column.is_number() => Value::Int(number),
-                _ if text == "-" => Value::Null,
-                _ => value_of_escaped(&text),
-            });
+            values.push(value_of_escaped(&text));
         }
         values
     }

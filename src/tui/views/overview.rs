@@ -9,7 +9,7 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
 use crate::image::{Broker, Topic};
-use crate::model::DerivedState;
+use crate::model::{DerivedState, Value};
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
@@ -98,7 +98,15 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
             Status::Good => theme::GOOD,
             _ => theme::TEXT,
         };
-        let row = ListRow::new(marked, cells).with_cell_style(4, bar_style);
+        let mut row = ListRow::new(marked, cells)
+            .with_cell_style(4, bar_style)
+            .with_saved_value(3, Value::Int(leader_count as i64));
+        if leader_count == 0 {
+            row = row.with_cell_style(3, theme::DIM);
+        }
+        if rack.is_none() {
+            row = row.with_saved_value(5, Value::Null);
+        }
         rows.push(row.with_page(Subject::Broker(broker.id), ctx));
     }
 

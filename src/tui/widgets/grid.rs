@@ -55,7 +55,6 @@ pub(crate) struct Column {
     pub(crate) name: String,
     /// Whether its cells have the color of the status of their row.
     has_status_color: bool,
-    dims_zero: bool,
     kind: ColumnKind,
     /// The widest cell so far. Columns never shrink while one scrolls.
     max_cell_width: usize,
@@ -67,7 +66,6 @@ impl Column {
             title: title.to_owned(),
             name: title.to_owned(),
             has_status_color: false,
-            dims_zero: false,
             kind: ColumnKind::Text,
             max_cell_width: display_width(title),
         }
@@ -94,13 +92,8 @@ impl Column {
         Self { kind: ColumnKind::Wrapped, ..Self::text(title) }
     }
 
-    /// A right-aligned quantity, of which zero is dim.
+    /// A right-aligned quantity, id, offset or time.
     pub(crate) fn number(title: &str) -> Self {
-        Self { dims_zero: true, ..Self::id(title) }
-    }
-
-    /// A right-aligned id, offset or time.
-    pub(crate) fn id(title: &str) -> Self {
         Self { kind: ColumnKind::Number, ..Self::text(title) }
     }
 
@@ -140,14 +133,8 @@ impl Column {
         }
     }
 
-    fn cell_style(&self, cell: &Line<'_>, status: Status) -> Style {
-        if self.dims_zero && matches!(&*cell.spans, [span] if span.content == "0") {
-            theme::DIM
-        } else if self.has_status_color {
-            status.text_style()
-        } else {
-            theme::TEXT
-        }
+    fn cell_style(&self, status: Status) -> Style {
+        if self.has_status_color { status.text_style() } else { theme::TEXT }
     }
 }
 
@@ -425,7 +412,7 @@ fn draw_row(
     let mut height = 1;
     for &(index, column, width) in visible {
         let Some(cell) = row.cells.get(index) else { break };
-        let mut style = row_style.patch(column.cell_style(cell, row.status)).patch(cell.style);
+        let mut style = row_style.patch(column.cell_style(row.status)).patch(cell.style);
         // The name of what is broken is red too, so that the row is found at a glance.
         if index == 0 && row.status == Status::Error && !is_highlighted {
             style = style.patch(theme::ERROR);

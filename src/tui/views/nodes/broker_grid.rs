@@ -11,6 +11,7 @@
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, display_width, escape, join_and};
+use crate::history::BrokerPhase;
 use crate::image::BrokerState;
 use crate::model::{DerivedState, Kind};
 use crate::render::subject::{LeaderBalance, Subject};
@@ -43,6 +44,8 @@ struct BrokerCell {
     rack: String,
     status: Status,
     state: String,
+    /// Whether `state` says for how long it has been down.
+    is_shown_as_down: bool,
     /// A warning about it. Unlike an error, it leaves the height of the cell visible.
     warning: Option<&'static str>,
     leader_count: u64,
@@ -72,6 +75,8 @@ impl Brokers {
             let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
             let rack = rack.map(|rack| escape(&rack.to_str()).into_owned()).unwrap_or_default();
             let (mut status, mut state) = describe_broker_state(broker, ctx);
+            let mut is_shown_as_down =
+                BrokerPhase::of(broker, image.records()) == BrokerPhase::Down;
             let mut warning = None;
             if let Some(mark) = ctx.subject_mark(Subject::Broker(broker.id))
                 && status.with_mark(Some(mark)) > status
@@ -79,12 +84,21 @@ impl Brokers {
                 if mark.severity == Severity::Error {
                     status = Status::Error;
                     state = mark.label().to_owned();
+                    is_shown_as_down = false;
                 } else {
                     warning = Some(mark.label());
                 }
             }
             let leader_count = derived.broker_load(broker.id).leader_count;
-            cells.push(BrokerCell { id: broker.id, rack, status, state, warning, leader_count });
+            cells.push(BrokerCell {
+                id: broker.id,
+                rack,
+                status,
+                state,
+                is_shown_as_down,
+                warning,
+                leader_count,
+            });
         }
 
         let balance = LeaderBalance::new(derived);
@@ -112,11 +126,16 @@ fn state_outliers(cells: &[BrokerCell]) -> Vec<Outliers> {
     for status in [Status::Error, Status::Warning] {
         let members = cells.iter().filter(|cell| cell.status == status);
         let ids: Vec<i32> = members.clone().map(|cell| cell.id).collect();
-        let mut states: Vec<&str> = members.map(|cell| cell.state.as_str()).unique().collect();
+        let mut distinct: Vec<&BrokerCell> = members.unique_by(|cell| cell.state.clone()).collect();
+
         // Brokers rarely go down at the same time, and their pages say when each did.
-        if states.iter().filter(|state| state.starts_with("down")).count() > 1 {
-            states.retain(|state| !state.starts_with("down"));
-            states.insert(0, "down");
+        let mut states = Vec::new();
+        if distinct.iter().filter(|cell| cell.is_shown_as_down).count() > 1 {
+            distinct.retain(|cell| !cell.is_shown_as_down);
+            states.push(BrokerPhase::Down.label());
+        }
+        for cell in distinct {
+            states.push(cell.state.as_str());
         }
         let text = states.join(", ");
         if !ids.is_empty() {

@@ -3,6 +3,7 @@
 
 use super::{error_cell, error_column};
 use crate::base::text::Thousands;
+use crate::model::Value;
 use crate::model::nodes::{ControllerLifecycle, ControllerState};
 use crate::render::subject::Subject;
 use crate::render::time_axis::{short_event_time, short_time};
@@ -88,9 +89,11 @@ fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) 
         cells.push(lifecycle.describe_release().unwrap_or_else(|| "-".to_owned()));
         cells.push(lifecycle.describe_blocked_upgrades().unwrap_or_default());
     }
-    ListRow::new(status.with_mark(mark), cells)
-        .with_saved_time(3, lifecycle.state_since)
-        .with_page(subject, ctx)
+    let mut row = ListRow::new(status.with_mark(mark), cells);
+    if !is_overview_panel && lifecycle.describe_release().is_none() {
+        row = row.with_saved_value(4, Value::Null);
+    }
+    row.with_saved_time(3, lifecycle.state_since).with_page(subject, ctx)
 }
 
 /// How far a controller's copy is behind the newest, if both were found.

@@ -1,6 +1,7 @@
 //! The nodes' copies of the metadata, and how far each is behind the newest. Enter opens one.
 
 use crate::base::text::{HumanDuration, HumanTime, Thousands, counted};
+use crate::model::Value;
 use crate::render::{self, Page};
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
@@ -12,7 +13,8 @@ use crate::tui::views::{Target, View, render_bar};
 use crate::tui::widgets::grid::Column;
 
 pub(crate) fn open() -> Box<dyn View> {
-    let mut columns = vec![Column::name("directory"), Column::id("node"), Column::id("offset")];
+    let mut columns =
+        vec![Column::name("directory"), Column::number("node"), Column::number("offset")];
     columns.extend([Column::whole("lag"), Column::bar(), Column::whole("last record")]);
     ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| {
         Some(load(ctx).with_command_line("verify"))
@@ -90,6 +92,8 @@ fn load(ctx: &Context) -> Listing {
             ListRow::new(status.with_mark(mark), [&name, &node, &offset, &behind, &lag_bar, &time]);
         row.with_cell_style(3, status.text_style())
             .with_cell_style(4, theme::WARNING)
+            .with_saved_value(1, copy.node_id.map_or(Value::Null, |id| Value::Int(id.into())))
+            .with_saved_value(2, end.map_or(Value::Null, |(offset, _)| Value::Int(offset.0)))
             .with_copy_items(vec![CopyItem::new("directory", copy.path.display())])
             .with_details(name, details, None)
             .with_target(Target::LogCopy(copy.path.clone()))

@@ -75,12 +75,12 @@ impl RecordsView {
         self.rows.clear();
         self.list = ListCursor::with_header(1);
         self.grid = Grid::new(vec![
-            Column::id("offset"),
-            Column::id("time"),
+            Column::number("offset"),
+            Column::number("time"),
             Column::name("type").with_status_color(),
             Column::name("about"),
             Column::text("value"),
-            Column::id("epoch"),
+            Column::number("epoch"),
         ]);
         self.resume_above = Some(position);
         self.resume_below = Some(position);

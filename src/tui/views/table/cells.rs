@@ -1,5 +1,6 @@
 //! The text and the color of a cell, and how badly off the object of a row is.
 
+use super::is_quantity;
 use crate::base::problem::Severity;
 use crate::base::text::humanize_config_value;
 use crate::image::{BrokerState, Image, Partition};
@@ -109,12 +110,14 @@ pub(super) fn cell<'a>(
         return Span::raw(amount) + Span::styled(format!(" ({text})"), theme::DIM);
     }
 
-    let is_nothing = ["-", "0", "no"].contains(&text.as_str());
+    let value = field.value(object, Some(table.derived()));
+    let is_zero = value.as_i64() == Some(0);
+    let is_nothing = is_zero || matches!(value, Value::Bool(false));
     let style = match field.name {
         "leader" if is_running && object.partition().is_some_and(Partition::is_offline) => {
             return Span::styled("none", theme::ERROR).into();
         }
-        _ if text == "-" => theme::DIM,
+        _ if value.is_empty() => theme::DIM,
         _ if !is_running => theme::TEXT,
         "offline" | "underMinIsr" if !is_nothing => theme::ERROR,
         "underReplicated" if !is_nothing => theme::WARNING,
@@ -122,7 +125,8 @@ pub(super) fn cell<'a>(
         "isr" | "state" => health(object, table).style(),
         _ => theme::TEXT,
     };
-    Span::styled(text, style).into()
+    let line = Line::from(Span::styled(text, style));
+    if is_zero && is_quantity(field) { line.style(theme::DIM) } else { line }
 }
 
 /// Whether it is a broker that the overview names for leading too much or too little.

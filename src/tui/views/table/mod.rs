@@ -151,8 +151,7 @@ impl TableView {
                 | Kind::Quota
         );
         let column = |(index, field): (usize, &&Field)| match field.name {
-            _ if is_quantity(field) => Column::number(&column_title(field)),
-            _ if field.value_type.is_numeric() => Column::id(&column_title(field)),
+            _ if field.value_type.is_numeric() => Column::number(&column_title(field)),
             _ if field.value_type == FieldType::Time => Column::whole(&column_title(field)),
             "name" | "key" if has_config_keys => Column::key(&column_title(field)),
             name if index == 0 || is_name_column(name) => Column::name(&column_title(field)),

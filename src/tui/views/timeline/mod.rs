@@ -81,7 +81,7 @@ fn moment_copy_items(moment: PointInTime) -> Vec<CopyItem> {
 }
 
 fn event_columns() -> Vec<Column> {
-    [Column::id("time"), Column::wrapped("event")].map(Column::with_hidden_title).into()
+    [Column::number("time"), Column::wrapped("event")].map(Column::with_hidden_title).into()
 }
 
 /// Why there are no events.
