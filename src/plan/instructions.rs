@@ -5,6 +5,7 @@ use super::{Action, Assessment, Condition, FileEdit, Step};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::file_name;
 use itertools::Itertools as _;
+use std::borrow::Cow;
 
 /// One step, or the same step on several nodes.
 pub(crate) struct Instruction {
@@ -138,15 +139,16 @@ impl Step {
         }
     }
 
-    /// Its edit without the paths, and the node on which to make it.
-    fn edit_summary(&self) -> Option<(String, NodeIndex)> {
+    /// Its edit, and the node on which to make it.
+    fn edit(&self) -> Option<(&FileEdit, NodeIndex)> {
         let Action::Edit { node, edit } = &self.action else { return None };
-        Some((format!("as {}, {}", edit.user(), edit.summary()), *node))
+        Some((edit, *node))
     }
 
     fn repeats_edit(&self, other: &Self) -> bool {
-        let summaries = self.edit_summary().zip(other.edit_summary());
-        self.only_if == other.only_if && summaries.is_some_and(|((one, _), (next, _))| one == next)
+        let Some((edit, _)) = self.edit() else { return false };
+        let Some((other_edit, _)) = other.edit() else { return false };
+        self.only_if == other.only_if && edit.summary() == other_edit.summary()
     }
 }
 
@@ -196,10 +198,13 @@ fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_
 
 /// A backup, or the same edit on some nodes. The lines have the paths, so the text does not.
 fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
-    let edits: Vec<_> = steps.iter().filter_map(|step| step.edit_summary()).collect();
+    let edits: Vec<_> = steps.iter().filter_map(|step| step.edit()).collect();
     let nodes: Vec<NodeIndex> = edits.iter().map(|(_, node)| *node).sorted().dedup().collect();
     let text = match edits.first() {
-        Some((edit, _)) => format!("on {} {edit}", format_node_ids(cluster, &nodes)),
+        Some((edit, _)) => {
+            let nodes = format_node_ids(cluster, &nodes);
+            format!("on {nodes} as {}, {}", edit.user(), edit.summary().describe())
+        }
         None => "take a backup".to_owned(),
     };
 
@@ -208,23 +213,49 @@ fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
     Instruction { alternative: None, text, commands, uses_save_dir }
 }
 
+/// An edit without its directories. Edits with equal summaries share one instruction.
+#[derive(PartialEq, Eq)]
+enum EditSummary<'a> {
+    RemoveLostAndFound,
+    MoveFile(Cow<'a, str>),
+    MoveFiles { count: usize },
+    Rename { from: Cow<'a, str>, to: Cow<'a, str> },
+    ReplaceWithBestCopy(Cow<'a, str>),
+    RestoreLogDir,
+    Write(Cow<'a, str>),
+    ChangeOwner,
+}
+
 impl FileEdit {
-    fn summary(&self) -> String {
+    fn summary(&self) -> EditSummary<'_> {
         match self {
             Self::MoveAway { paths } => match paths.as_slice() {
-                [path] if path.ends_with("lost+found") => {
-                    "remove lost+found if it is empty".to_owned()
-                }
-                [path] => format!("move {} out of the log directory", file_name(path)),
-                _ => format!("move {} files out of the log directory", paths.len()),
+                [path] if path.ends_with("lost+found") => EditSummary::RemoveLostAndFound,
+                [path] => EditSummary::MoveFile(file_name(path)),
+                _ => EditSummary::MoveFiles { count: paths.len() },
             },
-            Self::Rename { from, to } => format!("rename {} to {}", file_name(from), file_name(to)),
-            Self::CopyLog { to, .. } => format!("replace {} with the best copy", file_name(to)),
-            Self::RestoreLogDir { .. } => "restore the newer copy of the log directory".to_owned(),
-            Self::WriteMetaProperties { path, .. } => format!("write {}", file_name(path)),
-            Self::ChangeOwner { .. } => {
-                "make the Kafka user the owner of the files again".to_owned()
+            Self::Rename { from, to } => {
+                EditSummary::Rename { from: file_name(from), to: file_name(to) }
             }
+            Self::CopyLog { to, .. } => EditSummary::ReplaceWithBestCopy(file_name(to)),
+            Self::RestoreLogDir { .. } => EditSummary::RestoreLogDir,
+            Self::WriteMetaProperties { path, .. } => EditSummary::Write(file_name(path)),
+            Self::ChangeOwner { .. } => EditSummary::ChangeOwner,
+        }
+    }
+}
+
+impl EditSummary<'_> {
+    fn describe(&self) -> String {
+        match self {
+            Self::RemoveLostAndFound => "remove lost+found if it is empty".to_owned(),
+            Self::MoveFile(name) => format!("move {name} out of the log directory"),
+            Self::MoveFiles { count } => format!("move {count} files out of the log directory"),
+            Self::Rename { from, to } => format!("rename {from} to {to}"),
+            Self::ReplaceWithBestCopy(name) => format!("replace {name} with the best copy"),
+            Self::RestoreLogDir => "restore the newer copy of the log directory".to_owned(),
+            Self::Write(name) => format!("write {name}"),
+            Self::ChangeOwner => "make the Kafka user the owner of the files again".to_owned(),
         }
     }
 }

@@ -3,6 +3,7 @@
 use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, Command, Defect};
+use crate::model::Kind;
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -302,6 +303,12 @@ pub struct NoteItem {
     /// The offset of the batch, if the item is one that failed its CRC check.
     #[serde(skip)]
     pub damaged_batch: Option<Offset>,
+    /// The kind of the object, if the item is an ACL, a SCRAM credential or a delegation token.
+    #[serde(skip)]
+    pub(crate) access_kind: Option<Kind>,
+    /// The name of the topic, if the item is one whose retention is turned off.
+    #[serde(skip)]
+    pub(crate) topic_name: Option<String>,
 }
 
 #[derive(Default)]
@@ -333,6 +340,8 @@ impl Notes {
             certainty: code.certainty(),
             command: None,
             damaged_batch: None,
+            access_kind: None,
+            topic_name: None,
         });
         &mut items[index]
     }

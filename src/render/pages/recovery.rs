@@ -3,6 +3,7 @@
 use crate::base::text::{
     HumanTime, Thousands, counted, join_all, join_and, sentence_to_clause, shell_quote,
 };
+use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
 use crate::recover::{
     Certainty, DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan,
@@ -51,12 +52,12 @@ fn summarize_note(note: &Note, recovery: &Recovery) -> Option<(String, String)> 
         }
         (NoteCode::RevokedAccess, items) => {
             let mut counts = Vec::new();
-            for (prefix, one, many) in [
-                ("acl:", "ACL", "ACLs"),
-                ("scram:", "SCRAM credential", "SCRAM credentials"),
-                ("token:", "delegation token", "delegation tokens"),
+            for (kind, one, many) in [
+                (Kind::Acl, "ACL", "ACLs"),
+                (Kind::Scram, "SCRAM credential", "SCRAM credentials"),
+                (Kind::Token, "delegation token", "delegation tokens"),
             ] {
-                let count = items.iter().filter(|item| item.subject.starts_with(prefix)).count();
+                let count = items.iter().filter(|item| item.access_kind == Some(kind)).count();
                 if count > 0 {
                     counts.push(counted(Thousands(count as u64), one, many));
                 }
@@ -71,7 +72,7 @@ fn summarize_note(note: &Note, recovery: &Recovery) -> Option<(String, String)> 
             ))
         }
         (NoteCode::RetentionOff, items) => {
-            let topics = join_all(items.iter().filter_map(|it| it.subject.strip_prefix("topic:")));
+            let topics = join_all(items.iter().filter_map(|it| it.topic_name.as_deref()));
             Some((format!("the plan disables retention for {topics}"), note.detail.to_owned()))
         }
         _ => None,

@@ -75,8 +75,11 @@ impl Subject {
     /// `topic orders` or `User:alice`, unescaped.
     pub(crate) fn title(&self) -> String {
         match self {
+            Self::Topic(name) => format!("topic {name}"),
+            Self::Partition(name, number) => format!("partition {name}-{number}"),
+            Self::Broker(id) => format!("broker {id}"),
+            Self::Controller(id) => format!("controller {id}"),
             Self::User(principal) => principal.to_string(),
-            _ => self.to_string().replacen(':', " ", 1),
         }
     }
 

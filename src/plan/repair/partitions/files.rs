@@ -11,7 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 impl PartitionPlanner<'_, '_> {
     pub(super) fn put_in_use(&mut self, copy: &ReplicaCopy<'_>) {
-        if self.subject.strip_prefix("partition:") != Some(&copy.dir.name) {
+        let name_in_use = format!("{}-{}", self.topic.name, self.number);
+        if *copy.dir.name != *name_in_use {
             self.notes.add(NoteCode::RestoredDirectory, copy.path().display(), "");
             self.disks.edits_of(copy).restore.push(copy.dir.name.to_string());
         }

@@ -62,7 +62,8 @@ impl TopicPlanner<'_, '_> {
         } else if policy.turns_retention_off && !is_only_compacted {
             turn_retention_off(topic);
             if !old_limits.is_empty() {
-                self.notes.add(NoteCode::RetentionOff, topic.note_subject(), old_limits);
+                let item = self.notes.add(NoteCode::RetentionOff, topic.note_subject(), old_limits);
+                item.topic_name = Some(topic.name.clone());
             }
         }
 

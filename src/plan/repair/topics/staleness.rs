@@ -84,7 +84,9 @@ impl TopicPlanner<'_, '_> {
             for kind in [Kind::Acl, Kind::Scram, Kind::Token] {
                 for id in ids(state, kind) {
                     let subject = id.selector_text(None);
-                    self.notes.add(NoteCode::RevokedAccess, subject, describe_acl(state, id));
+                    let detail = describe_acl(state, id);
+                    let item = self.notes.add(NoteCode::RevokedAccess, subject, detail);
+                    item.access_kind = Some(kind);
                 }
             }
         }
