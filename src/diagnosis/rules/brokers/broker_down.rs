@@ -454,7 +454,8 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
         "first start {names}, and reassign the replicas to {targets} with \
          kafka-reassign-partitions.sh. {last_step}"
     );
-    violations.add_fix_when("to scale down", action);
+    violations
+        .add_fix_when("to scale down", Fix::start(retired.iter().map(|id| NodeId(*id)), action));
 }
 
 /// Each group has its coordinator on the leader of one partition of `__consumer_offsets`.
