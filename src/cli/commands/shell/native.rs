@@ -56,7 +56,7 @@ impl<'a> NativeShell<'a> {
         available.chain(BUILTINS.iter().map(|(name, ..)| *name)).sorted_unstable().dedup().collect()
     }
 
-    /// Shows how to run `command` outside the prompt, where it can be piped to `rest`.
+    /// Shows how to run `command` outside the prompt, where `rest` can pipe or redirect it.
     fn pipe_error(&self, command: &str, rest: &str) -> Failure {
         let mut tokens = tokens::split_prompt_line(command);
         let name = tokens.first().map_or("", String::as_str);
@@ -72,8 +72,8 @@ impl<'a> NativeShell<'a> {
         words.append(&mut tokens);
         let words = words.iter().map(|word| shell_quote(word)).join(" ");
         Failure::Other {
-            message: "this prompt has no pipes".to_owned(),
-            hint: Some(format!("run it in your own shell: kraftlens {words} | {}", rest.trim())),
+            message: "this prompt has no pipes or redirections".to_owned(),
+            hint: Some(format!("run it in your own shell: kraftlens {words} {}", rest.trim())),
         }
     }
 

@@ -133,13 +133,15 @@ pub(super) fn split_prompt_line(line: &str) -> Vec<String> {
     }
 }
 
-/// What is before and after the first `|` that is neither quoted nor escaped.
+/// Splits a line before the first `|`, or word that begins with `>`, that is neither quoted nor
+/// escaped. Inside a word, `>` may be a comparison.
 pub(super) fn split_at_pipe(line: &str) -> Option<(&str, &str)> {
     let mut quote = None;
     let mut chars = line.char_indices();
     while let Some((index, c)) = chars.next() {
         match (c, quote) {
-            ('|', None) => return Some((&line[..index], &line[index + 1..])),
+            ('|', None) => return Some(line.split_at(index)),
+            ('>', None) if line[..index].ends_with(' ') => return Some(line.split_at(index)),
             ('\\', None | Some('"')) => {
                 chars.next();
             }

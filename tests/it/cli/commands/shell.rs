@@ -426,10 +426,20 @@ fn pipe_gets_one_error_with_a_command_that_prints_the_same() {
         let (out, err) = type_lines(&options, &format!("cd /image/topics\n{command}|grep x\n"));
         assert_eq!((out.as_str(), err.matches("error:").count()), ("", 1), "{err}");
 
-        let outside = err.split_once(": kraftlens ").unwrap().1.rsplit_once(" | grep x").unwrap().0;
+        let outside = err.split_once(": kraftlens ").unwrap().1.rsplit_once(" |grep x").unwrap().0;
         let ran = kraftlens().current_dir(project()).args(shlex::split(outside).unwrap()).output();
         assert_eq!(decode_output(ran.unwrap()).0, expected, "{outside}");
     }
+}
+
+#[test]
+fn redirection_gets_the_same_error_as_a_pipe() {
+    let (out, err) = type_lines(&[], "ls > x\n");
+    assert_eq!((out.as_str(), err.matches("error:").count()), ("", 1), "{err}");
+    assert!(err.trim_end().ends_with(" ls > x"), "{err}");
+
+    let (_, err) = type_lines(&[], "list topics --where 'partitions > 3'\n");
+    assert!(!err.contains("error:"), "{err}");
 }
 
 #[test]
