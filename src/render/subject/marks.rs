@@ -46,6 +46,8 @@ enum MarkedObject {
 pub(crate) struct ProblemMarks {
     /// Each object's marks, the worst first.
     marks: BTreeMap<MarkedObject, Vec<Mark>>,
+    /// The nodes whose files are those of a broker, whether or not they have registered.
+    pub(crate) nodes_with_broker_files: BTreeSet<i32>,
     /// Whether the quorum cannot elect a leader, or had none in the end.
     pub(crate) has_no_leader: bool,
     /// Whether nothing kept the state up to date in the end. It then only shows how nodes and
@@ -59,6 +61,13 @@ impl ProblemMarks {
         let is_state_outdated = has_no_leader || has_ended(assessment);
         let mut marks = Self { has_no_leader, is_state_outdated, ..Self::default() };
         marks.add_losses(&assessment.plan.loss);
+
+        for node in &assessment.cluster.nodes {
+            let has_role = node.config.as_ref().is_some_and(|config| config.is_broker());
+            if has_role || node.partition_dirs().next().is_some() {
+                marks.nodes_with_broker_files.extend(node.id().map(|id| id.0));
+            }
+        }
 
         for (index, cause) in assessment.diagnosis.causes.iter().enumerate() {
             marks.add_cause(index, cause, &assessment.cluster);
@@ -82,13 +91,21 @@ impl ProblemMarks {
                 title: title.clone(),
                 cause_index: Some(index),
             };
+            // A problem that names the nodes at fault clears those on which it was only found.
+            let names_faulty_nodes = !problem.faulty_nodes.is_empty();
             for object in problem.subjects.listed.iter().flat_map(marked_objects) {
-                self.add(object, &mark);
+                let is_node = matches!(
+                    object,
+                    MarkedObject::Subject(Subject::Broker(_) | Subject::Controller(_))
+                );
+                if !(is_node && names_faulty_nodes) {
+                    self.add(object, &mark);
+                }
             }
 
             // The node on which it was found need not be its subject: it may have another's disk.
             let mut nodes = problem.faulty_nodes.clone();
-            if std::ptr::eq(problem, &cause.problem) {
+            if !names_faulty_nodes && std::ptr::eq(problem, &cause.problem) {
                 nodes.extend(cause.nodes.iter().filter_map(|node| cluster.nodes[*node].id()));
             }
             for node in nodes {

@@ -110,7 +110,7 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
         rows.push(row.with_page(Subject::Broker(broker.id), ctx));
     }
 
-    for (id, mark) in missing::nodes(ctx) {
+    for (id, mark) in missing::brokers(ctx) {
         rows.push(missing::row(mark, &[&id.to_string(), "unregistered", mark.label()]));
     }
     // The panel may have room for only a few rows.

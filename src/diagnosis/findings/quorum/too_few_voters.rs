@@ -7,6 +7,8 @@ pub struct TooFewVoters {
     pub nodes: Vec<NodeIndex>,
     /// Why they cannot. `None` if the other voters are just not here.
     pub lost_vote: Option<LostVote>,
+    /// The voters whose files are not here.
+    pub absent_voters: Vec<NodeId>,
     /// How many votes there are.
     pub votes: usize,
     /// How many it takes.
@@ -51,11 +53,15 @@ impl QuorumCheck for TooFewVoters {
             Some(LostVote::OtherDirectory)
         };
 
+        let mut absent_voters: Vec<NodeId> = voters.ids.iter().copied().collect();
+        absent_voters.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
+
         let mut nodes = current.iter().map(|&node| &cluster.nodes[node]);
         let has_new_node = nodes.any(|node| node.is_blank() && !node.uses_zookeeper());
         vec![Self {
             nodes: if lost.is_empty() { current } else { lost },
             lost_vote,
+            absent_voters,
             votes: voting.len(),
             majority: voters.majority(),
             has_newcomer: has_new_node && !voting.is_empty(),
@@ -111,7 +117,13 @@ impl Report for TooFewVoters {
             }
         };
         let severity = if self.is_error() { Severity::Error } else { Severity::Info };
-        problem_of_nodes(Code::TooFewVoters, cluster, &self.nodes, summary).severity(severity)
+        let mut problem =
+            problem_of_nodes(Code::TooFewVoters, cluster, &self.nodes, summary).severity(severity);
+        // Nothing is wrong with the nodes that are here.
+        if self.lost_vote.is_none() {
+            problem.faulty_nodes.clone_from(&self.absent_voters);
+        }
+        problem
     }
 
     fn explains(&self, symptom: &Symptom<'_>) -> bool {

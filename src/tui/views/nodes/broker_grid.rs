@@ -103,7 +103,7 @@ impl Brokers {
 
         let balance = LeaderBalance::new(derived);
         let mut outliers = state_outliers(&cells);
-        for (id, mark) in missing::nodes(ctx).into_iter().take(MAX_LISTED_BROKERS) {
+        for (id, mark) in missing::brokers(ctx).into_iter().take(MAX_LISTED_BROKERS) {
             let text = format!("unregistered: {}", mark.label());
             outliers.push(Outliers { status: mark.severity.into(), ids: vec![id], text });
         }

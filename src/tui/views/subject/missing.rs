@@ -45,9 +45,9 @@ pub(in crate::tui::views) fn row(mark: &Mark, cells: &[&str]) -> ListRow {
 pub(crate) fn nodes(ctx: &Context) -> BTreeMap<i32, &Mark> {
     let Some(marks) = ctx.marks() else { return BTreeMap::new() };
     let image = ctx.state.image();
+    let voters = image.quorum().voter_ids();
     let is_controller = |id: i32| {
-        let mut voters = image.quorum().voters().into_iter().flat_map(|set| &set.voters);
-        image.cluster().controllers().contains_key(&id) || voters.any(|voter| voter.id.0 == id)
+        image.cluster().controllers().contains_key(&id) || voters.iter().any(|voter| voter.0 == id)
     };
 
     let mut missing = BTreeMap::new();
@@ -65,6 +65,25 @@ pub(crate) fn nodes(ctx: &Context) -> BTreeMap<i32, &Mark> {
         }
     }
     missing
+}
+
+/// Whether a node is listed with the brokers. One without a registration is only if its files or
+/// its problem make it a broker.
+pub(crate) fn is_broker(id: i32, ctx: &Context) -> bool {
+    if ctx.state.image().cluster().brokers().contains_key(&id) {
+        return true;
+    }
+    let Some(marks) = ctx.marks() else { return false };
+    let worst = |role| marks.of_subject(role).first().map(|mark| mark.severity);
+    marks.nodes_with_broker_files.contains(&id)
+        || worst(Subject::Broker(id)) > worst(Subject::Controller(id))
+}
+
+/// Those of [`nodes`] that are brokers.
+pub(crate) fn brokers(ctx: &Context) -> BTreeMap<i32, &Mark> {
+    let mut nodes = nodes(ctx);
+    nodes.retain(|id, _| is_broker(*id, ctx));
+    nodes
 }
 
 /// The marked topics that do not exist.
