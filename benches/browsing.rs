@@ -122,9 +122,32 @@ fn measure_pages(browser: &mut HeadlessApp) {
     }
 }
 
+/// How long a step on the overview takes until its state is shown, and until its verdict is too.
+fn measure_steps(browser: &mut HeadlessApp) {
+    let mut states = Vec::new();
+    let mut verdicts = Vec::new();
+    for _ in 0..10 {
+        let started = Instant::now();
+        browser.press("K").wait_for_state();
+        states.push(started.elapsed());
+        browser.wait_for_screen();
+        verdicts.push(started.elapsed());
+    }
+    browser.press("E").wait_for_screen();
+
+    let state = median(states);
+    let verdict = median(verdicts);
+    let ratio = state / verdict;
+    println!(
+        "a step: its state {state:.0} ms, all panels {verdict:.0} ms: {ratio:.2} times (goal: 0.6)"
+    );
+}
+
 /// Steps back in time on the overview: ten times slowly, and then ten times at once.
 fn check_scrubbing(browser: &mut HeadlessApp) {
     browser.press("1").wait_for_screen();
+    measure_steps(browser);
+
     let mut frames = Vec::new();
     for _ in 0..10 {
         frames.extend(browser.press("K").frames_until_loaded());
@@ -135,8 +158,9 @@ fn check_scrubbing(browser: &mut HeadlessApp) {
     let loads = browser.load_count() - loads_before;
     browser.press("E").wait_for_screen();
 
+    // The old verdict stays while the new one is being checked.
     let is_blank = |frame: &&String| {
-        ["reading", "checking", "Checking"].iter().any(|placeholder| frame.contains(placeholder))
+        ["reading", "Checking the cluster"].iter().any(|placeholder| frame.contains(placeholder))
     };
     let blank = frames.iter().filter(is_blank).count();
     println!("steps in time: {blank} of {} frames are blank (goal: 0)", frames.len());

@@ -165,6 +165,19 @@ impl HeadlessApp {
         self.model.update(Action::TaskDone);
     }
 
+    /// After a move in time, waits until the new state is on the screen. Its verdict may follow.
+    ///
+    /// # Panics
+    /// When a background task does.
+    pub fn wait_for_state(&mut self) -> &mut Self {
+        while self.model.browser.as_ref().is_some_and(|browser| {
+            browser.time_travel.travel_percent().is_some() || browser.held_contents.is_some()
+        }) {
+            self.wait_for_task();
+        }
+        self.press("")
+    }
+
     /// Waits until all panels are filled in, and returns the screen.
     ///
     /// # Panics

@@ -259,7 +259,7 @@ impl Timeline {
     }
 
     /// Like [`state_at`](Self::state_at), but collects all changes after `since`.
-    fn state_with_changes_since(
+    pub(crate) fn state_with_changes_since(
         &mut self,
         offset: Offset,
         since: Offset,

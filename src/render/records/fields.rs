@@ -8,8 +8,8 @@ use crate::record::Field;
 use crate::record::dynamic::{Struct, Value};
 use std::fmt::{self, Display};
 
-/// How many items of a list are shown.
-const MAX_ITEMS: usize = 20;
+/// How many items of a list are shown on a line.
+pub(super) const MAX_ITEMS: usize = 20;
 
 /// Displays the fields present in a record, except `omitted_fields`: `leader=2 isr=[1, 2]`.
 pub(crate) struct RecordFields<'f, 'a> {
@@ -17,6 +17,8 @@ pub(crate) struct RecordFields<'f, 'a> {
     /// Schema names of fields that are elsewhere on the line.
     pub(crate) omitted_fields: &'f [&'f str],
     pub(crate) reveal: bool,
+    /// The rest of a longer list is only counted.
+    pub(crate) max_items: usize,
 }
 
 impl Display for RecordFields<'_, '_> {
@@ -40,7 +42,7 @@ impl Display for RecordFields<'_, '_> {
                 Value::Int(ms) if name.ends_with("Timestamp") => {
                     ZonedRfc3339(Timestamp(ms)).fmt(f)?
                 }
-                value => write_value(f, value, name == "Directories", self.reveal)?,
+                value => write_value(f, value, name == "Directories", self)?,
             }
         }
         Ok(())
@@ -51,7 +53,7 @@ fn write_value(
     f: &mut fmt::Formatter<'_>,
     value: Value<'_>,
     is_directory_id: bool,
-    reveal: bool,
+    parent: &RecordFields<'_, '_>,
 ) -> fmt::Result {
     match value {
         Value::Null => f.write_str("null"),
@@ -67,21 +69,25 @@ fn write_value(
         Value::Bytes(bytes) => Base64(bytes).fmt(f),
         Value::Array(list) => {
             f.write_str("[")?;
-            for (index, (item, _)) in list.iter().take(MAX_ITEMS).enumerate() {
+            for (index, (item, _)) in list.iter().take(parent.max_items).enumerate() {
                 f.write_str(if index == 0 { "" } else { ", " })?;
-                write_value(f, item, is_directory_id, reveal)?;
+                write_value(f, item, is_directory_id, parent)?;
             }
-            if list.len() > MAX_ITEMS {
-                write!(f, ", and {} more", list.len() - MAX_ITEMS)?;
+            if list.len() > parent.max_items {
+                write!(f, ", and {} more", list.len() - parent.max_items)?;
             }
             f.write_str("]")
         }
-        Value::Struct(inner) => write_struct(f, &inner, reveal),
+        Value::Struct(inner) => write_struct(f, &inner, parent),
     }
 }
 
 /// Writes endpoints and feature ranges in short form, and other structs as fields in braces.
-fn write_struct(f: &mut fmt::Formatter<'_>, data: &Struct<'_>, reveal: bool) -> fmt::Result {
+fn write_struct(
+    f: &mut fmt::Formatter<'_>,
+    data: &Struct<'_>,
+    parent: &RecordFields<'_, '_>,
+) -> fmt::Result {
     let get = |name| field_value(data, name);
     if let (Some(Value::Text(name)), Some(Value::Text(host)), Some(Value::Uint16(port))) =
         (get("Name"), get("Host"), get("Port"))
@@ -95,7 +101,12 @@ fn write_struct(f: &mut fmt::Formatter<'_>, data: &Struct<'_>, reveal: bool) -> 
     {
         return write!(f, "{} {min} to {max}", Escaped(&name.to_str()));
     }
-    let fields = RecordFields { data, omitted_fields: &[], reveal };
+    let fields = RecordFields {
+        data,
+        omitted_fields: &[],
+        reveal: parent.reveal,
+        max_items: parent.max_items,
+    };
     write!(f, "{{{fields}}}")
 }
 

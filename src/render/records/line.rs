@@ -1,7 +1,7 @@
 //! Formats a record as one human-readable line. All input text is escaped.
 
 use super::decoded_record::{RecordContent, RecordContext};
-use super::fields::{QuotedIfNeeded, RecordFields};
+use super::fields::{MAX_ITEMS, QuotedIfNeeded, RecordFields};
 use super::redaction::{self, REDACTED};
 use super::transactions::TransactionSpan;
 use crate::base::ids::Timestamp;
@@ -9,6 +9,7 @@ use crate::base::text::{Escaped, Hex, JavaDouble, Thousands, ZonedRfc3339};
 use crate::image::{DecodedRecord, TransactionEnd};
 use crate::kafka::codes::{
     AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType,
+    NO_LEADER_CHANGE,
 };
 use crate::kafka::{decommission_marker, levels, secrets};
 use crate::model::{Kind, RecordSubject};
@@ -235,6 +236,13 @@ impl<'l> RecordLine<'_, '_, 'l> {
                     f.write_str("  in controlled shutdown")?;
                 }
             }
+            // A narrow table cuts off the end of the line.
+            R::PartitionChange(r)
+                if self.omits_type_and_subject && r.leader.value() != NO_LEADER_CHANGE =>
+            {
+                except = &["PartitionId", "TopicId", "Leader"];
+                write!(f, "leader={}", r.leader.value())?;
+            }
             R::Partition(r) if r.removing_replicas.is_empty() && r.adding_replicas.is_empty() => {
                 except = &["PartitionId", "TopicId", "RemovingReplicas", "AddingReplicas"];
             }
@@ -250,9 +258,13 @@ impl<'l> RecordLine<'_, '_, 'l> {
         decoded: &DynamicRecord<'_>,
         except: &[&str],
     ) -> fmt::Result {
-        let fields =
-            RecordFields { data: &decoded.data, omitted_fields: except, reveal: self.reveal }
-                .to_string();
+        let fields = RecordFields {
+            data: &decoded.data,
+            omitted_fields: except,
+            reveal: self.reveal,
+            max_items: MAX_ITEMS,
+        }
+        .to_string();
         if fields.is_empty() { Ok(()) } else { write!(f, "  {fields}") }
     }
 
@@ -330,6 +342,7 @@ impl<'l> RecordLine<'_, '_, 'l> {
                         data: &control.data,
                         omitted_fields: &["Version"],
                         reveal: self.reveal,
+                        max_items: MAX_ITEMS,
                     };
                     write!(f, "{gap}{fields}")?;
                 }
@@ -373,6 +386,24 @@ pub(crate) fn describe_value(context: &RecordContext<'_, '_>, reveal: bool) -> S
     let line =
         RecordLine { context, reveal, paint: Colorizer::new(false), omits_type_and_subject: true };
     line.to_string().trim_start().to_owned()
+}
+
+/// Every field of a metadata record, with no list shortened. `None` if Kafka's schemas do not
+/// describe the record, or its secrets cannot be told from the other fields.
+pub(crate) fn describe_all_fields(context: &RecordContext<'_, '_>, reveal: bool) -> Option<String> {
+    if !matches!(context.content, RecordContent::Metadata(DecodedRecord::Builtin(_))) {
+        return None;
+    }
+    let value = context.record.value?;
+    let has_valid_crc = context.batch.has_valid_crc();
+    if !reveal && redaction::redacts_entire_value(has_valid_crc, context.record.api_key(), value) {
+        return None;
+    }
+
+    let decoded = dynamic::decode(Schemas::builtin(), value).ok()?;
+    let fields =
+        RecordFields { data: &decoded.data, omitted_fields: &[], reveal, max_items: usize::MAX };
+    Some(fields.to_string())
 }
 
 /// The type of a record as text: `partition change`, `leader change`; empty when it has none.

@@ -11,4 +11,4 @@ mod tests;
 pub(crate) mod transactions;
 
 pub(crate) use decoded_record::{RecordContent, RecordContext, with_record};
-pub(crate) use line::{RecordLine, describe_value, record_type_label};
+pub(crate) use line::{RecordLine, describe_all_fields, describe_value, record_type_label};

@@ -189,11 +189,25 @@ impl Browser {
         self.start_queued_moves();
     }
 
+    /// Goes to the next or previous event. Among records, a step is a batch.
+    pub(crate) fn step_in_time(&mut self, forward: bool) {
+        if self.main_screen_id() == ScreenId::Records {
+            self.travel(Destination::Batch { forward });
+        } else {
+            self.travel(Destination::Event { forward });
+        }
+    }
+
     fn start_queued_moves(&mut self) {
         let stale = if self.reuses_stale_diagnosis { self.ctx.diagnosis.clone() } else { None };
         // The files of a running node are no longer those that were diagnosed.
         let at_end = if self.is_running() { None } else { self.end_of_log_diagnosis.clone() };
-        self.time_travel.start_queued_moves(&self.ctx, move |position| match at_end {
+        let mut ctx = self.ctx.clone();
+        // A step must not skip the events that have arrived since the history was read.
+        if self.history_is_stale || self.history_task.is_some() {
+            ctx.event_history = None;
+        }
+        self.time_travel.start_queued_moves(&ctx, move |position| match at_end {
             Some((offset, diagnosis)) if offset == position.offset => Some(diagnosis),
             _ => stale,
         });
@@ -233,6 +247,10 @@ impl Browser {
             StateUpdate::Changed { loaded, .. } => {
                 let is_marked = loaded.mark.is_some();
                 let message = loaded.message;
+                if loaded.event_history.is_some() {
+                    self.history_task = None;
+                    self.history_is_stale = false;
+                }
                 self.hold_contents(size);
                 self.set_context(self.ctx.at_moment(*loaded));
                 // The end of a running node's log is the present.
@@ -319,7 +337,7 @@ impl Browser {
     }
 
     /// Whether Tab leads to another panel or list.
-    fn has_other_panels(&self) -> bool {
+    pub(crate) fn has_other_panels(&self) -> bool {
         self.shows_main_screen(ScreenId::Overview)
             || self.other_list_titles().iter().any(|titles| !titles.is_empty())
     }
@@ -365,14 +383,28 @@ impl Browser {
 
     /// Switches to a main screen.
     pub(crate) fn show_main_screen(&mut self, id: ScreenId) {
+        self.resume_stack(id);
+        self.stack_mut().0.screens.truncate(1);
+    }
+
+    /// Switches to whatever was last shown in the stack of a main screen.
+    fn resume_stack(&mut self, id: ScreenId) {
         self.close_details();
         let take = |stacks: &mut Vec<ScreenStack>| {
             stacks.iter().position(|stack| stack.id == id).map(|i| stacks.remove(i))
         };
         let existing = take(&mut self.visited_stacks).or_else(|| take(&mut self.closed_stacks));
-        let mut stack = existing.unwrap_or_else(|| ScreenStack::open(id, &self.ctx));
-        stack.screens.truncate(1);
+        let stack = existing.unwrap_or_else(|| ScreenStack::open(id, &self.ctx));
         self.visited_stacks.push(stack);
+    }
+
+    /// Shows another tab as it was left, or the main screen of the current one.
+    pub(crate) fn show_tab(&mut self, id: ScreenId) {
+        if self.main_screen_id() == id {
+            self.show_main_screen(id);
+        } else {
+            self.resume_stack(id);
+        }
     }
 
     /// Handles the number of a tab: the first press shows it, the next ones go through its panels.
@@ -380,21 +412,44 @@ impl Browser {
         if self.shows_main_screen(id) && self.focus == Focus::View {
             self.activate_next_panel(true);
         }
-        self.show_main_screen(id);
+        self.show_tab(id);
+    }
+
+    /// The text of the active view's filter; empty if it has none.
+    fn filter_text(&self) -> &str {
+        self.active_view().filter().map_or("", |filter| filter.text())
+    }
+
+    /// Activates a panel, and moves the filter to it.
+    pub(super) fn activate_panel(&mut self, index: usize) {
+        let text = self.filter_text().to_owned();
+        let (screen, _) = self.screen_mut();
+        let previous = std::mem::replace(&mut screen.active_panel, index);
+        if previous != index && !text.is_empty() {
+            screen.panels[previous].begin_filter();
+            screen.panels[previous].end_filter(false);
+            screen.panels[index].set_filter(&text);
+        }
     }
 
     /// Activates the next or previous panel that has anything to show.
     pub(super) fn activate_next_panel(&mut self, forward: bool) {
         let is_overview = self.shows_main_screen(ScreenId::Overview);
+        let has_filter = !self.filter_text().is_empty();
         let (screen, ctx) = self.screen_mut();
         let count = screen.panels.len();
         let mut others = (1..count)
             .map(|step| (screen.active_panel + if forward { step } else { count - step }) % count);
         let next = others.find(|index| {
             let view = &screen.panels[*index];
+            if has_filter && view.filter().is_none() {
+                return false;
+            }
             if is_overview { view.unfiltered_height() > 0 } else { !view.is_known_empty(ctx) }
         });
-        screen.active_panel = next.unwrap_or(screen.active_panel);
+        if let Some(index) = next {
+            self.activate_panel(index);
+        }
     }
 
     /// Moves the focus to the next panel or list. If there is only one, to its details and back.
@@ -805,6 +860,7 @@ impl Browser {
         self.update_present(now);
         // The verdict comes first, and only the screens that show events pay for them.
         let shows_events = matches!(self.main_screen_id(), ScreenId::Timeline | ScreenId::Outages)
+            || self.main_screen_id() == ScreenId::Changes && self.ctx.mark.is_none()
             || self.ctx.diagnosis.is_some()
                 && matches!(self.main_screen_id(), ScreenId::Overview | ScreenId::Nodes);
         if shows_events

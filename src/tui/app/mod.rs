@@ -437,7 +437,7 @@ impl Model {
             Command::Sort => self.open_sort_menu(),
             Command::SelectTab(index) => browser.show_or_cycle_tab(SCREENS[index].id),
             Command::CycleFocus { forward } => browser.cycle_focus(forward),
-            Command::StepInTime { forward } => browser.travel(Destination::Step { forward }),
+            Command::StepInTime { forward } => browser.step_in_time(forward),
             Command::LastHealthy => browser.travel(Destination::LastHealthy),
             Command::EndOfLog => browser.travel(Destination::MomentText("end".to_owned())),
             Command::ToggleFollow => browser.toggle_following(self.settings.now),
@@ -534,11 +534,8 @@ impl Model {
 
         let (view, _) = browser.active_view_mut();
         view.begin_filter();
-        let Some(filter) = view.filter() else {
-            self.status_message =
-                Some("nothing to filter here; press : to find any object".to_owned());
-            return;
-        };
+        // The word that is typed next must not be run as commands.
+        let Some(filter) = view.filter() else { return self.open_prompt() };
         self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) };
     }
 
@@ -576,11 +573,7 @@ impl Model {
             let command = footer::command_at(browser, layout.footer.width, click.x)?;
             return self.handle_command(command);
         } else if layout.tabs.contains(click) {
-            browser.show_main_screen(header::tab_at(
-                browser.main_screen_id(),
-                layout.tabs.width,
-                click.x,
-            )?);
+            browser.show_tab(header::tab_at(browser.main_screen_id(), layout.tabs.width, click.x)?);
         } else if layout.time_bar.contains(click) {
             browser.travel(Destination::Offset(time_bar::offset_at(
                 browser,
@@ -595,7 +588,7 @@ impl Model {
             let (index, area) =
                 layout.panels.iter().copied().enumerate().find(|(_, area)| area.contains(click))?;
             browser.close_details();
-            browser.screen_mut().0.active_panel = index;
+            browser.activate_panel(index);
             // The title names the other lists of a tab.
             if click.y == area.y && !browser.shows_main_screen(ScreenId::Overview) {
                 browser.activate_next_panel(true);

@@ -27,6 +27,16 @@ impl Model {
         let (Mode::Filter { line }, Some(browser)) = (&mut self.mode, &mut self.browser) else {
             return;
         };
+        if command == Command::Complete && browser.has_other_panels() {
+            browser.active_view_mut().0.end_filter(true);
+            browser.activate_next_panel(true);
+
+            let (view, _) = browser.active_view_mut();
+            view.begin_filter();
+            view.set_filter(line.value());
+            return;
+        }
+
         let (view, ctx) = browser.active_view_mut();
         match command {
             _ if command == Command::Accept || cancels_input(command, line) => {

@@ -100,6 +100,8 @@ pub(crate) struct Context {
     pub(crate) secrets: Secrets,
     /// The diagnosis, once it is ready.
     pub(crate) diagnosis: Option<Arc<DiagnosisSummary>>,
+    /// That of the moment that was shown before.
+    previous_diagnosis: Option<Arc<DiagnosisSummary>>,
     /// The history of the whole log, once it is ready.
     pub(crate) event_history: Option<Arc<EventHistory>>,
     /// Starts what may take longer than a frame.
@@ -151,6 +153,7 @@ impl Context {
             event_history,
             secrets: settings.secrets,
             diagnosis,
+            previous_diagnosis: None,
             executor: settings.executor.clone(),
             log_position,
             step_changes,
@@ -166,7 +169,9 @@ impl Context {
 
     /// Another moment of the same log.
     pub(crate) fn at_moment(&self, loaded: LoadedState) -> Self {
-        let LoadedState { state, log_position, step_changes, mark, diagnosis, .. } = loaded;
+        let LoadedState {
+            state, log_position, step_changes, mark, diagnosis, event_history, ..
+        } = loaded;
         let mark = mark.or_else(|| self.mark.clone());
         let derived = DerivedCache::build(&state, &self.input);
         Self {
@@ -175,11 +180,21 @@ impl Context {
             step_changes,
             mark,
             diagnosis,
+            previous_diagnosis: self.diagnosis.clone().or_else(|| self.previous_diagnosis.clone()),
+            event_history: event_history.or_else(|| self.event_history.clone()),
             tables: Arc::default(),
             derived,
             history_index: Arc::default(),
             ..self.clone()
         }
+    }
+
+    /// After a move in time, the old diagnosis until the new one is ready.
+    pub(crate) fn outdated_diagnosis(&self) -> Option<&DiagnosisSummary> {
+        if self.diagnosis.is_some() {
+            return None;
+        }
+        self.previous_diagnosis.as_deref()
     }
 
     pub(crate) fn with_secrets(&self, secrets: Secrets) -> Self {

@@ -50,6 +50,8 @@ pub(crate) struct ProblemSummary {
     pub(crate) severity: Severity,
     pub(crate) code: &'static str,
     pub(crate) message: String,
+    /// Its code, consequences and evidence, for a filter to search.
+    pub(crate) evidence: Vec<String>,
     /// Consequences, fixes and affected objects, with links as `Target::from_link` takes them.
     pub(crate) details: Page,
 }
@@ -221,6 +223,10 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     details.add_cause_heading(assessment, cause);
     let mut rows = linked_evidence_rows(&assessment.diagnosis.causes, index, cause);
 
+    let mut evidence = vec![problem.code.as_str().to_owned()];
+    evidence.extend(problem.consequences.iter().map(|it| consequence_row(it).text));
+    evidence.extend(evidence_rows(cause).into_iter().map(|row| row.text));
+
     if plan.has_only_advice_steps() || !cause.needs_action() {
         rows.extend(fix_rows(assessment, index));
     } else {
@@ -242,6 +248,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
         severity: problem.severity,
         code: problem.code.as_str(),
         message: capitalize(&title),
+        evidence,
         details,
     }
 }

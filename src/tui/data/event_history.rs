@@ -3,7 +3,8 @@
 use super::context::Context;
 use crate::base::ids::Offset;
 use crate::history::{
-    ClusterEvent, ClusterHistory, HistoryOptions, Interval, IntervalKind, PointInTime,
+    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind,
+    PointInTime,
 };
 use crate::log::BaseSnapshot;
 use crate::query::tree::Secrets;
@@ -23,6 +24,8 @@ pub(crate) struct EventHistory {
     pub(crate) offline_counts: Vec<(PointInTime, u64)>,
     /// The times of all events, unfolded and sorted, in milliseconds.
     pub(crate) event_times_ms: Vec<i64>,
+    /// What a step in time goes through, ordered by the last offset.
+    pub(crate) steps: Vec<EventStep>,
     pub(crate) lane_broker_ids: BTreeSet<i32>,
     /// The first and last record; None for a snapshot without a log.
     pub(crate) log_range: Option<(PointInTime, PointInTime)>,
@@ -45,7 +48,24 @@ pub(crate) struct EventRow {
     pub(crate) object_selector: Option<String>,
 }
 
+/// An event of the timeline, or a phase of a restart.
+#[derive(Debug)]
+pub(crate) struct EventStep {
+    pub(crate) start: PointInTime,
+    pub(crate) last_offset: Offset,
+    /// Raw.
+    pub(crate) title: String,
+}
+
 impl EventHistory {
+    /// For a task that may have begun before the history was ready. None if canceled.
+    pub(crate) fn get_or_load(ctx: &Context, progress: &TaskProgress) -> Option<Arc<Self>> {
+        if let Some(history) = &ctx.event_history {
+            return Some(history.clone());
+        }
+        ctx.with_derived_state(progress, |_| Self::load(ctx, progress))?.map(Arc::new)
+    }
+
     /// Replays the whole log of the state, whatever moment that is at. None if canceled.
     pub(crate) fn load(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         // At the end of the log, one replay serves the timeline and all pages.
@@ -76,8 +96,13 @@ impl EventHistory {
             _ => None,
         });
         let lane_broker_ids = lane_broker_ids.collect();
+
+        let mut steps = Vec::new();
+        append_steps(&history.events, &mut steps);
+        steps.sort_by_key(|step| step.last_offset);
         Self {
             rows,
+            steps,
             event_times_ms,
             lane_broker_ids,
             outage_causes: outage_causes(history),
@@ -108,6 +133,19 @@ fn outage_causes(history: &ClusterHistory) -> BTreeMap<Offset, String> {
         }
     }
     causes
+}
+
+fn append_steps(events: &[ClusterEvent], steps: &mut Vec<EventStep>) {
+    for event in events {
+        // A restart ends in the state that it began in, so a step over it would show nothing.
+        if matches!(event.kind, ClusterEventKind::Restart { .. } | ClusterEventKind::RollingRestart)
+        {
+            append_steps(&event.children, steps);
+        } else {
+            let title = event.title_without_duration();
+            steps.push(EventStep { start: event.start, last_offset: event.end.offset, title });
+        }
+    }
 }
 
 fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {

@@ -2,6 +2,7 @@
 
 use super::context::{Context, LoadedState};
 use super::diagnosis::DiagnosisSummary;
+use super::event_history::{EventHistory, EventStep};
 use super::inputs::SharedTimeline;
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::{Error, ErrorKind};
@@ -16,8 +17,12 @@ use std::sync::Arc;
 /// A way to another moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Destination {
-    /// A step, forward or back.
-    Step {
+    /// To the end of the next or previous event.
+    Event {
+        forward: bool,
+    },
+    /// To the end of the next or previous batch that has more than NoOp records.
+    Batch {
         forward: bool,
     },
     /// To a moment as people write it: an offset, a time, `start`, `end`. `A..B` marks A and goes
@@ -120,8 +125,8 @@ impl TimeTravel {
         }
     }
 
-    /// Loads the state that all queued moves lead to, with its verdict. While another state loads
-    /// they stay queued, so a key that is held down shows one state after the other.
+    /// Loads the state that all queued moves lead to, without waiting for its verdict. While another
+    /// state loads they stay queued, so a key that is held down shows one state after the other.
     pub(crate) fn start_queued_moves(
         &mut self,
         ctx: &Context,
@@ -136,14 +141,20 @@ impl TimeTravel {
         let from = self.log_position.clone();
         self.load_count += 1;
         self.travel_task = ctx.spawn(move |ctx, progress| {
+            let mut history = None;
+            if moves.iter().any(|to| matches!(to, Destination::Event { .. })) {
+                history = Some(EventHistory::get_or_load(ctx, progress)?);
+            }
+            let steps = history.as_ref().map_or(&[][..], |history| history.steps.as_slice());
+
             // A task that still holds the lock was canceled, and will release it soon.
-            let result = apply_moves(&mut *timeline.lock().ok()?, &from, &moves, progress);
+            let result = apply_moves(&mut *timeline.lock().ok()?, &from, &moves, steps, progress);
             let mut loaded = match result {
                 Ok(loaded) => loaded?,
                 Err(message) => return Some(StateUpdate::Failed(message)),
             };
             loaded.diagnosis = known_diagnosis(&loaded.log_position);
-            add_diagnosis(&mut loaded, ctx, progress)?;
+            loaded.event_history = history;
             Some(StateUpdate::changed(loaded))
         });
     }
@@ -220,7 +231,7 @@ impl TimeTravel {
     }
 }
 
-/// A state arrives with its verdict, so that the screen is never without one. None if canceled.
+/// A followed state arrives with its verdict, so that the screen does not flicker. None if canceled.
 fn add_diagnosis(loaded: &mut LoadedState, ctx: &Context, progress: &TaskProgress) -> Option<()> {
     let next = ctx.at_moment(loaded.clone());
     loaded.diagnosis = Some(DiagnosisSummary::get_or_diagnose(&next, progress)?);
@@ -304,11 +315,57 @@ fn offset_range(timeline: &Timeline) -> Option<(Offset, Offset)> {
     Some((first, timeline.last_offset()?))
 }
 
+/// The event that a step leads to. A step back undoes the last event, so it leads to the one before
+/// that, however long the log has been idle since.
+fn adjacent_event<'s>(
+    steps: &[&'s EventStep],
+    from: Offset,
+    forward: bool,
+) -> Option<&'s EventStep> {
+    let (past, future) = steps.split_at(steps.partition_point(|step| step.last_offset <= from));
+    if forward {
+        return future.first().copied();
+    }
+
+    let is_inside_next = future.first().is_some_and(|next| next.start.offset <= from);
+    let undone = if is_inside_next { from } else { past.last()?.last_offset };
+    past.iter().rfind(|step| step.last_offset < undone).copied()
+}
+
+/// Where a step by event stops, and the offset after which its changes begin. Beyond the events it
+/// stops at the start or the end of the log. None if it is there already.
+fn step_by_event(
+    timeline: &Timeline,
+    steps: &[EventStep],
+    from: Offset,
+    forward: bool,
+) -> Option<(Offset, Offset)> {
+    let ranges = timeline.available_ranges();
+    let mut available = Vec::new();
+    for step in steps {
+        if ranges.iter().any(|range| (range.first..=range.last).contains(&step.last_offset)) {
+            available.push(step);
+        }
+    }
+    if let Some(event) = adjacent_event(&available, from, forward) {
+        return Some((event.last_offset, event.start.offset.plus(-1)));
+    }
+
+    let (first, last) = offset_range(timeline)?;
+    let target = if forward { last.max(from) } else { first.min(from) };
+    (target != from).then(|| (target, target.plus(-1)))
+}
+
+fn describe_end_of_steps(forward: bool) -> &'static str {
+    if forward { "this is the end of the log" } else { "no earlier state is available" }
+}
+
 /// Applies all moves and loads the resulting state. None if canceled.
 fn apply_moves(
     timeline: &mut Timeline,
     from: &LogPosition,
     moves: &[Destination],
+    steps: &[EventStep],
     progress: &TaskProgress,
 ) -> Result<Option<LoadedState>, String> {
     let mut target = from.offset;
@@ -316,15 +373,25 @@ fn apply_moves(
     let mut blocked = None;
     let mut marked = None;
     let mut message = None;
+    let mut before_event = None;
     for to in moves {
+        before_event = None;
         match to {
-            Destination::Step { forward } => {
+            Destination::Event { forward } => {
+                match step_by_event(timeline, steps, target, *forward) {
+                    Some((next, before)) => {
+                        target = next;
+                        before_event = Some(before);
+                    }
+                    None => blocked = Some(describe_end_of_steps(*forward)),
+                }
+            }
+            Destination::Batch { forward } => {
                 last = StepSize::Batch;
                 match timeline.step(target, last, *forward, progress) {
                     Some(next) => target = next,
                     None if !progress.advance(0) => return Ok(None),
-                    None if *forward => blocked = Some("this is the end of the log"),
-                    None => blocked = Some("no earlier state is available"),
+                    None => blocked = Some(describe_end_of_steps(*forward)),
                 }
             }
             Destination::Offset(offset) => {
@@ -336,6 +403,9 @@ fn apply_moves(
                 match find_last_healthy(timeline.log(), progress) {
                     Some(offset) => target = offset,
                     None if !progress.advance(0) => return Ok(None),
+                    None if timeline.log().segments().is_empty() => {
+                        return Err("a snapshot has no earlier states to search".to_owned());
+                    }
                     None => return Err("the log has no healthy state".to_owned()),
                 }
                 message = Some("the last state without an outage or lost records");
@@ -365,19 +435,18 @@ fn apply_moves(
     {
         return Err(blocked.to_owned());
     }
-    let mut load = |offset, stride| {
-        timeline.state_at(offset, stride, progress).map_err(|error| describe_error(&error))
+
+    let mut mark = None;
+    if let Some(offset) = marked {
+        let point = timeline.state_at(offset, StepSize::Record, progress);
+        mark = point.map_err(|error| describe_error(&error))?.map(MarkedState::from_point);
+    }
+    let point = match before_event {
+        Some(since) => timeline.state_with_changes_since(target, since, progress),
+        None => timeline.state_at(target, last, progress),
     };
-    let mark = marked
-        .map(|offset| load(offset, StepSize::Record))
-        .transpose()?
-        .flatten()
-        .map(MarkedState::from_point);
-    Ok(load(target, last)?.map(|point| LoadedState {
-        mark,
-        message,
-        ..LoadedState::from_point(point)
-    }))
+    let point = point.map_err(|error| describe_error(&error))?;
+    Ok(point.map(|point| LoadedState { mark, message, ..LoadedState::from_point(point) }))
 }
 
 /// The end of a typed range. Of two times of day, the second is the first one after the start.

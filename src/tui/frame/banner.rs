@@ -26,6 +26,10 @@ pub(crate) fn lines(
     width: usize,
 ) -> Vec<Line<'static>> {
     let mut banner = Banner { lines: Vec::new(), width: width.saturating_sub(MARGINS).max(1) };
+    if screen != ScreenId::Overview && ctx.state.image().is_incomplete() {
+        let text = "Incomplete: some records are missing or unreadable. Press 1 for details.";
+        banner.add(Status::Error, text, theme::ERROR);
+    }
     match screen {
         ScreenId::Overview => banner.add_verdict(ctx, liveness),
         ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes if ctx.is_cluster_stopped() => {
@@ -52,6 +56,10 @@ impl Banner {
     }
 
     fn add_verdict(&mut self, ctx: &Context, liveness: Option<Liveness>) {
+        if let Some(outdated) = ctx.outdated_diagnosis() {
+            self.add(Status::Plain, &outdated.verdict, theme::DIM);
+            return;
+        }
         let Some(diagnosis) = &ctx.diagnosis else {
             self.add(Status::Plain, "Checking the cluster …", theme::DIM);
             self.lines.push(Line::default());

@@ -55,7 +55,7 @@ pub(super) fn draw(
 fn status_badges(browser: &Browser, liveness: Option<Liveness>) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
     if let Some(diagnosis) = &browser.ctx.diagnosis {
-        if diagnosis.lacks_newer_kafka_records {
+        if diagnosis.lacks_newer_kafka_records || browser.ctx.state.image().is_incomplete() {
             parts.push(("✗ incomplete".to_owned(), Status::Error.symbol_style()));
         }
         for (severity, one, many) in

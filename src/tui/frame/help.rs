@@ -25,8 +25,10 @@ const LEGEND: [(Status, &str); 6] = [
 ];
 
 /// Commands that work in every view.
-const GLOBAL_COMMANDS: [Command; 7] = [
+const GLOBAL_COMMANDS: [Command; 9] = [
     Command::OpenPrompt,
+    Command::StepInTime { forward: false },
+    Command::StepInTime { forward: true },
     Command::LastHealthy,
     Command::ToggleMark,
     Command::Diff,

@@ -17,6 +17,7 @@ use super::views::overview::{BROKERS_PANEL, TOPICS_PANEL};
 use super::views::{ScreenId, View};
 use super::widgets::canvas::{Canvas, LineWriter};
 use crate::base::text::{Thousands, display_width, truncate_end, truncate_middle, truncate_start};
+use crate::tui::widgets::grid::Grid;
 use crate::tui::widgets::layout::{DetailPlacement, Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
@@ -107,7 +108,7 @@ pub(super) fn draw_contents(browser: &Browser, layout: &Layout, buffer: &mut Buf
             border.legend = topics.title() + &describe_rows(topics.as_ref(), true, &browser.ctx);
         }
         if !area.is_empty() {
-            draw_panel(view.as_ref(), &border, &browser.ctx, Canvas { buffer, area, focus });
+            draw_panel(view.as_ref(), &border, browser, Canvas { buffer, area, focus });
         }
     }
     let area = layout.detail;
@@ -196,13 +197,21 @@ fn describe_rows(view: &dyn View, is_overview: bool, ctx: &Context) -> String {
 }
 
 /// Draws a view with its border into the area of `canvas`.
-fn draw_panel(view: &dyn View, border: &Border<'_>, ctx: &Context, canvas: Canvas<'_>) {
+fn draw_panel(view: &dyn View, border: &Border<'_>, browser: &Browser, canvas: Canvas<'_>) {
     let Canvas { buffer, area, focus } = canvas;
     border.draw(focus == PaneFocus::Focused, area, buffer);
     let content = content_area(area);
     let list = view.list_cursor();
-    if !content.is_empty() {
-        view.draw(ctx, &mut Canvas { buffer, area: content, focus });
+    let is_filtered = view.filter().is_some_and(|filter| !filter.is_empty());
+    if is_filtered && view.is_loaded() && list.len() == 0 {
+        let message = if browser.has_other_panels() {
+            "No match. Tab searches the next list, and the : prompt searches everything."
+        } else {
+            "No match. The : prompt searches everything."
+        };
+        Grid::draw_empty(message, &mut Canvas { buffer, area: content, focus });
+    } else if !content.is_empty() {
+        view.draw(&browser.ctx, &mut Canvas { buffer, area: content, focus });
         draw_scrollbar(
             list.top(),
             list.len(),

@@ -21,7 +21,10 @@ fn worst_row_is_first_and_only_the_wrong_cell_has_color() {
     keys(&mut model, "3");
     let (heading, _) = line_with(&model, &["name", "offline"]);
     assert_eq!(line_with(&model, &["✗ audit"]).0, heading + 1);
-    assert_eq!(cell(&model, "✗ audit", "✗").fg, Color::Red);
+    // It is selected, and stays red.
+    for part in ["✗", "audit"] {
+        assert_eq!(cell(&model, "✗ audit", part).fg, Color::Red);
+    }
 
     let (row, _) = line_with(&model, &["! orders"]);
     let terminal = screen(&model);
@@ -112,7 +115,9 @@ fn wrapped_rows_stay_visible_and_can_be_clicked_on_any_line() {
     for selected in (0..browser(&model).active_view().list_cursor().len()).rev() {
         let terminal = screen(&model);
         let buffer = terminal.backend().buffer();
-        let lines = (3..23).filter(|row| buffer[(20, *row)].bg == Color::LightCyan);
+        let is_selected =
+            |cell: &Cell| cell.bg == Color::LightCyan || cell.modifier.contains(Modifier::REVERSED);
+        let lines = (3..23).filter(|row| is_selected(&buffer[(20, *row)]));
         let lines = Vec::from_iter(lines);
         assert!(!lines.is_empty(), "{}", text(&model));
         tallest = tallest.max(lines.len());

@@ -109,9 +109,9 @@ fn keys_typed_while_loading_are_replayed() {
 }
 
 #[test]
-fn glob_filters_tree_by_full_name() {
+fn anchor_filters_tree_by_the_end_of_a_name() {
     let mut model = open_tree(DYNAMIC, (80, 24));
-    keys(&mut model, ":cd /image/topics/byName<Enter>/*s<Enter>");
+    keys(&mut model, ":cd /image/topics/byName<Enter>/s$<Enter>");
     let mut found = Vec::new();
     for _ in 0..20 {
         let name = selection(&model).0.rsplit('/').next().unwrap().to_owned();

@@ -54,7 +54,7 @@ fn which_topics_were_hit_by_the_outage_saved_as_csv() {
 #[test]
 fn file_has_the_filter_the_order_and_typed_values() {
     let mut model = open_writable(DEMO);
-    keys(&mut model, ":partitions<Enter>/^(audit|__consumer_offsets)$<Enter>");
+    keys(&mut model, ":partitions<Enter>/^audit$|^__consumer_offsets$<Enter>");
     let rows = saved_rows(&mut model);
     assert_eq!(rows.len(), 1 + 12);
     assert_eq!(rows[0]["topic"], "audit");

@@ -7,6 +7,8 @@ use super::{
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::tui::app::{Action, Model};
+use crate::tui::data::context::LoadedState;
+use std::path::PathBuf;
 
 fn offset(model: &Model) -> i64 {
     browser(model).time_travel.log_position.offset.0
@@ -19,9 +21,16 @@ fn keys_travel_in_time() {
     for (text, expected, message) in [
         ("", 235, None),
         ("J", 235, Some("end")),
-        // NoOp records are skipped.
-        ("K", 234, None),
-        ("K", 232, None),
+        // `kraftlens history` ends with the events at 197-212, 213-230, 231 and 232.
+        ("K", 231, None),
+        ("K", 230, None),
+        ("K", 212, None),
+        ("J", 230, None),
+        (":@220<Enter>K", 212, None),
+        (":@232<Enter>J", 235, None),
+        // Among records, a step is a batch. NoOp records are skipped.
+        ("8K", 234, None),
+        ("K7", 232, None),
         (":@100<Enter>", 100, None),
         // The last record of that second, although it is a NoOp.
         (":06:05:00<Enter>", 179, None),
@@ -125,7 +134,7 @@ fn live_log_is_followed() {
     assert_eq!(offset(&model), 235);
     keys(&mut model, "K");
     assert!(browser(&model).time_travel.following.is_none());
-    assert_eq!(offset(&model), 234);
+    assert_eq!(offset(&model), 231);
 }
 
 /// A directory with the log of the sample and its snapshots.
@@ -202,7 +211,7 @@ fn selection_survives_travel() {
 #[test]
 fn time_bar_names_record_of_shown_change() {
     let mut model = open_tree(DYNAMIC, (120, 40));
-    keys(&mut model, "KKK");
+    keys(&mut model, "8KKK");
     let here = &browser(&model).time_travel.log_position;
     assert!(
         here.last_step_first_change.as_ref().unwrap().object_description().starts_with("broker "),
@@ -256,14 +265,63 @@ fn screen_keeps_its_contents_while_a_step_loads() {
         let panels = |model: &Model| text(model).lines().skip(2).take(18).collect::<String>();
         let before = panels(&model);
 
-        while model.is_busy() {
-            line_with(&model, &["loading …"]);
-            line_with(&model, &["✗ 1 error"]);
+        while text(&model).contains("loading …") {
             assert_eq!(panels(&model), before);
             tasks.0.try_recv().unwrap()();
             model.update(Action::TaskDone);
         }
+        assert!(!browser(&model).ctx.log_position.is_end);
+        tasks.run_all(&mut model);
         assert!(!text(&model).contains("ing …"), "{}", text(&model));
+    }
+}
+
+#[test]
+fn state_is_shown_before_its_verdict() {
+    let (mut model, tasks) = open_with_held_tasks(DEMO);
+    keys(&mut model, "K");
+    tasks.0.try_recv().unwrap()();
+    model.update(Action::TaskDone);
+
+    // The diagnosis is started first, and here it takes the longest.
+    let diagnose = tasks.0.try_recv().unwrap();
+    tasks.run_all(&mut model);
+    line_with(&model, &["● 2", "up"]);
+    line_with(&model, &["Problems: checking …"]);
+    line_with(&model, &["Broker 2 has been down"]);
+
+    diagnose();
+    model.update(Action::TaskDone);
+    tasks.run_all(&mut model);
+    let screen = text(&model);
+    assert!(!screen.contains("checking") && !screen.contains("has been down"), "{screen}");
+}
+
+#[test]
+fn d_without_a_mark_shows_the_last_change() {
+    let mut model = open_overview(DEMO, (120, 40));
+    keys(&mut model, "D");
+    line_with(&model, &["16:57:02", "broker 2 down"]);
+    line_with(&model, &["audit-0"]);
+    keys(&mut model, "K");
+    line_with(&model, &["- topic invoices"]);
+
+    let snapshot = "__cluster_metadata-0/00000000000000000158-0000000001.checkpoint";
+    let mut model = open_overview(&format!("{DYNAMIC}/{snapshot}"), (80, 24));
+    keys(&mut model, "D");
+    line_with(&model, &["No earlier state"]);
+}
+
+#[test]
+fn d_compares_two_snapshots_in_the_order_of_time() {
+    for names in [["before", "after"], ["after", "before"]] {
+        let paths = names.map(|name| PathBuf::from(format!("sample-snapshots/{name}.checkpoint")));
+        let loaded = LoadedState::open(&paths, None, &Default::default(), &Default::default());
+        let mut model = super::loading_model((120, 40));
+        model.update(Action::Loaded(Box::new(Ok(loaded.unwrap()))));
+        keys(&mut model, "D");
+        line_with(&model, &["from before.checkpoint to after.checkpoint"]);
+        line_with(&model, &["- topic "]);
     }
 }
 

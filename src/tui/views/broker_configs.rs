@@ -140,7 +140,8 @@ fn key_row(
     let mut details = Page::default();
     details.add_marks(marks);
     details.append(layer_renderer.comparison_page(row.comparison));
-    list_row.with_copy_items(items).with_details(key, details, None)
+    let values = row.cells.iter().map(ConfigCell::text).collect();
+    list_row.with_copy_items(items).with_search_texts(values).with_details(key, details, None)
 }
 
 /// The key, and each value with the first broker that has it.

@@ -10,20 +10,23 @@ use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::time_axis::short_time;
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::tui::data::context::Context;
+use crate::tui::data::event_history::EventHistory;
 use crate::tui::data::log_position::{LogPosition, MarkedState};
 use crate::tui::keymap::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 const MAX_LISTED_CHANGES: usize = 10_000;
+const NO_EARLIER_STATE: &str = "No earlier state here. Try :diff FILE.";
 
 /// Which two states are compared.
 pub(crate) enum DiffSource {
-    /// The mark and the state on the screen; without a mark, the state before the last change.
-    MarkOrLastBatch,
+    /// The mark and the state on the screen. Without a mark, the two snapshots that were opened, or
+    /// else the states around the last event that changed anything.
+    MarkOrLastEvent,
     Offsets(Offset, Offset),
     /// Another path, as the old side, and the state on the screen.
     OtherPath(PathBuf),
@@ -40,77 +43,183 @@ pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
         columns,
         &[Command::ToggleShowAll],
         move |ctx, shows_all, progress| {
-            Some(Listing {
-                command_line: source.command_line(ctx),
-                ..source.load(ctx, shows_all, progress)?
-            })
+            source
+                .load(ctx, shows_all, progress)
+                .unwrap_or_else(|reason| Some(Listing::new(Vec::new(), reason).with_summary("")))
         },
     )
 }
 
-/// The old and the new state, and a description of both.
-type ComparedStates = (Arc<State>, Arc<State>, String);
+struct ComparedStates {
+    old: Arc<State>,
+    new: Arc<State>,
+    /// Follows the number of changes in the title.
+    description: String,
+    command_line: Vec<String>,
+}
 
 impl DiffSource {
-    /// None if canceled.
-    fn read_states(
+    /// None if canceled. The error says why there is nothing to compare.
+    fn load(
         &self,
         ctx: &Context,
+        shows_all: bool,
         progress: &TaskProgress,
-    ) -> Result<Option<ComparedStates>, String> {
-        let current =
-            MarkedState { state: ctx.state.clone(), log_position: ctx.log_position.clone() };
-        let shared = ctx.input.timeline.as_ref();
-        let timeline = || {
-            shared
-                .and_then(|timeline| timeline.lock().ok())
-                .ok_or("there is no log with earlier states")
+    ) -> Result<Option<Listing>, String> {
+        let states = match (self, &ctx.mark) {
+            (Self::OtherPath(path), _) => Some(ComparedStates::of_path(path, ctx, progress)?),
+            (Self::Offsets(from, to), _) => ComparedStates::of_offsets(*from, *to, ctx, progress)?,
+            (Self::MarkOrLastEvent, Some(mark)) => Some(ComparedStates::of_mark(mark, ctx)),
+            (Self::MarkOrLastEvent, None) => match two_snapshots(ctx) {
+                Some(paths) => Some(ComparedStates::of_snapshots(paths, ctx, progress)?),
+                None => return list_last_change(ctx, shows_all, progress),
+            },
         };
-        let visit = |offset: Offset| {
-            let mut timeline = timeline()?;
-            let first = timeline.available_ranges().first().map_or(offset, |range| range.first);
-            let point = timeline.state_at(offset.max(first), StepSize::Record, progress);
-            point.map(|point| point.map(MarkedState::from_point)).map_err(|error| error.to_string())
+        Ok(states.and_then(|states| states.list_changes(ctx, shows_all, progress)))
+    }
+}
+
+/// The files that were opened, if they are two snapshots and the later one is shown.
+fn two_snapshots(ctx: &Context) -> Option<[&Path; 2]> {
+    let [first, second] = ctx.input.paths.as_slice() else { return None };
+    let has_no_log = ctx.state.image().log().segments().is_empty();
+    let applies = has_no_log && ctx.log_position.is_end && first.is_file() && second.is_file();
+    applies.then_some([first.as_path(), second.as_path()])
+}
+
+/// Events such as an election may leave the state as it was, and are passed over.
+fn list_last_change(
+    ctx: &Context,
+    shows_all: bool,
+    progress: &TaskProgress,
+) -> Result<Option<Listing>, String> {
+    let Some(history) = EventHistory::get_or_load(ctx, progress) else { return Ok(None) };
+    let position = ctx.log_position.offset;
+    for event in history.steps.iter().rev().filter(|event| event.start.offset <= position) {
+        let from = event.start.offset.plus(-1);
+        let to = event.last_offset.min(position);
+        let Some(mut states) = ComparedStates::of_offsets(from, to, ctx, progress)? else {
+            return Ok(None);
         };
-        let (old, new) = match (self, &ctx.mark) {
-            (Self::OtherPath(path), _) => {
-                let (_, point) = Timeline::open(path, ctx.input.options.log.clone(), progress)
-                    .map_err(|error| error.to_string())?;
-                let title = format!(
-                    "from {} (old) to this one (new)",
-                    truncate_start(&path.to_string_lossy(), 36)
-                );
-                return Ok(Some((Arc::new(point.state), current.state, title)));
-            }
-            (Self::Offsets(from, to), _) => (visit(*from)?, visit(*to)?),
-            // Whichever was marked, time runs forward.
-            (Self::MarkOrLastBatch, Some(mark))
-                if mark.log_position.offset > current.log_position.offset =>
-            {
-                (Some(current), Some(mark.clone()))
-            }
-            (Self::MarkOrLastBatch, Some(mark)) => (Some(mark.clone()), Some(current)),
-            (Self::MarkOrLastBatch, None) => {
-                let before =
-                    timeline()?.step(current.log_position.offset, StepSize::Batch, false, progress);
-                (visit(before.unwrap_or(current.log_position.offset))?, Some(current))
-            }
-        };
-        let describe_position = |position: &LogPosition| {
-            position.time.map_or(format!("offset {}", position.offset), |time| {
-                short_time(time, ctx.time_with_obvious_date())
-            })
-        };
-        let Some((old, new)) = old.zip(new) else { return Ok(None) };
-        let [from, to] = [&old.log_position, &new.log_position].map(describe_position);
-        Ok(Some((old.state, new.state, format!("from {from} to {to}"))))
+
+        let time = short_time(event.start.time, ctx.time_with_obvious_date());
+        states.description = format!("at {time}, the last event: {}", event.title);
+        match states.list_changes(ctx, shows_all, progress) {
+            Some(listing) if listing.rows.is_empty() => {}
+            listing => return Ok(listing),
+        }
     }
 
-    fn load(&self, ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listing> {
-        let (before, after, description) = match self.read_states(ctx, progress) {
-            Ok(states) => states?,
-            Err(reason) => return Some(Listing::new(Vec::new(), reason).with_summary("")),
+    let has_earlier_state = history.log_range.is_some_and(|(first, _)| first.offset < position);
+    if has_earlier_state {
+        Err("No earlier event in this log changed the state. Try :diff FILE.".to_owned())
+    } else {
+        Err(NO_EARLIER_STATE.to_owned())
+    }
+}
+
+/// None if canceled.
+fn read_state_at(
+    offset: Offset,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Result<Option<MarkedState>, String> {
+    let shared = ctx.input.timeline.as_ref();
+    let mut timeline = shared.and_then(|timeline| timeline.lock().ok()).ok_or(NO_EARLIER_STATE)?;
+    let first = timeline.available_ranges().first().map_or(offset, |range| range.first);
+    let point = timeline.state_at(offset.max(first), StepSize::Record, progress);
+    point.map(|point| point.map(MarkedState::from_point)).map_err(|error| error.to_string())
+}
+
+fn read_file(path: &Path, ctx: &Context, progress: &TaskProgress) -> Result<Arc<State>, String> {
+    let opened = Timeline::open(path, ctx.input.options.log.clone(), progress);
+    let (_, point) = opened.map_err(|error| error.to_string())?;
+    Ok(Arc::new(point.state))
+}
+
+fn short_path(path: &Path) -> String {
+    truncate_start(&path.to_string_lossy(), 36)
+}
+
+impl ComparedStates {
+    fn of_moments(old: MarkedState, new: MarkedState, ctx: &Context) -> Self {
+        let describe = |position: &LogPosition| match position.time {
+            Some(time) => short_time(time, ctx.time_with_obvious_date()),
+            None => format!("offset {}", position.offset),
         };
+        let from = &old.log_position;
+        let to = &new.log_position;
+        let description = format!("from {} to {}", describe(from), describe(to));
+        let command_line = split_args(&format!("diff --from {} --to {}", from.offset, to.offset));
+        Self { old: old.state, new: new.state, description, command_line }
+    }
+
+    /// None if canceled.
+    fn of_offsets(
+        from: Offset,
+        to: Offset,
+        ctx: &Context,
+        progress: &TaskProgress,
+    ) -> Result<Option<Self>, String> {
+        let old = read_state_at(from, ctx, progress)?;
+        let new = read_state_at(to, ctx, progress)?;
+        Ok(old.zip(new).map(|(old, new)| Self::of_moments(old, new, ctx)))
+    }
+
+    fn of_mark(mark: &MarkedState, ctx: &Context) -> Self {
+        let current =
+            MarkedState { state: ctx.state.clone(), log_position: ctx.log_position.clone() };
+        // Whichever was marked, time runs forward.
+        if mark.log_position.offset > current.log_position.offset {
+            Self::of_moments(current, mark.clone(), ctx)
+        } else {
+            Self::of_moments(mark.clone(), current, ctx)
+        }
+    }
+
+    fn of_path(path: &Path, ctx: &Context, progress: &TaskProgress) -> Result<Self, String> {
+        let mut command_line = vec!["diff".to_owned(), path.to_string_lossy().into_owned()];
+        if !ctx.log_position.is_end {
+            command_line.extend(split_args(&format!("--to {}", ctx.log_position.offset)));
+        }
+        Ok(Self {
+            old: read_file(path, ctx, progress)?,
+            new: ctx.state.clone(),
+            description: format!("from {} (old) to this one (new)", short_path(path)),
+            command_line,
+        })
+    }
+
+    fn of_snapshots(
+        paths: [&Path; 2],
+        ctx: &Context,
+        progress: &TaskProgress,
+    ) -> Result<Self, String> {
+        let mut files = [
+            (paths[0], read_file(paths[0], ctx, progress)?),
+            (paths[1], read_file(paths[1], ctx, progress)?),
+        ];
+        files.sort_by_key(|(_, state)| state.image().provenance().time);
+        let [(old_path, old), (new_path, new)] = files;
+
+        // The browser adds the files that it has open: both, or the one that is shown.
+        let mut command_line = vec!["diff".to_owned()];
+        if !ctx.input.copies_if_several.is_empty() {
+            command_line.push(old_path.to_string_lossy().into_owned());
+        }
+        let name = |path: &Path| short_path(path.file_name().map_or(path, Path::new));
+        let description = format!("from {} to {}", name(old_path), name(new_path));
+        Ok(Self { old, new, description, command_line })
+    }
+
+    /// None if canceled.
+    fn list_changes(
+        self,
+        ctx: &Context,
+        shows_all: bool,
+        progress: &TaskProgress,
+    ) -> Option<Listing> {
+        let Self { old: before, new: after, description, command_line } = self;
         let selection = Selection::default();
         let reveal = ctx.tree().reveals_secrets();
         let comparison = Comparison::new(&before, &after, &selection);
@@ -140,31 +249,8 @@ impl DiffSource {
         } else {
             "No differences."
         };
-        Some(
-            Listing::new(rows, empty)
-                .with_summary(format!("{}{notes} {description}", Thousands(totals.changes))),
-        )
-    }
-
-    fn command_line(&self, ctx: &Context) -> Vec<String> {
-        let position = ctx.log_position.offset;
-        let (from, to) = match (self, &ctx.mark) {
-            (Self::OtherPath(path), _) => {
-                let to = if ctx.log_position.is_end {
-                    Vec::new()
-                } else {
-                    split_args(&format!("--to {position}"))
-                };
-                return [vec!["diff".to_owned(), path.to_string_lossy().into_owned()], to].concat();
-            }
-            (Self::Offsets(from, to), _) => (*from, *to),
-            (Self::MarkOrLastBatch, Some(mark)) => (mark.log_position.offset, position),
-            (Self::MarkOrLastBatch, None) => {
-                let batch = ctx.state.image().log().trusted_batch_at(position);
-                (batch.map_or(position, |batch| batch.header.base_offset).plus(-1), position)
-            }
-        };
-        split_args(&format!("diff --from {} --to {}", from.min(to), from.max(to)))
+        let summary = format!("{}{notes} {description}", Thousands(totals.changes));
+        Some(Listing { command_line, ..Listing::new(rows, empty).with_summary(summary) })
     }
 }
 

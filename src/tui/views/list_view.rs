@@ -38,6 +38,8 @@ pub(super) struct ListRow {
     pub(super) problem_index: Option<usize>,
     /// What a file gets in place of a cell's text, by column.
     saved_values: Vec<(usize, Value)>,
+    /// What a filter searches besides the cells, such as a value that a cell shortens.
+    search_texts: Vec<String>,
 }
 
 impl ListRow {
@@ -56,6 +58,10 @@ impl ListRow {
 
     pub(super) fn with_copy_items(self, copy_items: Vec<CopyItem>) -> Self {
         Self { copy_items, ..self }
+    }
+
+    pub(super) fn with_search_texts(self, search_texts: Vec<String>) -> Self {
+        Self { search_texts, ..self }
     }
 
     /// Styles the cell of a column.
@@ -127,8 +133,9 @@ impl ListRow {
         values
     }
 
-    fn texts(&self) -> impl Iterator<Item = &str> {
-        self.grid_row.cells.iter().flatten().map(|span| &*span.content)
+    fn texts(&self) -> impl Iterator<Item = String> {
+        let cells = self.grid_row.cells.iter().map(Line::to_string);
+        cells.chain(self.search_texts.iter().cloned())
     }
 }
 
@@ -216,6 +223,8 @@ pub(super) struct ListView {
     problem_to_select: Option<usize>,
     /// Whether it would have no rows, if that can be told without loading them.
     is_empty: fn(&Context) -> bool,
+    /// Whether it keeps its old rows after a move in time, until the new verdict is there.
+    waits_for_verdict: bool,
 }
 
 impl ListView {
@@ -236,6 +245,16 @@ impl ListView {
         load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
     ) -> Box<dyn View> {
         Box::new(Self { is_empty, ..Self::new(title, columns, &[], load) })
+    }
+
+    /// A list whose rows come with the verdict.
+    pub(super) fn open_with_verdict(
+        title: &str,
+        columns: Vec<Column>,
+        commands: &'static [Command],
+        load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
+    ) -> Box<dyn View> {
+        Box::new(Self { waits_for_verdict: true, ..Self::new(title, columns, commands, load) })
     }
 
     fn new(
@@ -264,7 +283,12 @@ impl ListView {
             width: usize::MAX,
             problem_to_select: None,
             is_empty: |_| false,
+            waits_for_verdict: false,
         }
+    }
+
+    fn is_waiting_for_verdict(&self, ctx: &Context) -> bool {
+        self.waits_for_verdict && ctx.outdated_diagnosis().is_some()
     }
 
     fn invalidate(&mut self) {
@@ -334,7 +358,11 @@ impl View for ListView {
         self.title.clone()
     }
 
-    fn summary(&self, _: &Context) -> Option<String> {
+    fn summary(&self, ctx: &Context) -> Option<String> {
+        if self.is_waiting_for_verdict(ctx) {
+            return Some("checking …".to_owned());
+        }
+
         let all = Thousands(self.listing.rows.len() as u64).to_string();
         let filter = (!self.matcher.is_empty())
             .then(|| format!("{} of {all} with {}", self.matching_rows.len(), self.matcher.text()));
@@ -420,7 +448,8 @@ impl View for ListView {
         let is_behind_clock = self.listing.counts_with_clock
             && self.task.is_none()
             && self.requested_second != ctx.present_second();
-        if is_behind_clock || self.requested_revision != Some(ctx.results_revision) {
+        let is_due = is_behind_clock || self.requested_revision != Some(ctx.results_revision);
+        if is_due && !self.is_waiting_for_verdict(ctx) {
             self.requested_revision = Some(ctx.results_revision);
             self.requested_second = ctx.present_second();
             // A filter also searches the rows that are usually hidden.
@@ -478,12 +507,14 @@ impl View for ListView {
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         if !self.matching_rows.is_empty() {
             self.grid.draw(self.rows_from_top(), &self.list, canvas);
-        } else if self.is_stale {
+        } else if self.is_stale && !self.waits_for_verdict {
             Grid::draw_empty("reading …", canvas);
-        } else if self.listing.rows.is_empty() {
-            Grid::draw_empty(&escape(ctx.empty_message(&self.listing.empty_message)), canvas);
         } else {
-            Grid::draw_empty("no match", canvas);
+            Grid::draw_empty(&escape(ctx.empty_message(&self.listing.empty_message)), canvas);
+        }
+
+        if self.is_stale && self.waits_for_verdict {
+            canvas.dim();
         }
     }
 

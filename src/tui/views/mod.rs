@@ -139,8 +139,8 @@ pub(super) static SCREENS: &[ScreenEntry] = &[
     screen(ScreenId::Files, "Files", "the files that were read or ignored", |_| {
         vec![TableView::open(Kind::File)]
     }),
-    screen(ScreenId::Changes, "Changes", "what changed since the mark", |_| {
-        vec![diff::open(diff::DiffSource::MarkOrLastBatch)]
+    screen(ScreenId::Changes, "Changes", "the last change, or all since the mark", |_| {
+        vec![diff::open(diff::DiffSource::MarkOrLastEvent)]
     }),
     screen(ScreenId::Outages, "Outages", "the topics that were offline or refused writes", |_| {
         vec![outages::open(None)]
@@ -440,7 +440,7 @@ pub(super) trait View {
     fn filter_hint(&self) -> String {
         match self.filter().filter(|filter| !filter.is_empty()) {
             Some(_) => format!("{} found", self.list_cursor().len()),
-            None => "text, !text to exclude, or a regular expression: a|b".to_owned(),
+            None => "text in any column; !text excludes, a|b finds either".to_owned(),
         }
     }
 

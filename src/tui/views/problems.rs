@@ -15,9 +15,12 @@ use crate::tui::widgets::grid::Column;
 /// The overview's panel. Notes are folded into its last row.
 pub(super) fn open() -> Box<dyn View> {
     let columns = vec![Column::wrapped("problem").with_hidden_title()];
-    ListView::open("Problems", columns, &[Command::ToggleShowAll], |ctx, shows_notes, _| {
-        Some(load(ctx, shows_notes).with_command_line("audit"))
-    })
+    ListView::open_with_verdict(
+        "Problems",
+        columns,
+        &[Command::ToggleShowAll],
+        |ctx, shows_notes, _| Some(load(ctx, shows_notes).with_command_line("audit")),
+    )
 }
 
 fn load(ctx: &Context, shows_notes: bool) -> Listing {
@@ -40,6 +43,7 @@ fn load(ctx: &Context, shows_notes: bool) -> Listing {
             ];
             let mut row = ListRow::new(problem.severity.into(), [&problem.message])
                 .with_copy_items(items)
+                .with_search_texts(problem.evidence.clone())
                 .with_details(problem.code, problem.details.clone(), None);
             row.problem_index = Some(index);
             rows.push(row);

@@ -313,10 +313,14 @@ impl Grid {
             if line >= canvas.height() {
                 break;
             }
-            let height = draw_row(row, &visible, line, index == list.cursor(), canvas);
+            let height = draw_row(row, &visible, line, canvas);
             if index == list.cursor() {
                 for selected in line..line + height {
                     canvas.highlight_line(selected);
+                    // The worst row is selected first, and must not look like any other.
+                    if row.status == Status::Error && canvas.focus == PaneFocus::Focused {
+                        canvas.color_line_as_error(selected);
+                    }
                 }
             }
             line += height;
@@ -327,7 +331,7 @@ impl Grid {
         let titles = self.columns.iter().enumerate();
         let cells = titles.map(|(index, column)| self.title_with_sort_arrow(index, column).into());
         let row = GridRow { style: theme::DIM, cells: cells.collect(), ..GridRow::default() };
-        draw_row(&row, visible, 0, false, canvas);
+        draw_row(&row, visible, 0, canvas);
 
         if self.scrolled_out_columns > 0 {
             canvas.line_writer(0).write(" ‹", theme::ACCENT);
@@ -392,10 +396,8 @@ fn draw_row(
     row: &GridRow,
     visible: &[VisibleColumn<'_>],
     line: usize,
-    has_cursor: bool,
     canvas: &mut Canvas<'_>,
 ) -> usize {
-    let is_highlighted = has_cursor && canvas.focus == PaneFocus::Focused;
     let mut writer = canvas.line_writer(line);
     writer.skip(1);
     writer.write(row.status.symbol(), row.status.symbol_style());
@@ -414,7 +416,7 @@ fn draw_row(
         let Some(cell) = row.cells.get(index) else { break };
         let mut style = row_style.patch(column.cell_style(row.status)).patch(cell.style);
         // The name of what is broken is red too, so that the row is found at a glance.
-        if index == 0 && row.status == Status::Error && !is_highlighted {
+        if index == 0 && row.status == Status::Error {
             style = style.patch(theme::ERROR);
         }
         let parts = column.cell_lines(cell, width);

@@ -1,7 +1,7 @@
-//! The text typed at `/`: a substring, a glob or a regular expression, negated by a leading `!` as
-//! in k9s.
+//! The text typed at `/`. It is searched for as it was typed, except that a leading `!` negates it,
+//! `|` separates alternatives, and `^` and `$` tie one to the start and the end of a value.
 
-use crate::base::text::GlobPattern;
+use itertools::Itertools as _;
 use regex::{Regex, RegexBuilder};
 use std::ops::Range;
 
@@ -22,13 +22,11 @@ pub(crate) enum Syntax {
     Empty,
     /// A substring, and the expression that finds it.
     Literal(Regex),
-    /// Must match a whole name.
-    Glob(GlobPattern),
+    /// Alternatives, anchors, or `field = value`.
     Regex(Regex),
 }
 
 impl Matcher {
-    /// An expression that is not valid, perhaps because it is still being typed, is a substring.
     pub(crate) fn new(text: &str) -> Self {
         let mut matcher = Self {
             text: text.to_owned(),
@@ -36,27 +34,23 @@ impl Matcher {
             syntax: Syntax::Empty,
         };
         let pattern = matcher.pattern();
-        let compile = |regex: &str| {
-            let any_case = !pattern.contains(char::is_uppercase);
-            RegexBuilder::new(regex)
-                .case_insensitive(any_case)
-                .size_limit(COMPILED_REGEX_LIMIT)
-                .build()
-                .ok()
-        };
-        let is_regex =
-            pattern.contains(['|', '^', '$', '(', '[', '+', '\\']) || pattern.contains(".*");
-        if !pattern.is_empty() {
-            let regex = match field_equals_regex(pattern) {
-                Some(regex) => compile(&regex).map(Syntax::Regex),
-                None if is_regex => compile(pattern).map(Syntax::Regex),
-                None => None,
-            };
-            let syntax = regex.or_else(|| GlobPattern::new(pattern).map(Syntax::Glob));
-            matcher.syntax = syntax
-                .or_else(|| compile(&regex::escape(pattern)).map(Syntax::Literal))
-                .unwrap_or_default();
+        // While `a|b` is being typed, `a|` must not match everything.
+        let alternatives = pattern.split('|').filter(|it| !it.is_empty());
+        let expression = alternatives.map(alternative_regex).join("|");
+        if expression.is_empty() {
+            return matcher;
         }
+
+        let is_literal = expression == regex::escape(pattern);
+        let compiled = RegexBuilder::new(&expression)
+            .case_insensitive(!pattern.contains(char::is_uppercase))
+            .size_limit(COMPILED_REGEX_LIMIT)
+            .build();
+        matcher.syntax = match compiled {
+            Ok(regex) if is_literal => Syntax::Literal(regex),
+            Ok(regex) => Syntax::Regex(regex),
+            Err(_) => Syntax::Empty,
+        };
         matcher
     }
 
@@ -82,7 +76,6 @@ impl Matcher {
             Syntax::Literal(regex) | Syntax::Regex(regex) => {
                 regex.find(text).map(|found| found.range())
             }
-            Syntax::Glob(glob) => glob.matches(text).then_some(0..text.len()),
         }
     }
 
@@ -93,12 +86,23 @@ impl Matcher {
     }
 }
 
+fn alternative_regex(text: &str) -> String {
+    if let Some(regex) = field_equals_regex(text) {
+        return regex;
+    }
+
+    let (start, text) = text.strip_prefix('^').map_or(("", text), |rest| ("^", rest));
+    let (text, end) = text.strip_suffix('$').map_or((text, ""), |rest| (rest, "$"));
+    format!("{start}{}{end}", regex::escape(text))
+}
+
 /// For `leader = 3`, an expression that finds it in rows that are only text, such as `leader=3`.
 fn field_equals_regex(pattern: &str) -> Option<String> {
     let (field, value) = pattern.split_once(" = ")?;
     let is_field = !field.is_empty() && field.chars().all(|c| c.is_alphanumeric() || c == '.');
+    let end = if value.ends_with(char::is_alphanumeric) { r"\b" } else { "" };
     let [field, value] = [field, value].map(regex::escape);
-    is_field.then(|| format!(r"\b{field}[ =:]+{value}\b"))
+    is_field.then(|| format!(r"\b{field}[ =:]+{value}{end}"))
 }
 
 #[cfg(test)]
@@ -106,7 +110,7 @@ mod tests {
     use super::Matcher;
 
     #[test]
-    fn filters_as_k9s_does() {
+    fn text_is_searched_for_as_it_was_typed() {
         let names = ["orders", "Payments", "a.b", "a(b"];
         for (text, expected) in [
             ("", "orders Payments a.b a(b"),
@@ -116,10 +120,13 @@ mod tests {
             ("!ord", "Payments a.b a(b"),
             ("ord|pay", "orders Payments"),
             ("!ord|pay", "a.b a(b"),
-            ("^a.*b$", "a.b a(b"),
+            ("ord|", "orders"),
+            ("^a", "a.b a(b"),
+            ("s$", "orders Payments"),
+            ("a.*b", ""),
             ("a.b", "a.b"),
             ("a(", "a(b"),
-            ("*s", "orders Payments"),
+            ("[ab]", ""),
         ] {
             let matcher = Matcher::new(text);
             let kept: Vec<&str> =

@@ -51,18 +51,10 @@ impl Filter {
         parser::parse(text, kind).map(Self)
     }
 
-    /// A substring search: in the topic name for topics and partitions, otherwise in all default
-    /// columns. It ignores case unless `text` contains an uppercase letter. `topic-3` also finds a
-    /// partition. A glob must match the whole value.
+    /// A substring search in the topic name of topics or partitions. It ignores case unless `text`
+    /// contains an uppercase letter. `topic-3` also finds a partition.
     pub(crate) fn from_search(text: &str, kind: Kind) -> Self {
         let fields = searched_fields(kind);
-        if let Some(glob) = GlobPattern::new(text) {
-            let matches = |field| {
-                Expression::Predicate(Predicate::Matches(field, Matcher::Glob(glob.clone())))
-            };
-            return Self(Expression::Any(fields.into_iter().map(matches).collect()));
-        }
-
         let anywhere = Predicate::Search(fields.clone(), Substring::new(text));
         let mut alternatives = vec![Expression::Predicate(anywhere)];
 
@@ -149,13 +141,9 @@ impl std::ops::Not for Filter {
     }
 }
 
-/// The fields that a search without a field name looks at.
+/// The first field of a topic or partition, which is the name of the topic.
 fn searched_fields(kind: Kind) -> Vec<&'static Field> {
-    match kind {
-        // The first field is the topic name.
-        Kind::Topic | Kind::Partition => kind.fields().take(1).collect(),
-        _ => kind.fields().filter(|field| field.is_default_column).collect(),
-    }
+    kind.fields().take(1).collect()
 }
 
 /// Nesting is bounded by the parser.

@@ -3,11 +3,13 @@
 use crate::base::problem::{Severity, SubjectId};
 use crate::diagnosis::DiagnoseOptions;
 use crate::plan::assess;
+use crate::render::subject::Subject;
 use crate::tui::app::{Action, Focus, Model};
 use crate::tui::headless;
 use crate::tui::tests::{
     DEMO, browser, focus, hue, keys, line_with, loading_model, open_overview, screen, text,
 };
+use crate::tui::views::Target;
 use ratatui::buffer::Cell;
 use ratatui::style::Color;
 use std::collections::BTreeSet;
@@ -26,14 +28,19 @@ fn named_by_errors(model: &Model) -> (BTreeSet<String>, BTreeSet<String>) {
     let cluster = ctx.input.load_cluster_at(&ctx.state, true);
     let assessment = assess(cluster, &DiagnoseOptions::default(), &()).unwrap();
     let problems = assessment.diagnosis.causes.iter().flat_map(|cause| cause.problems());
-    let errors = problems.filter(|problem| problem.severity == Severity::Error);
-    let subjects = Vec::from_iter(errors.flat_map(|problem| problem.subjects.ids()));
+    let errors = Vec::from_iter(problems.filter(|problem| problem.severity == Severity::Error));
+    let subjects = Vec::from_iter(errors.iter().flat_map(|problem| problem.subjects.ids()));
 
-    let mut nodes = Vec::from_iter(subjects.iter().copied().flat_map(SubjectId::nodes).copied());
+    let mut nodes = Vec::new();
+    for problem in &errors {
+        if problem.faulty_nodes.is_empty() {
+            nodes.extend(problem.subjects.ids().flat_map(SubjectId::nodes).copied());
+        }
+        nodes.extend(problem.faulty_nodes.iter().copied());
+    }
     for cause in &assessment.diagnosis.causes {
-        if cause.problem.severity == Severity::Error {
+        if cause.problem.severity == Severity::Error && cause.problem.faulty_nodes.is_empty() {
             nodes.extend(cause.nodes.iter().filter_map(|it| assessment.cluster.nodes[*it].id()));
-            nodes.extend(&cause.problem.faulty_nodes);
         }
     }
     let nodes = nodes.iter().map(ToString::to_string);
@@ -57,9 +64,34 @@ fn red_rows_of_tab(model: &mut Model, tab: &str) -> BTreeSet<String> {
     rows
 }
 
+/// The nodes that an error marks, although its details do not name them.
+fn marked_but_not_named(model: &mut Model) -> Vec<i32> {
+    let diagnosis = browser(model).ctx.diagnosis.clone().unwrap();
+    let mut unnamed = Vec::new();
+    for subject in diagnosis.marks.subjects() {
+        let (Subject::Broker(id) | Subject::Controller(id)) = *subject else { continue };
+        let mark = &diagnosis.marks.of_subject(subject.clone())[0];
+        let (Severity::Error, Some(cause)) = (mark.severity, mark.cause_index) else { continue };
+
+        model.browser.as_mut().unwrap().go(Target::Problem(cause));
+        model.update(Action::TaskDone);
+        let layout = model.layout().unwrap();
+        let screen = text(model);
+        let details = screen.lines().skip(layout.detail.y.into()).collect::<Vec<_>>().join(" ");
+        let pattern = format!(
+            r"(?i)(node|broker|controller|voter)(s|\.id)?[ =-]([0-9]+(, | and | or ))*{id}\b"
+        );
+        if !regex::Regex::new(&pattern).unwrap().is_match(&details) {
+            unnamed.push(id);
+        }
+    }
+    unnamed.dedup();
+    unnamed
+}
+
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
-fn every_node_and_topic_that_an_error_names_is_marked() {
+fn errors_mark_exactly_what_they_name() {
     let cases =
         subdirectories(Path::new("tests/cases")).into_iter().flat_map(|it| subdirectories(&it));
     let mut paths = Vec::new();
@@ -69,6 +101,7 @@ fn every_node_and_topic_that_an_error_names_is_marked() {
     }
 
     let mut unmarked = Vec::new();
+    let mut unnamed = Vec::new();
     let mut checked = [0, 0];
     for path in paths {
         // Some cases are about input that cannot be opened.
@@ -90,7 +123,11 @@ fn every_node_and_topic_that_an_error_names_is_marked() {
                 unmarked.push(format!("{name} in {}", path.display()));
             }
         }
+        for id in marked_but_not_named(&mut model) {
+            unnamed.push(format!("{id} in {}", path.display()));
+        }
     }
+    assert!(unnamed.is_empty(), "red, but not named: {unnamed:#?}");
     println!("checked nodes and topics: {checked:?}");
     assert!(unmarked.is_empty() && !checked.contains(&0), "{unmarked:#?}");
 }
@@ -114,7 +151,7 @@ fn problem_stands_first_on_the_page_and_can_be_opened() {
 #[test]
 fn nothing_is_green_while_the_quorum_has_no_leader() {
     let mut model = open_overview(NO_QUORUM, (120, 40));
-    line_with(&model, &["Controllers: no leader"]);
+    line_with(&model, &["Controllers: ", ", no leader"]);
     line_with(&model, &["? ", "last leader"]);
 
     for typed in ["", "3", "4", "4", "4"] {
@@ -125,6 +162,21 @@ fn nothing_is_green_while_the_quorum_has_no_leader() {
         let mut cells = terminal.backend().buffer().content().iter();
         let green = cells.find(|cell| hue(cell) == Color::Green && !is_past(cell));
         assert_eq!(green, None, "{}", text(&model));
+    }
+}
+
+/// Voters 2 and 3 are lost. Controller 1 is sound, and 4 and 5 are new.
+#[test]
+fn lost_voters_are_red_and_new_controllers_are_no_brokers() {
+    let mut model = open_overview("tests/cases/quorum/one-voter-left-of-three", (120, 40));
+    line_with(&model, &["Controllers: dynamic, no leader"]);
+    let mut red = red_rows(&model);
+    red.retain(|name| name.parse::<i32>().is_ok());
+    assert_eq!(Vec::from_iter(red), ["2", "3"]);
+
+    keys(&mut model, "44");
+    for id in [" 4 ", " 5 "] {
+        line_with(&model, &[id, "unregistered"]);
     }
 }
 

@@ -1,6 +1,7 @@
 //! The other views (tables, the overview, search results), and the masking of secrets in them.
 
 mod configs;
+mod filter;
 mod marks;
 mod records;
 mod tree;
@@ -130,13 +131,35 @@ fn a_tab_shows_one_list_and_names_the_others() {
     line_with(&model, &["╭ Broker 3"]);
     assert!(!super::text(&model).contains("decommissioned"));
     keys(&mut model, "<Tab>");
-    line_with(&model, &["Brokers · Controllers: 1/4 · Copies"]);
+    line_with(&model, &["Brokers · Controllers: dynamic quorum (1/4) · Copies"]);
     line_with(&model, &["╭ Controller 3002"]);
 
     // The demo has no tokens.
     keys(&mut model, "6<Tab><Tab><Tab>");
     assert_eq!(breadcrumbs(&model), "access");
     assert!(!super::text(&model).contains("Tokens"));
+}
+
+#[test]
+fn a_tab_keeps_its_page_until_its_key_is_pressed_again() {
+    let mut model = open_overview(DEMO, (80, 24));
+    keys(&mut model, "3<Enter>43");
+    assert_eq!(breadcrumbs(&model), "topics › topic audit");
+    keys(&mut model, "3");
+    assert_eq!(breadcrumbs(&model), "topics");
+}
+
+#[test]
+fn every_tab_says_that_a_state_is_incomplete() {
+    let segment = format!("{DEMO}/controller-3001/__cluster_metadata-0/00000000000000482185.log");
+    for (path, is_incomplete) in [(segment.as_str(), true), (DEMO, false)] {
+        let mut model = open_overview(path, (80, 24));
+        for tab in 1..=8 {
+            keys(&mut model, &tab.to_string());
+            let screen = super::text(&model);
+            assert_eq!(screen.contains("✗ incomplete"), is_incomplete, "{screen}");
+        }
+    }
 }
 
 #[test]

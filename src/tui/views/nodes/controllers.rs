@@ -3,6 +3,7 @@
 
 use super::{error_cell, error_column};
 use crate::base::text::Thousands;
+use crate::image::QuorumKind;
 use crate::model::Value;
 use crate::model::nodes::{ControllerLifecycle, ControllerState};
 use crate::render::subject::Subject;
@@ -10,15 +11,21 @@ use crate::render::time_axis::{short_event_time, short_time};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use crate::tui::views::View;
 use crate::tui::views::list_view::{ListRow, ListView, Listing};
+use crate::tui::views::{View, missing};
 use crate::tui::widgets::grid::Column;
+use std::collections::BTreeSet;
 
 /// The brief list is for the overview, and has fewer columns.
 pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
-    ListView::open("Controllers", columns(is_overview_panel), &[], move |ctx, _, progress| {
-        load(is_overview_panel, ctx, progress)
-    })
+    let columns = columns(is_overview_panel);
+    if is_overview_panel {
+        ListView::open_with_verdict("Controllers", columns, &[], |ctx, _, progress| {
+            load(true, ctx, progress)
+        })
+    } else {
+        ListView::open("Controllers", columns, &[], |ctx, _, progress| load(false, ctx, progress))
+    }
 }
 
 fn columns(is_overview_panel: bool) -> Vec<Column> {
@@ -41,14 +48,49 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
 
     let lifecycles = ControllerLifecycle::all(ctx.state.image(), ctx.kafka_node_history(progress)?);
     let mut rows = Vec::from_iter(lifecycles.iter().map(|it| row(it, is_overview_panel, ctx)));
+    rows.extend(unregistered_rows(&lifecycles, ctx));
     rows.sort_by_key(|row| row.grid_row.status != Status::Error);
 
-    let mut listing =
-        Listing::new(rows, "These files name no controller.").with_command_line("list controllers");
-    if ctx.marks().is_some_and(|marks| marks.has_no_leader) {
-        listing = listing.with_summary("no leader");
+    let listing = Listing::new(rows, "These files name no controller.");
+    Some(listing.with_summary(describe_quorum(ctx)).with_command_line("list controllers"))
+}
+
+/// `dynamic quorum`, or `static, no leader`.
+fn describe_quorum(ctx: &Context) -> &'static str {
+    let has_no_leader = ctx.marks().is_some_and(|marks| marks.has_no_leader);
+    match (ctx.state.image().quorum_kind(), has_no_leader) {
+        (QuorumKind::Static, false) => "static quorum",
+        (QuorumKind::Static, true) => "static, no leader",
+        (QuorumKind::Dynamic, false) => "dynamic quorum",
+        (QuorumKind::Dynamic, true) => "dynamic, no leader",
+        (QuorumKind::Unknown, false) => "",
+        (QuorumKind::Unknown, true) => "no leader",
     }
-    Some(listing)
+}
+
+/// The nodes that a problem or their files name, but the metadata does not, except for brokers.
+fn unregistered_rows(lifecycles: &[ControllerLifecycle], ctx: &Context) -> Vec<ListRow> {
+    let marked = missing::nodes(ctx);
+    let mut ids: BTreeSet<i32> = marked.keys().copied().collect();
+    if ctx.log_position.is_end && ctx.marks().is_some() {
+        let cluster_id = ctx.state.image().log().side_files().cluster_id();
+        let copies = ctx.input.copies_if_several.iter();
+        let of_cluster = copies.filter(|copy| copy.cluster_id.as_deref() == cluster_id);
+        ids.extend(of_cluster.filter_map(|copy| copy.node_id));
+    }
+
+    let mut rows = Vec::new();
+    for id in ids {
+        let name = id.to_string();
+        if missing::is_broker(id, ctx) || lifecycles.iter().any(|lifecycle| lifecycle.id == id) {
+            continue;
+        }
+        match marked.get(&id) {
+            Some(mark) => rows.push(missing::row(mark, &[&name, "unregistered", mark.label()])),
+            None => rows.push(ListRow::new(Status::Inactive, [name.as_str(), "unregistered"])),
+        }
+    }
+    rows
 }
 
 fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) -> ListRow {
@@ -64,11 +106,10 @@ fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) 
     };
     let mut state = lifecycle.state.name().to_owned();
     if matches!(status, Status::Leader | Status::Good) && ctx.is_state_outdated() {
-        state = match status {
-            _ if !is_overview_panel => format!("last seen {state}"),
-            Status::Leader => "last leader".to_owned(),
-            _ => "last seen".to_owned(),
-        };
+        // The time beside it is when it took that role, not when it was last seen.
+        if status == Status::Leader {
+            "last leader".clone_into(&mut state);
+        }
         status = Status::LastSeen;
     }
 

@@ -1,13 +1,15 @@
 //! Reads the log forward or backward until a screen is filled.
 
 use crate::base::text::{BareTime, escape};
+use crate::history::record_type_name;
 use crate::image::{DecodedRecord, Progress as _, RecordResolver, State};
 use crate::log::{Batch, Log, Record};
 use crate::model::TopicNames;
 use crate::query::tree::Secrets;
 use crate::record::{MetadataRecord, RemoveTopicRecord, TopicRecord};
 use crate::render::records::{
-    RecordContent, RecordContext, describe_value, record_type_label, with_record,
+    RecordContent, RecordContext, describe_all_fields, describe_value, record_type_label,
+    with_record,
 };
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
@@ -239,9 +241,14 @@ impl RecordFilter {
         if self.matcher.is_empty() {
             return true;
         }
-        let cells =
-            with_record(log, record.reference, names, |record| format_cells(record, self.secrets));
-        cells.is_some_and(|cells| self.matcher.accepts_row(cells))
+        let type_name = record_type_name(log, record.reference);
+        let is_accepted = with_record(log, record.reference, names, |record| {
+            let mut texts = Vec::from(format_cells(record, self.secrets));
+            texts.extend(type_name.map(str::to_owned));
+            texts.extend(describe_all_fields(record, self.secrets == Secrets::Revealed));
+            self.matcher.accepts_row(&texts)
+        });
+        is_accepted == Some(true)
     }
 }
 

@@ -63,8 +63,17 @@ impl FilterInput {
         }
     }
 
+    /// A text that is looked for in every cell, which no [`Filter`] can do.
+    pub(super) fn cell_matcher(&self, kind: Kind) -> Option<Matcher> {
+        match &self.parsed {
+            ParsedFilter::Text(text) if !is_searched_by_name(kind) => Some(Matcher::new(text)),
+            _ => None,
+        }
+    }
+
     pub(super) fn to_filter(&self, kind: Kind) -> Option<Filter> {
         match &self.parsed {
+            ParsedFilter::Text(_) if !is_searched_by_name(kind) => None,
             ParsedFilter::Text(text) => {
                 let matcher = Matcher::new(text);
                 let filter = match &matcher.syntax {
@@ -73,9 +82,7 @@ impl FilterInput {
                         return Filter::parse(&self.as_condition(kind)?, kind).ok();
                     }
                     Syntax::Regex(regex) => Filter::from_regex(regex, kind),
-                    Syntax::Literal(_) | Syntax::Glob(_) => {
-                        Filter::from_search(matcher.pattern(), kind)
-                    }
+                    Syntax::Literal(_) => Filter::from_search(matcher.pattern(), kind),
                 };
                 Some(if matcher.negated { !filter } else { filter })
             }
@@ -96,7 +103,6 @@ impl FilterInput {
         let any_case = if text.contains(char::is_uppercase) { "" } else { "(?i)" };
         let named = match &matcher.syntax {
             Syntax::Empty => return None,
-            Syntax::Glob(_) => format!("{column} ~ {}", quote_value(text)),
             Syntax::Literal(regex) | Syntax::Regex(regex) => {
                 format!("{column} =~ {}", quote_value(&format!("{any_case}{regex}")))
             }
@@ -105,6 +111,11 @@ impl FilterInput {
             .map_or(named.clone(), |on_broker| format!("{on_broker} or {named}"));
         Some(if matcher.negated { format!("not ({condition})") } else { condition })
     }
+}
+
+/// These tables can have millions of rows, and their other columns are numbers.
+fn is_searched_by_name(kind: Kind) -> bool {
+    matches!(kind, Kind::Topic | Kind::Partition)
 }
 
 /// The condition for the partitions of a broker, where a text may be its id.
@@ -139,8 +150,9 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
     let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-');
     let first = text.split(|c| !is_name_char(c)).next().unwrap_or_default();
     let rest = text.get(first.len()..).unwrap_or_default();
-    let column = kind.field(first).is_ok();
-    let keyword = ["not", "len"].contains(&first) && !rest.is_empty();
+    // A column's name alone is a word like any other, as in `default.replication.factor`.
+    let column = kind.field(first).is_ok() && rest.starts_with([' ', '=', '!', '<', '>', '~']);
+    let keyword = ["not", "len"].contains(&first) && rest.starts_with([' ', '(']);
     if column
         || keyword
         || starts_with_comparison(rest)
@@ -188,6 +200,8 @@ mod tests {
             ("underMinIsr", Condition("underMinIsr".to_owned())),
             ("\"leader", text("leader")),
             ("'leader = 3'", text("leader = 3")),
+            ("leader", text("leader")),
+            ("topic.events", text("topic.events")),
             ("not", text("not")),
             ("nothing", text("nothing")),
             ("日本", text("日本")),
@@ -195,8 +209,7 @@ mod tests {
             assert_eq!(classify(typed, Kind::Partition), parsed, "{typed}");
         }
         assert_eq!(classify("RF = 1", Kind::Topic), Condition("RF = 1".to_owned()));
-        for typed in ["leader", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"]
-        {
+        for typed in ["leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"] {
             let classify = classify(typed, Kind::Partition);
             assert!(matches!(classify, ParsedFilter::Invalid(_)), "{typed}: {classify:?}");
         }

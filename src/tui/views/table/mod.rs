@@ -303,6 +303,7 @@ impl View for TableView {
             Command::ToggleShowAll => {
                 self.shows_all_fields = !self.shows_all_fields;
                 self.set_columns();
+                self.needs_query |= self.filter_input.is_text();
             }
             _ => {
                 self.list.try_handle_movement(command, height);

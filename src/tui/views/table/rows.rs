@@ -1,6 +1,6 @@
 //! Filters and sorts the rows of a table, and tracks the selection.
 
-use super::cells::{Health, health_with_problems};
+use super::cells::{Health, cell, health_with_problems};
 use super::{SavedSelection, TableView};
 use crate::image::Progress as _;
 use crate::model::{Field, Id, Kind};
@@ -9,6 +9,7 @@ use crate::query::tree::{Node, Tree};
 use crate::tui::data::context::{Context, OwnedTable};
 use crate::tui::data::table_file::RowSource;
 use crate::tui::task::TaskProgress;
+use crate::tui::widgets::text_filter::Matcher;
 use rayon::prelude::*;
 use std::ops::Range;
 use std::sync::Arc;
@@ -88,6 +89,8 @@ impl TableView {
         let kind = self.kind;
         let sorted = self.sort_field_and_descending;
         let typed = self.filter_input.to_filter(self.kind);
+        let cell_matcher = self.filter_input.cell_matcher(self.kind);
+        let fields = self.column_fields.clone();
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
         let mut filters = Vec::new();
         if topic.is_none()
@@ -116,6 +119,11 @@ impl TableView {
                 if let Some(typed) = typed {
                     filters.push(typed);
                     matching_rows = Some(run(&filters)?);
+                }
+                if let Some(matcher) = &cell_matcher {
+                    let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
+                    matching_rows =
+                        Some(search_cells(table, &rows, &fields, matcher, ctx, progress)?);
                 }
                 if let Some(sorted) = sorted {
                     let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
@@ -180,6 +188,37 @@ impl TableView {
         let path = tree.path(&tree.node_for_object(self.object_id_at_line(fallback_line)?));
         Some(SavedSelection { path, fallback_line })
     }
+}
+
+/// The rows that have a text in a cell, as it is shown or in its full value. Secrets are searched
+/// only while they are shown. None if canceled.
+fn search_cells(
+    table: &Table<'_>,
+    rows: &[RowIndex],
+    fields: &[&'static Field],
+    matcher: &Matcher,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Vec<RowIndex>> {
+    progress.set_total(rows.len());
+    let mut cursor = table.cursor();
+    let mut found = Vec::new();
+    for row in rows {
+        if !progress.advance(1) {
+            return None;
+        }
+        let Some(object) = cursor.seek(*row) else { continue };
+
+        let mut texts = Vec::new();
+        for field in fields {
+            texts.push(cell(field, object, table, ctx).to_string());
+            texts.push(field.value(object, Some(table.derived())).to_line());
+        }
+        if matcher.accepts_row(&texts) {
+            found.push(*row);
+        }
+    }
+    Some(found)
 }
 
 /// Rows that are equally well off keep their order. None if canceled.

@@ -482,10 +482,8 @@ impl View for TimelineView {
         let mut lower = Canvas { buffer: canvas.buffer, area, focus };
         if !self.visible_rows.is_empty() {
             self.grid.draw(&self.visible_rows, &self.list, &mut lower);
-        } else if self.matcher.is_empty() {
-            Grid::draw_empty(empty_message(ctx), &mut lower);
         } else {
-            Grid::draw_empty("no match", &mut lower);
+            Grid::draw_empty(empty_message(ctx), &mut lower);
         }
     }
 

@@ -1,0 +1,125 @@
+//! `/` finds what is there.
+
+use crate::query::tree::Secrets;
+use crate::tui::app::{Action, LoadingState, Mode, Model};
+use crate::tui::tests::{
+    DEMO, DYNAMIC, breadcrumbs, browser, keys, line_with, open_overview, sample, settings, text,
+};
+use crate::tui::widgets::layout::content_area;
+
+/// The first rows that are tried in each list.
+const MAX_ROWS: usize = 4;
+
+fn row_count(model: &Model) -> usize {
+    browser(model).active_view().list_cursor().len()
+}
+
+/// The lines of the active list, without its headings or lanes, and with single spaces.
+fn rows(model: &Model) -> Vec<String> {
+    let panel = model.layout().unwrap().panels[browser(model).screen().active_panel];
+    let area = content_area(panel);
+    let header = browser(model).active_view().list_cursor().header_lines;
+
+    let mut rows = Vec::new();
+    for line in text(model).lines().skip(area.y.into()).take(area.height.into()).skip(header) {
+        let inside: String = line.chars().skip(area.x.into()).take(area.width.into()).collect();
+        rows.push(Vec::from_iter(inside.split_whitespace()).join(" "));
+    }
+    rows.retain(|row| !row.is_empty());
+    rows
+}
+
+/// The first and the last word of a row that has letters, and was not shortened.
+fn words(row: &str) -> Vec<&str> {
+    let is_word = |word: &&str| word.contains(char::is_alphabetic) && !word.contains('…');
+    let mut words = row.split(' ').filter(is_word);
+    words.next().into_iter().chain(words.next_back()).collect()
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn words_of_a_row_find_it_again() {
+    let lists = ["", "2", "3", "4", "44", "444", "5", "55", "6", "66", "666", "7", "8"];
+    for list in lists {
+        let mut model = open_overview(DEMO, (240, 120));
+        keys(&mut model, list);
+        let mut all = rows(&model);
+        // These explain a key.
+        all.retain(|row| !row.starts_with("Press a") && !row.ends_with(" notes"));
+        let mut searches = 0;
+
+        for row in all.iter().rev().take(MAX_ROWS) {
+            let mut words = words(row);
+            // The tree is searched by name, as `find` does.
+            if list == "7" {
+                words.truncate(1);
+            }
+            for word in words {
+                keys(&mut model, "/");
+                model.browser.as_mut().unwrap().active_view_mut().0.set_filter(word);
+                keys(&mut model, "<Enter>");
+                // An event that is found in a restart unfolds it, which shortens its text.
+                let found = rows(&model);
+                let is_found = found.iter().any(|it| it == row || list == "2" && it.contains(word));
+                assert!(is_found, "{word} of {row} in list {list}:\n{}", text(&model));
+                keys(&mut model, "<Esc>");
+                searches += 1;
+            }
+        }
+        assert!(searches > 0, "list {list}");
+    }
+}
+
+#[test]
+fn filter_follows_tab_and_an_empty_result_says_so() {
+    for typed in ["4/3001<Enter>", "4/3001"] {
+        let mut model = open_overview(DEMO, (80, 24));
+        keys(&mut model, typed);
+        line_with(&model, &["No match", "Tab"]);
+        keys(&mut model, "<Tab>");
+        assert_eq!((&*breadcrumbs(&model), row_count(&model)), ("controllers", 1), "{typed}");
+    }
+}
+
+#[test]
+fn problem_is_found_by_its_consequences() {
+    let mut model = open_overview(DEMO, (80, 24));
+    keys(&mut model, "/audit-0<Enter>");
+    assert_eq!(row_count(&model), 1);
+}
+
+#[test]
+fn slash_on_a_page_opens_the_prompt() {
+    let mut model = open_overview(DEMO, (80, 24));
+    keys(&mut model, "3<Enter>/retention");
+    assert!(matches!(&model.mode, Mode::Prompt { line, .. } if line.value() == "retention"));
+}
+
+/// The registration at 483376 has hundreds of static configs, of which its row shows twenty.
+#[test]
+fn records_are_found_by_any_field_and_by_their_type() {
+    let mut model = open_overview(DEMO, (120, 40));
+    for (typed, expected) in [
+        ("num.io.threads", "483376"),
+        ("RemoveTopicRecord", "remove topic"),
+        ("isr=[1, 3]", "partition change"),
+    ] {
+        keys(&mut model, "8/");
+        model.browser.as_mut().unwrap().active_view_mut().0.set_filter(typed);
+        keys(&mut model, "<Enter>");
+        line_with(&model, &[expected]);
+        keys(&mut model, "<Esc>");
+    }
+}
+
+#[test]
+fn masked_secret_is_not_searched() {
+    for secrets in [Secrets::Masked, Secrets::Revealed] {
+        for list in ["8", "55"] {
+            let mut model = Model::new(LoadingState::default(), settings(secrets), (80, 24));
+            model.update(Action::Loaded(Box::new(Ok(sample(DYNAMIC)))));
+            keys(&mut model, &format!("{list}/s3cret-k<Enter>"));
+            assert_eq!(row_count(&model) > 0, secrets == Secrets::Revealed, "{list}");
+        }
+    }
+}
