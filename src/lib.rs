@@ -224,9 +224,10 @@ pub mod problems {
 ///     diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
 /// assert_eq!(diagnosis.causes[0].problem.code.as_str(), "broker-down");
 ///
-/// // The plan has been simulated on the files, and reports what it would lose.
+/// // The plan has been simulated on the files. Without those of the brokers, it is not called safe.
 /// let plan = plan(cluster, &diagnosis);
-/// assert_eq!(plan.safety, Safety::Safe);
+/// assert_eq!(plan.safety, Safety::Unknown);
+/// assert!(plan.missing_input.is_some());
 /// assert!(!plan.steps.is_empty());
 /// for step in &plan.steps {
 ///     println!("{}", step.describe(cluster));
@@ -260,9 +261,9 @@ pub mod unstable {
         pub use crate::predict::upgrade::{ClusterOverrides, VoterSource};
         pub use crate::predict::{
             AdminObject, ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss,
-            NodeStart, Obstacle, Outcome, PartitionOutcome, QuorumOutcome, ReplicaFate,
-            ReplicaFault, ReplicaLoss, ReplicaRecovery, StartCondition, StartFailure, StartupEvent,
-            StartupPrediction, Unknown, UnknownNumber, Verdict,
+            MissingInput, NodeStart, Obstacle, Outcome, PartitionOutcome, QuorumOutcome,
+            ReplicaFate, ReplicaFault, ReplicaLoss, ReplicaRecovery, StartCondition, StartFailure,
+            StartupEvent, StartupPrediction, Unknown, UnknownNumber, Verdict,
         };
     }
 

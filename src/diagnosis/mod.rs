@@ -47,7 +47,7 @@ use itertools::Itertools as _;
 use node_files::{liveness, metadata_files};
 pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
 use rule_runner::operations::{Operation, Operations};
-use rule_runner::{Audit, AuditOptions};
+use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::cmp::Reverse;
 
 /// What a diagnosis takes besides the evidence.
@@ -98,11 +98,14 @@ pub struct Diagnosis {
     pub(crate) unchecked_data_lines: Option<[String; 2]>,
     /// What happens if all nodes are started as they are.
     pub outcome: Outcome,
-    /// Whether that is safe. If it forbids a start, one of the causes is an error.
+    /// Whether that is safe, which takes every voter and every replica, and files without a
+    /// problem. If it forbids a start, one of the causes is an error.
     pub verdict: Verdict,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
     /// were before.
     pub audited_state: State,
+    /// Set if the files do not show how they were.
+    pub(crate) unknown_prior_state: Option<UnknownPriorState>,
     /// When the last broker left, if the log ends with a shutdown.
     pub shutdown: Option<PointInTime>,
     /// Whether the newest `quorum-state` is that of a node that was still looking for a leader.
@@ -155,6 +158,7 @@ pub fn diagnose(
     causes.extend(to_causes(CopiedWhileRunning::find(cluster), cluster));
     causes.extend(to_causes(OldLastRecord::find(cluster, options.max_age), cluster));
     severity_ranking::sort_by_harm(&mut causes, &outcome);
+    let verdict = start_verdict::confirm(verdict, &outcome, &causes);
 
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
     let impact = worst.map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));
@@ -170,6 +174,7 @@ pub fn diagnose(
         outcome,
         verdict,
         audited_state: audit.audited_state().clone(),
+        unknown_prior_state: audit.unknown_prior_state.clone(),
         shutdown: audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found.last_event),
         ends_without_leader: liveness::ends_without_leader(cluster),
         baselined_count: audit.baselined_count,
@@ -200,7 +205,7 @@ fn check_cluster(
     let mut causes = to_causes(InterruptedApply::find(cluster), cluster);
     causes.extend(to_causes(findings::check_quorum(&facts), cluster));
     causes.extend(to_causes(NoSegments::find(&facts), cluster));
-    causes.extend(to_causes(StrayedTopics::find(cluster), cluster));
+    causes.extend(to_causes(StrayedTopics::find(&facts), cluster));
     causes.extend(cause::group_by_fault(IncompleteReplicas::find(&facts, operations), cluster));
     causes
 }

@@ -343,6 +343,8 @@ impl Loss {
 enum Preserved {
     Everything,
     WhatIsOnDisk,
+    /// Other nodes may lose more.
+    WhatIsInTheseFiles,
     Metadata,
 }
 
@@ -395,13 +397,16 @@ impl Plan {
         if self.do_not_start_warning(cluster).is_none() || cluster.has_unfinished_recovery() {
             return "Next steps:";
         }
-        match (self.safety, self.preserved()) {
+        match (self.safety_of_given_nodes(), self.preserved()) {
             (Safety::DoNotStart, _) => "To recover:",
             (Safety::Unknown, _) if Self::lacks_only_deep_check(cluster) => "Next steps:",
             (Safety::Unknown, _) => "To find out what is safe:",
             (Safety::Safe, Preserved::Everything) => "To recover without loss, in this order:",
             (Safety::Safe, Preserved::WhatIsOnDisk) => {
                 "To keep everything that is still on disk, in this order:"
+            }
+            (Safety::Safe, Preserved::WhatIsInTheseFiles) => {
+                "To keep everything that is in these files, in this order:"
             }
             (Safety::Safe, Preserved::Metadata) => "To keep all of the metadata, in this order:",
         }
@@ -415,18 +420,12 @@ impl Plan {
                     .to_owned(),
             );
         }
-        let stopped = self.steps.iter().find_map(|step| match &step.action {
-            Action::Stop { nodes } if nodes.iter().all(|&it| cluster.nodes[it].is_running()) => {
-                None
-            }
-            Action::Stop { nodes }
-                if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() =>
-            {
-                Some("any node".to_owned())
-            }
-            Action::Stop { nodes } => Some(format_node_ids(cluster, nodes)),
-            _ => None,
-        })?;
+        let nodes = self.nodes_kept_down(cluster)?;
+        let stopped = if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() {
+            "any node".to_owned()
+        } else {
+            format_node_ids(cluster, nodes)
+        };
         let yet = if self.safety == Safety::DoNotStart { "" } else { " yet" };
         if self.may_be_for_copies() {
             return Some(format!("Do not start Kafka on these files{yet}."));
@@ -434,8 +433,18 @@ impl Plan {
         Some(format!("Do not start {stopped}{yet}."))
     }
 
+    /// The nodes of the first step that stops any which are not known to run.
+    pub(super) fn nodes_kept_down(&self, cluster: &Cluster) -> Option<&[NodeIndex]> {
+        self.steps.iter().find_map(|step| match &step.action {
+            Action::Stop { nodes } if nodes.iter().any(|&it| !cluster.nodes[it].is_running()) => {
+                Some(nodes.as_slice())
+            }
+            _ => None,
+        })
+    }
+
     fn describe_safety(&self, cluster: &Cluster) -> &'static str {
-        match (self.safety, self.preserved()) {
+        match (self.safety_of_given_nodes(), self.preserved()) {
             (Safety::DoNotStart, _) if self.loss.is_empty() => "There is no safe startup order.",
             (Safety::DoNotStart, _) => "No startup order avoids the loss.",
             (Safety::Unknown, _) if Self::lacks_only_deep_check(cluster) => {
@@ -447,6 +456,9 @@ impl Plan {
             }
             (Safety::Safe, Preserved::WhatIsOnDisk) => {
                 "Follow the steps in order to keep everything that is still on disk."
+            }
+            (Safety::Safe, Preserved::WhatIsInTheseFiles) => {
+                "Follow the steps in order to keep everything that is in these files."
             }
             (Safety::Safe, Preserved::Metadata) => {
                 "Follow the steps in order to keep all of the metadata."
@@ -467,6 +479,8 @@ impl Plan {
         });
         if has_manual_fix || !self.loss.is_empty() {
             Preserved::Metadata
+        } else if self.missing_input.is_some() {
+            Preserved::WhatIsInTheseFiles
         } else if self.loss == Loss::default() {
             Preserved::Everything
         } else {

@@ -1,4 +1,4 @@
-//! Adds what the older copies of a cluster show to the answer about its newest ones.
+//! Changes to the problems of a finished assessment. Its steps stay as they are.
 
 use super::{Action, Assessment};
 use crate::evidence::series::Findings;
@@ -21,6 +21,22 @@ impl Assessment {
                 }
             }
             causes.insert(index, cause);
+        }
+    }
+
+    /// Makes an error of the warning for which the plan keeps nodes down. A script that tolerates
+    /// warnings would otherwise start them.
+    pub(super) fn grade_reason_not_to_start(&mut self) {
+        let Some(kept_down) = self.plan.nodes_kept_down(&self.cluster) else { return };
+        let Some((from, to)) = self.diagnosis.escalate_warning_about(kept_down) else { return };
+
+        for step in &mut self.plan.steps {
+            let Action::Fix { cause_index, .. } = &mut step.action else { continue };
+            if *cause_index == from {
+                *cause_index = to;
+            } else if (to..from).contains(cause_index) {
+                *cause_index += 1;
+            }
         }
     }
 }

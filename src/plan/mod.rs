@@ -37,15 +37,17 @@ use crate::base::text::{join_with_noun, serialize_path, serialize_paths, to_sent
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Situation, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
-use crate::predict::{Loss, choose_worst_copies};
+use crate::predict::{Loss, MissingInput, choose_worst_copies};
 use serde::Serialize;
 use std::path::PathBuf;
 
 /// The steps for one cluster, in the order in which to take them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// Whether the steps keep everything.
+    /// Whether the steps keep everything. That is never certain for only a part of a cluster.
     pub safety: Safety,
+    /// Set if [`Self::safety`] is unknown only because this was not given.
+    pub missing_input: Option<MissingInput>,
     /// Empty if there is nothing to do.
     pub steps: Vec<Step>,
     /// What the steps lose. If the plan is not to start, what even the best start would lose.
@@ -270,6 +272,21 @@ pub enum Condition {
 }
 
 impl Plan {
+    /// Whether the steps keep everything on the nodes that were given. The advice follows from
+    /// this, so that it does not change when nodes are added that have nothing to contribute.
+    pub fn safety_of_given_nodes(&self) -> Safety {
+        if self.missing_input.is_some() { Safety::Safe } else { self.safety }
+    }
+
+    fn set_safety(&mut self, of_given_nodes: Safety, diagnosis: &Diagnosis) {
+        self.safety = of_given_nodes;
+        self.missing_input = None;
+        if of_given_nodes == Safety::Safe && diagnosis.outcome.missing_input.is_some() {
+            self.safety = Safety::Unknown;
+            self.missing_input = diagnosis.outcome.missing_input;
+        }
+    }
+
     /// Looking for a better copy must not be the last word for somebody who has none.
     fn add_way_on_without_copy(&mut self) {
         let has_way_on = self.steps.iter().any(|step| {
@@ -324,6 +341,8 @@ fn revise_plan(assessment: &mut Assessment) {
     running::keep_cluster_running(assessment);
     // The nodes that are still to be stopped may be running elsewhere, if these files are copies.
     running::spare_copied_cluster(assessment);
+    // Only now is it known whether the answer says "Do not start".
+    assessment.grade_reason_not_to_start();
 }
 
 /// Like [`assess`], but without trying a repair with new metadata.

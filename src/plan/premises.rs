@@ -66,6 +66,10 @@ impl Premises {
             Self::prevents_simulation(diagnosis).then(|| assessment.headline());
         if unknown_because.is_none() && !is_unsafe {
             unknown_because = Self::describe_incomplete_state(assessment);
+            if unknown_because.is_none() && diagnosis.unknown_prior_state.is_some() {
+                let reason = "These files do not show the state before the shutdown.";
+                unknown_because = Some(reason.to_owned());
+            }
         }
         Self {
             unsafe_because: is_unsafe.then(|| assessment.headline()),

@@ -153,7 +153,7 @@ fn avoid_outage(
     to_stop: &[NodeIndex],
     cost: &str,
 ) {
-    if plan.safety == Safety::Safe
+    if plan.safety_of_given_nodes() == Safety::Safe
         && let Some(steps) = plan_rolling_repair(whatif, &plan.steps)
     {
         plan.steps = steps;
@@ -180,8 +180,10 @@ fn avoid_outage(
     plan.steps = steps;
 
     // What was judged safe was a start on the edited files, and these steps edit none.
-    if plan.safety == Safety::Safe {
-        plan.safety = diagnosis.verdict.safety();
+    if plan.safety_of_given_nodes() == Safety::Safe {
+        let verdict = &diagnosis.verdict;
+        let safety = if verdict.is_unconfirmed() { Safety::Safe } else { verdict.safety() };
+        plan.set_safety(safety, diagnosis);
         plan.loss = diagnosis.outcome.loss.clone();
     }
 }

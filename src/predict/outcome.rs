@@ -4,10 +4,11 @@
 //! about a change is an edit of the evidence, and then the same function.
 
 use super::data_ahead::{DataAhead, find_data_ahead};
+use super::no_segments::lacks_all_segments;
 use super::node_start::{NodeStart, StartChecks};
 use super::partition_start::{IncompleteReplica, PartitionOutcome, predict_partitions};
 use super::verdict::StartContext;
-use super::{Loss, NoSegments, QuorumElection};
+use super::{Loss, MissingInput, QuorumElection};
 use crate::base::offset_set::OffsetSet;
 use crate::base::sort::sort_by;
 use crate::evidence::inventory::Inventory;
@@ -65,8 +66,10 @@ pub struct Outcome {
     pub loss: Loss,
     /// The harmless explanations that all this rests on, by kind and path.
     pub assumptions: Vec<Assumed>,
-    /// Set if every `.log` file is gone.
-    pub(crate) no_segments: Option<NoSegments>,
+    /// Set if this is only a part of the cluster. The rest could still lose data, or cause a loss.
+    pub missing_input: Option<MissingInput>,
+    /// Whether every `.log` file is gone.
+    pub(crate) lacks_all_segments: bool,
     pub(super) context: StartContext,
 }
 
@@ -137,7 +140,8 @@ impl Outcome {
 
         let last_served = scenario.before_shutdown.unwrap_or(inventory.image);
         let context = StartContext::new(election, scenario, &quorum, last_served);
-        let no_segments = NoSegments::find(cluster, &loss);
+        let missing_input = MissingInput::find(cluster, predictions.has_unseen_replica);
+        let lacks_all_segments = lacks_all_segments(cluster, &loss);
         Self {
             nodes,
             quorum,
@@ -146,7 +150,8 @@ impl Outcome {
             data_ahead,
             loss,
             assumptions,
-            no_segments,
+            missing_input,
+            lacks_all_segments,
             context,
         }
     }

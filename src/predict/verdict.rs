@@ -1,8 +1,8 @@
 //! Whether a start is safe. Only [`verdict`] can say that it is.
 
 use super::{
-    AbsentVoters, IncompleteReplica, NoSegments, Outcome, QuorumElection, QuorumOutcome,
-    ReplicaFate, ReplicaRecovery, Scenario,
+    AbsentVoters, IncompleteReplica, Outcome, QuorumElection, QuorumOutcome, ReplicaFate,
+    ReplicaRecovery, Scenario,
 };
 use crate::base::ids::Offset;
 use crate::base::problem::Code;
@@ -13,14 +13,15 @@ use std::collections::BTreeSet;
 
 /// Judges a start. It is safe only if each of these checks passes, in this order.
 ///
-/// Safe means that nothing on the disks is lost. A node that fails to start loses nothing; see
-/// [`Outcome::is_intact`] for that.
+/// Safe means that nothing on these disks is lost. A node that fails to start loses nothing; see
+/// [`Outcome::is_intact`] for that. It says nothing about the rest of the cluster either; see
+/// [`Outcome::missing_input`].
 pub fn verdict(outcome: &Outcome) -> Verdict {
     let context = &outcome.context;
     if context.has_unfinished_recovery {
         return Verdict::UnfinishedRecovery;
     }
-    if matches!(outcome.no_segments, Some(NoSegments::OnOnlyNode(_))) {
+    if outcome.lacks_all_segments {
         return Verdict::Unknown(Unknown::NoSegments);
     }
 
@@ -93,7 +94,7 @@ pub enum StartFailure {
 /// Why the files do not show whether a start is safe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unknown {
-    /// The only node has no segment left, but this may be a copy without them.
+    /// No node has a segment left, but this may be a copy without them.
     NoSegments,
     /// It depends on voters that are not here.
     AbsentVoters,
@@ -115,6 +116,41 @@ pub enum Unknown {
     UncheckedData,
     /// Segments or snapshots were given without their directory, and no node starts on those.
     SingleFiles,
+    /// These nodes lose nothing by themselves, but they are only a part of the cluster.
+    PartOfCluster(MissingInput),
+    /// The simulation lost nothing more, but the files have problems whose effects it leaves out.
+    Problems,
+}
+
+/// What has to be given too, before a start of the cluster can be called safe.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum MissingInput {
+    /// The log directory of a voter, or a file that shows who the voters are.
+    Voters,
+    /// A broker that has a replica, or the directory of that replica.
+    PartitionData,
+}
+
+impl MissingInput {
+    pub(super) fn find(cluster: &Cluster, has_unseen_replica: bool) -> Option<Self> {
+        let mut absent = cluster.voters().ids;
+        if absent.is_empty() {
+            return Some(Self::Voters);
+        }
+        for index in cluster.one_copy_per_node() {
+            absent.retain(|id| cluster.nodes[index].id() != Some(*id));
+        }
+
+        if !absent.is_empty() {
+            Some(Self::Voters)
+        } else if has_unseen_replica {
+            Some(Self::PartitionData)
+        } else {
+            None
+        }
+    }
 }
 
 /// What the simulation of a start showed.
@@ -122,8 +158,8 @@ pub enum Unknown {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Safety {
-    /// Whoever is elected, nothing that is on these disks is lost, apart from the replicas in
-    /// `loss`.
+    /// Every voter and every replica is here. Whoever is elected, nothing that is on their disks is
+    /// lost, apart from the replicas in `loss`.
     Safe,
     /// It depends on what the files do not show, such as voters that are not here.
     Unknown,
@@ -135,6 +171,11 @@ impl Verdict {
     /// Whether a start on these files would lose data.
     pub fn forbids_start(&self) -> bool {
         self.safety() == Safety::DoNotStart
+    }
+
+    /// Whether the simulation lost nothing, although that is not enough to call a start safe.
+    pub(crate) fn is_unconfirmed(&self) -> bool {
+        matches!(self, Self::Unknown(Unknown::PartOfCluster(_) | Unknown::Problems))
     }
 
     /// Whether the cluster has to be repaired before any planned change: it cannot elect a leader,
@@ -179,7 +220,13 @@ impl Unknown {
     pub(crate) fn code_and_clause(self) -> (&'static str, &'static str) {
         match self {
             Self::NoSegments => ("no-segments", "the .log files may have been left out"),
-            Self::AbsentVoters => ("absent-voters", "that depends on voters that you did not pass"),
+            Self::AbsentVoters | Self::PartOfCluster(MissingInput::Voters) => {
+                ("absent-voters", "that depends on voters that you did not pass")
+            }
+            Self::PartOfCluster(MissingInput::PartitionData) => {
+                ("absent-partition-data", "that depends on partition data that you did not pass")
+            }
+            Self::Problems => ("problems", "the files have problems"),
             Self::AlreadyRunning => {
                 ("already-running", "a broker with an incomplete replica is already running")
             }

@@ -1,11 +1,11 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
 use super::check::premises::CheckedCluster;
-use crate::base::text::join_with_noun;
+use crate::base::text::{Escaped, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::max_age::MaxAgeArg;
-use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::evidence::CopyIdentity;
 use crate::history::PointInTime;
@@ -170,6 +170,11 @@ pub(crate) fn run(
     let checked = CheckedCluster::load(&args.path, Premises::prevents_simulation, global)?;
     let checked = global.leak_if_exiting(checked);
     let CheckedCluster { assessment, premises, .. } = &*checked;
+    if let Some(reason) = &premises.unknown_because {
+        let message = format!("no prediction is possible. {}", Escaped(reason));
+        let hint = "pass another node, or a copy from before the shutdown".to_owned();
+        return Err(Failure::Other { message, hint: Some(hint) });
+    }
     let state = &assessment.diagnosis.audited_state;
     let image = state.image();
     let cluster = premises.serving_cluster(state);

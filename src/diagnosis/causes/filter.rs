@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 /// Which causes to show. The default shows all.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CauseFilter {
-    /// Show only these scopes, and configs that keep nodes from starting; empty means all.
-    pub scopes: Vec<Scope>,
+    /// Show only what [concerns a start](Cause::concerns_start).
+    pub is_only_for_start: bool,
     /// Show only causes that have one of these codes, as their own or as that of a symptom; empty
     /// means all.
     pub only_codes: BTreeSet<String>,
@@ -30,7 +30,7 @@ impl CauseFilter {
 
         let consequences = cause.problem.consequences.iter().filter_map(Consequence::code);
         let mut codes = cause.problems().map(|problem| problem.code).chain(consequences);
-        (self.scopes.is_empty() || self.scopes.contains(&cause.scope) || endangers_start(cause))
+        (!self.is_only_for_start || cause.concerns_start())
             && (self.only_codes.is_empty()
                 || codes.any(|code| self.only_codes.contains(code.as_str())))
             && !self.is_suppressed(cause)
@@ -47,12 +47,15 @@ impl CauseFilter {
     }
 }
 
-/// Whether a problem of the state decides if the nodes may start, so that no scope leaves it out.
-fn endangers_start(cause: &Cause) -> bool {
-    let problem = &cause.problem;
-    let may_split_quorum =
-        problem.code == static_voters::RULE.code() && problem.severity == Severity::Error;
-    may_split_quorum || cause.fatal_config().is_some()
+impl Cause {
+    /// Whether `verify` reports it: it is about the files, or it is a problem of the state that
+    /// decides if the nodes may start.
+    pub(crate) fn concerns_start(&self) -> bool {
+        let problem = &self.problem;
+        let may_split_quorum =
+            problem.code == static_voters::RULE.code() && problem.severity == Severity::Error;
+        self.scope != Scope::State || may_split_quorum || self.fatal_config().is_some()
+    }
 }
 
 /// Accepts these causes with their symptoms. The rules should list up to

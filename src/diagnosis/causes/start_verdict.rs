@@ -1,9 +1,10 @@
 //! The verdict on the files as they are.
 
-use super::Cause;
+use super::{Cause, Scope};
 use crate::base::problem::{Code, Severity};
+use crate::diagnosis::Diagnosis;
 use crate::diagnosis::findings::Finding;
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{
     AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, StartFailure, Unknown, Verdict,
     verdict,
@@ -30,6 +31,25 @@ pub(in crate::diagnosis) fn judge(
         Verdict::Unknown(_) if failure == StartFailure::NoMajority => Verdict::CannotStart(failure),
         _ => of_data,
     }
+}
+
+/// The final verdict. Missing evidence is no good evidence, so a start stays safe only if the whole
+/// cluster is here, and `verify` has nothing against it.
+pub(in crate::diagnosis) fn confirm(
+    verdict: Verdict,
+    outcome: &Outcome,
+    causes: &[Cause],
+) -> Verdict {
+    if verdict != Verdict::Safe {
+        return verdict;
+    }
+    if let Some(missing) = outcome.missing_input {
+        return Verdict::Unknown(Unknown::PartOfCluster(missing));
+    }
+    if causes.iter().any(|cause| cause.needs_action() && cause.concerns_start()) {
+        return Verdict::Unknown(Unknown::Problems);
+    }
+    Verdict::Safe
 }
 
 /// Only an error counts: a node that was never meant to start again has a lesser problem.
@@ -116,5 +136,28 @@ pub(in crate::diagnosis) fn grade_lost_directories(
         if strayed.any(|replica| cause.problem.location.file.as_deref() == Some(&*replica.path)) {
             cause.problem.severity = Severity::Error;
         }
+    }
+}
+
+impl Diagnosis {
+    /// Makes an error of the worst warning about nodes that must not start, unless the files have an
+    /// error already. Returns the old and the new index of that cause.
+    pub(crate) fn escalate_warning_about(&mut self, nodes: &[NodeIndex]) -> Option<(usize, usize)> {
+        let causes = &mut self.causes;
+        if causes.iter().any(Cause::is_error_on_disk) {
+            return None;
+        }
+
+        let is_in_files = |cause: &Cause| cause.needs_action() && cause.scope != Scope::State;
+        let on_those_nodes = causes.iter().position(|cause| {
+            is_in_files(cause) && cause.nodes.iter().any(|node| nodes.contains(node))
+        });
+        let from = on_those_nodes.or_else(|| causes.iter().position(is_in_files))?;
+
+        // Errors come before warnings.
+        let to = causes.iter().take_while(|it| it.problem.severity == Severity::Error).count();
+        causes[from].problem.severity = Severity::Error;
+        causes[to..=from].rotate_right(1);
+        Some((from, to))
     }
 }

@@ -21,12 +21,12 @@ use super::rules::framework::{
 };
 use super::rules::{Property, static_configs};
 use crate::base::ids::{NodeId, Uuid};
-use crate::base::problem::{Code, ConsequenceKind, Problem, Severity};
+use crate::base::problem::{Code, ConsequenceKind, Defect, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
 use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
-use crate::log::{BaseSnapshot, Log};
+use crate::log::{BaseSnapshot, Log, may_be_log_file};
 use crate::model::access::AclSet;
 use crate::source::RecordRef;
 use operations::{EarlierRegistrations, Operation, Operations};
@@ -40,12 +40,23 @@ pub struct Audit {
     /// The cluster-wide shutdown at the end of the log, and the state without its records, on which
     /// the rules run.
     pub shutdown_and_prior_state: Option<(Shutdown, State)>,
+    /// Set if the files do not show that state, so that another one stands in for it.
+    pub(crate) unknown_prior_state: Option<UnknownPriorState>,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
     /// The changes that have begun and not ended.
     pub operations: Operations,
     /// How many rule violations the baseline accepted.
     pub baselined_count: u64,
+}
+
+/// Why the state before a shutdown is unknown.
+#[derive(Clone, Debug)]
+pub(crate) enum UnknownPriorState {
+    /// The shutdown began before the oldest snapshot.
+    Expired,
+    /// The files that have it are damaged.
+    Damaged(Box<Defect>),
 }
 
 impl Audit {
@@ -177,6 +188,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
     };
     let earlier =
         log.reopen(log.cutoff_offset(), BaseSnapshot::NewestUpTo(found.start_offset)).ok();
+    let damage = earlier.as_ref().and_then(find_damaged_file).cloned();
     let earlier = earlier.filter(|earlier| {
         earlier.find_record_loss_defect().is_none() && !found.began_before_snapshot(earlier)
     });
@@ -209,8 +221,20 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
         }
         audit.operations.add_shutdown(&found);
         audit.shutdown_and_prior_state = Some((found, state));
+        audit.unknown_prior_state = Some(match damage {
+            Some(defect) => UnknownPriorState::Damaged(Box::new(defect)),
+            None => UnknownPriorState::Expired,
+        });
     }
     audit
+}
+
+/// An error in a segment or a snapshot. That the log does not go back far enough is none.
+fn find_damaged_file(log: &Log) -> Option<&Defect> {
+    log.defects().stored().iter().find(|defect| {
+        let is_in_log_file = defect.location.file.as_deref().is_some_and(may_be_log_file);
+        defect.severity == Severity::Error && defect.code != Code::NoBaseSnapshot && is_in_log_file
+    })
 }
 
 /// The shutdown at the end of a log. Once the start after it is stuck, it no longer explains why
@@ -283,6 +307,7 @@ fn replay_and_run_rules(
     Some(Audit {
         state,
         shutdown_and_prior_state: shutdown,
+        unknown_prior_state: None,
         rule_problems: results.problems,
         operations: results.operations,
         baselined_count: results.baselined_count,

@@ -7,7 +7,7 @@ use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
-use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, METADATA_DIR, ServerProperties};
+use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, METADATA_DIR, ServerProperties, discover};
 use crate::source::{Storage, default_to_current_dir};
 use std::path::{Path, PathBuf};
 
@@ -122,14 +122,20 @@ impl Collector<'_> {
         })
     }
 
-    /// Whether a directory exists, and has nothing but what a new or wiped disk has.
+    /// Whether a directory exists, and has none of Kafka's files at any depth.
     fn is_blank_disk(&self, dir: &Path) -> bool {
-        let Ok(entries) = self.storage_for(dir).list(dir) else { return false };
-        entries.iter().all(|path| {
-            // An interrupted `apply` leaves this on a blank disk.
-            let is_backup = crate::log::file_name(path).starts_with(crate::log::BACKUP_DIR_PREFIX);
-            is_backup || path.ends_with("lost+found") || path.ends_with(".lock")
-        })
+        let storage = self.storage_for(dir);
+        if storage.is_file(&dir.join("meta.properties")) {
+            return false;
+        }
+
+        // A search takes a directory with only these for a log directory.
+        let Ok(entries) = storage.list(dir) else { return false };
+        if entries.iter().all(|path| path.ends_with("lost+found") || path.ends_with(".lock")) {
+            return true;
+        }
+        discover(&storage, dir)
+            .is_ok_and(|found| !found.has_kafka_data() && found.unreadable_dirs.is_empty())
     }
 
     /// Adds the unformatted and missing disks of a node's configuration. In a copy, blank ones are
@@ -180,7 +186,8 @@ impl Collector<'_> {
             return None;
         }
 
-        let is_gone = storage.is_missing(&dir)
+        // A link to a volume that is not mounted leads nowhere.
+        let is_gone = (storage.is_missing(&dir) || storage.is_broken_link(&dir))
             && leads_beside(&storage, named, path)
             && redact_nonexistent_suffix(&storage, &dir) == dir
             && !nodes.iter().filter_map(Node::id).any(|other| other.0 == id);

@@ -134,6 +134,11 @@ impl PartitionDir {
             .is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
     }
 
+    /// Whether it has a segment, even an empty one.
+    pub(crate) fn has_segment(&self) -> bool {
+        self.newest_base_and_has_bytes.is_some()
+    }
+
     /// The newest leader epoch that its `leader-epoch-checkpoint` proves. A list that contradicts
     /// the last batch proves no more than that batch.
     pub(crate) fn proven_leader_epoch(&self) -> Option<Epoch> {

@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Severity};
+use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::evidence::series::CopyPeriod;
 use crate::evidence::{Node, Sighting, can_check_unflushed_segments, collect};
 use crate::kafka::secrets::REDACTED;
@@ -56,6 +56,8 @@ pub struct BundleContents {
     pub nodes_with_config_count: usize,
     /// The first copy that is masked already.
     pub first_masked_input: Option<PathBuf>,
+    /// What is wrong with the metadata of the nodes. It is packed as it is.
+    pub defects: Defects,
     /// Given paths that hold nothing of Kafka's, and configs that cannot be read.
     pub ignored_input_errors: Vec<Error>,
 }
@@ -105,8 +107,14 @@ impl BundleContents {
             !(file_name(dir).ends_with(SINGLE_FILES_SUFFIX) && is_packed(&dir.with_extension("")))
         });
         evidence.read_errors.retain(|error| {
-            !matches!(error.kind(), ErrorKind::NotMetadata { .. })
-                || !error.location().file.as_deref().is_some_and(is_packed)
+            let is_damage = matches!(error.kind(), ErrorKind::NotMetadata { .. })
+                && error.location().file.as_deref().is_some_and(is_packed);
+            if is_damage {
+                let summary = "the metadata is too damaged to open";
+                let location = error.location().clone();
+                contents.defects.push(Defect::new(Code::UnreadableFile, location, summary));
+            }
+            !is_damage
         });
         match evidence.read_errors.into_iter().next() {
             Some(error) => Err(error),
@@ -132,6 +140,7 @@ impl BundleContents {
     fn add_node(&mut self, node: &Node, given_configs: &[ServerProperties]) {
         let log = &node.log;
         self.node_ids.push(node.id());
+        self.defects.extend(node.defects().clone());
         if let Some(sighting) = &node.sighting {
             for dir in node.log_dirs.iter().map(|disk| &*disk.path).chain(log.dir()) {
                 self.sightings.insert(normalize_path(dir), sighting.clone());

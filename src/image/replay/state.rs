@@ -106,7 +106,12 @@ impl State {
 
     /// Whether records are lost, and the user has not accepted that with `--include-damaged`.
     pub(crate) fn has_unaccepted_damage(&self) -> bool {
-        !self.lost_records.is_empty() && self.image.log().trust_mode() != TrustMode::AllReadable
+        !self.lost_records.is_empty() && !self.accepts_damage()
+    }
+
+    /// Whether it was read with `--include-damaged`.
+    pub(crate) fn accepts_damage(&self) -> bool {
+        self.image.log().trust_mode() == TrustMode::AllReadable
     }
 
     /// Adds the defects from another pass over the same files.

@@ -262,8 +262,11 @@ impl LogLoader {
                 return;
             }
 
+            // A segment that was emptied fills nothing, whether or not it was given.
             let left_out = path.with_file_name(segment_name(first));
-            let is_left_out = *left_out != **path && storage.is_file(&left_out);
+            let is_left_out = *left_out != **path
+                && storage.is_file(&left_out)
+                && storage.size(&left_out) > Some(0);
             if is_left_out || is_bundled_single_file(path) {
                 let location = Location::new(path, Position(0), last.plus(1));
                 *defect = partial_log_defect(location, first..last.plus(1));

@@ -33,6 +33,32 @@ impl Planner<'_> {
         self.write_identity(index, directory);
     }
 
+    /// Formats what is still unformatted on a voter that has lost everything. The steps start that
+    /// node, and no problem advises `kafka-storage.sh` for it, which could make it a quorum of its
+    /// own.
+    pub(super) fn format_blank_voter(&mut self, index: NodeIndex) {
+        let node = self.simulation.node(index);
+        let is_blank_voter = node.is_blank() && self.present_voters().contains(&index);
+        if !is_blank_voter || !self.cluster.best_node().has_records() {
+            return;
+        }
+        let Some(cluster_id) = self.cluster.id() else { return };
+
+        let mut edits = Vec::new();
+        for (place, disk) in node.log_dirs.iter().enumerate() {
+            if disk.meta_properties == Ok(None) && !disk.is_foreign() {
+                // The quorum knows a voter by the directory that has its metadata.
+                let directory = if place == 0 { self.voter_directory(index) } else { None };
+                let lines = MetaProperties::lines_for(Some(cluster_id), node.id(), directory);
+                let path = disk.path.join("meta.properties");
+                edits.push(FileEdit::WriteMetaProperties { path, lines });
+            }
+        }
+        for edit in edits {
+            self.simulate_edit(index, edit);
+        }
+    }
+
     /// Writes a lost or cut `meta.properties` again, if the log beside it is this cluster's and the
     /// metadata leaves only one directory id for it.
     pub(super) fn restore_lost_identity(&mut self, index: NodeIndex) {

@@ -32,12 +32,18 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         present_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         nodes_covered_by_steps: Vec::new(),
-        plan: Plan { safety: Safety::Unknown, steps: Vec::new(), loss: Loss::default() },
+        plan: Plan {
+            safety: Safety::Unknown,
+            missing_input: None,
+            steps: Vec::new(),
+            loss: Loss::default(),
+        },
         verdict: None,
     };
     planner.add_steps();
     let safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
-    Plan { safety, ..planner.plan }
+    planner.plan.set_safety(safety, diagnosis);
+    planner.plan
 }
 
 struct Planner<'a> {
@@ -217,6 +223,7 @@ impl Planner<'_> {
         }
         for node in self.present_nodes.clone() {
             self.give_blank_disk_its_identity(node);
+            self.format_blank_voter(node);
             self.restore_lost_identity(node);
         }
     }

@@ -322,6 +322,12 @@ impl NoteCode {
             Self::NoMetadata | Self::MissingRecords | Self::LaterChanges | Self::OnlyInOtherCopy
         )
     }
+
+    /// Whether it announces a loss of messages. Group offsets also go with a deleted topic, while
+    /// no log loses anything.
+    pub(crate) fn is_about_messages(self) -> bool {
+        self.certainty().is_some() && !self.is_about_metadata() && self != Self::GroupOffsets
+    }
 }
 
 impl Notes {
@@ -366,9 +372,7 @@ impl Notes {
 
     /// Whether any partition is or may be missing messages.
     pub(crate) fn may_lose_messages(&self) -> bool {
-        // Group offsets also go with a deleted topic, while no log loses anything.
-        let mut losses = self.0.keys().filter(|code| code.certainty().is_some());
-        losses.any(|code| !code.is_about_metadata() && *code != NoteCode::GroupOffsets)
+        self.0.keys().any(|code| code.is_about_messages())
     }
 
     pub(crate) fn finish(self) -> Vec<Note> {

@@ -196,7 +196,7 @@ impl Assessment {
 
     /// A way without new metadata that loses nothing.
     pub(crate) fn simpler_repair(&self) -> Option<SimplerRepair> {
-        if self.steps_fall_short() || self.plan.safety != Safety::Safe {
+        if self.steps_fall_short() || self.plan.safety_of_given_nodes() != Safety::Safe {
             return None;
         }
         let has_edit =
@@ -240,7 +240,7 @@ impl Assessment {
         options.drop_configs = keys.unique().map(str::to_owned).collect();
 
         let loss = &self.plan.loss;
-        let loses_only_deleted = self.plan.safety == Safety::Safe
+        let loses_only_deleted = self.plan.safety_of_given_nodes() == Safety::Safe
             && !self.diagnosis.actionable_causes().any(needs_new_metadata)
             && loss.offsets.is_empty()
             && loss.replicas.iter().all(|replica| replica.fate == ReplicaFate::Deleted);

@@ -234,7 +234,8 @@ impl PartitionStart<'_> {
         let Some(first) = lacks.start() else { return self.find_uncounted_damage(copy) };
         let is_cut_early =
             first_recovered_damage(copy).is_some_and(|damage| damage.offsets.start < copy.end);
-        if copy.dir.topic_id == TopicIdFile::Missing {
+        // Without a segment, a topic ID would bring nothing back.
+        if copy.dir.topic_id == TopicIdFile::Missing && copy.dir.has_segment() {
             Some(ReplicaFault::NoTopicId)
         } else if copy.expires_early_below > Some(first) {
             Some(ReplicaFault::StaleTimeIndex)
@@ -292,7 +293,7 @@ impl PartitionStart<'_> {
     fn is_on_no_disk(&self, offsets: &OffsetSet) -> bool {
         !offsets.is_empty()
             && offsets.intersection(&self.existing).is_empty()
-            && !self.assessment.replicas.iter().any(Replica::is_unknown)
+            && !self.has_unknown_replica()
     }
 
     /// For a replica that can lead, if no disk here has what it lacks.
@@ -306,11 +307,7 @@ impl PartitionStart<'_> {
             return ReplicaRecovery::Copied;
         }
         // Even a replica that is out of sync may have most of the messages.
-        if self.assessment.replicas.iter().any(Replica::is_unknown) {
-            ReplicaRecovery::AtRisk
-        } else {
-            ReplicaRecovery::Lost
-        }
+        if self.has_unknown_replica() { ReplicaRecovery::AtRisk } else { ReplicaRecovery::Lost }
     }
 
     fn find_renamed_dir(&self, broker: i32) -> Option<PathBuf> {

@@ -84,6 +84,8 @@ pub(super) struct PartitionPredictions {
     /// Those with an incomplete replica, by topic and number.
     pub(super) incomplete: Vec<PartitionOutcome>,
     pub(super) assumptions: Vec<Assumed>,
+    /// Whether there is a replica of which the files show neither the messages nor their loss.
+    pub(super) has_unseen_replica: bool,
 }
 
 pub(super) fn predict_partitions(
@@ -96,7 +98,8 @@ pub(super) fn predict_partitions(
     let brokers = inventory.brokers.values().filter(|broker| broker.shows_replicas());
     let shown: BTreeSet<i32> = brokers.map(|broker| broker.id).collect();
     if shown.is_empty() {
-        return PartitionPredictions::default();
+        let has_unseen_replica = image.topics().iter().any(|topic| !topic.partitions().is_empty());
+        return PartitionPredictions { has_unseen_replica, ..PartitionPredictions::default() };
     }
 
     let election = LeaderElection::new(cluster, inventory, rival_states, late_brokers);
@@ -108,7 +111,10 @@ pub(super) fn predict_partitions(
         for partition in topic.partitions() {
             if image.partition_view(partition).replicas.iter().any(|id| shown.contains(&id)) {
                 let start = PartitionStart::new(inventory, &election, topic, partition);
+                found.has_unseen_replica |= start.has_unknown_replica();
                 found.incomplete.extend(start.predict(topic, &mut found.assumptions));
+            } else {
+                found.has_unseen_replica = true;
             }
         }
         found
@@ -118,6 +124,7 @@ pub(super) fn predict_partitions(
     for found in by_topic.collect::<Vec<_>>() {
         all.incomplete.extend(found.incomplete);
         all.assumptions.extend(found.assumptions);
+        all.has_unseen_replica |= found.has_unseen_replica;
     }
     sort_by(&mut all.incomplete, |a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
     all
@@ -217,6 +224,10 @@ impl<'a> PartitionStart<'a> {
     fn replica_path(&self, topic: &Topic, broker: i32) -> PathBuf {
         let name = format!("{}-{}", topic.name(), self.id.1);
         self.inventory.brokers[&broker].node.path().join(name)
+    }
+
+    fn has_unknown_replica(&self) -> bool {
+        self.assessment.replicas.iter().any(|replica| replica.is_unknown())
     }
 
     fn has_unknown_in_sync_replica(&self) -> bool {

@@ -181,7 +181,7 @@ fn recovery_fact_rows(recovery: &Recovery, verbose: bool) -> Vec<Row> {
 
 /// The worst that the files show, messages before metadata.
 fn describe_losses(notes: &[Note]) -> &'static str {
-    let of_messages = notes.iter().filter(|note| !note.code.is_about_metadata());
+    let of_messages = notes.iter().filter(|note| note.code.is_about_messages());
     let worst = of_messages.flat_map(|note| &note.items).filter_map(|item| item.certainty).max();
     let has_no_metadata = notes.iter().any(|note| note.code == NoteCode::NoMetadata);
     match worst {
@@ -189,7 +189,10 @@ fn describe_losses(notes: &[Note]) -> &'static str {
         Some(Certainty::Unknown) => "An unknown number of messages may be lost.",
         Some(Certainty::MayBeLost) => "Some messages may be lost.",
         None if has_no_metadata => "All configs, ACLs and users are lost.",
-        None => "Some metadata may be lost.",
+        None if notes.iter().any(|note| note.code.is_about_metadata()) => {
+            "Some metadata may be lost."
+        }
+        None => "Consumer group offsets may be lost.",
     }
 }
 

@@ -178,7 +178,10 @@ fn damaged_voter_needed_for_election_keeps_its_log() {
     let three = input("elections/last-election-on-one-node/stopped-in-turn");
     let spare =
         run_compare(&[&damaged(&three.join("n1"), "spare"), &three.join("n2"), &three.join("n3")]);
-    assert!(cli::steps(&spare, "edit").is_empty() && spare["plan"]["safety"] == "safe", "{spare}");
+    assert!(
+        cli::steps(&spare, "edit").is_empty() && cli::safety_of_given_nodes(&spare) == "safe",
+        "{spare}"
+    );
     assert!([needed, spare].iter().all(|cluster| cli::steps(cluster, "backup").len() == 1));
 }
 

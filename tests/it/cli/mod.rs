@@ -11,6 +11,7 @@ pub(crate) mod generated_docs;
 pub(crate) mod inputs;
 mod json_schemas;
 mod limits;
+mod missing_evidence;
 mod sample_directories;
 mod samples;
 pub(crate) mod secrets;
@@ -92,6 +93,12 @@ pub(super) fn problems(cluster: &Value) -> Vec<&Value> {
 /// The codes of [`problems`].
 pub(super) fn codes(cluster: &Value) -> Vec<&str> {
     problems(cluster).into_iter().map(|problem| problem["code"].as_str().unwrap()).collect()
+}
+
+/// `plan.safety`, as it would be if the nodes that were passed were the whole cluster.
+pub(super) fn safety_of_given_nodes(cluster: &Value) -> &str {
+    let plan = &cluster["plan"];
+    if plan["missingInput"].is_null() { plan["safety"].as_str().unwrap() } else { "safe" }
 }
 
 /// The steps of a cluster's plan whose action is of this kind.

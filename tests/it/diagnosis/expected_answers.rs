@@ -277,7 +277,10 @@ fn fuller_of_two_unfinished_snapshots_is_used() {
             })
         };
         assert!(!moves("00000000000000000500"), "{message}");
-        assert!(!loads_fewer || answer.plan.safety == Safety::DoNotStart, "{message}");
+        assert!(
+            !loads_fewer || answer.plan.safety_of_given_nodes() == Safety::DoNotStart,
+            "{message}"
+        );
     }
 }
 

@@ -336,12 +336,12 @@ fn records_after_damage_prevent_start() {
     let only = damaged("controller-1");
     let lagging = damaged("controller-2");
     assert!(
-        only.plan.safety == Safety::DoNotStart && !starts_unconditionally(&only),
+        only.plan.safety_of_given_nodes() == Safety::DoNotStart && !starts_unconditionally(&only),
         "{}",
         describe(&only)
     );
     assert!(
-        lagging.plan.safety == Safety::Safe && starts_unconditionally(&lagging),
+        lagging.plan.safety_of_given_nodes() == Safety::Safe && starts_unconditionally(&lagging),
         "{}",
         describe(&lagging)
     );
@@ -567,7 +567,11 @@ fn damaged_voters_are_not_started_as_majority() {
         })
     };
     let two = damaged(&["n1", "n2"]);
-    assert!(two.plan.safety == Safety::Safe && starts(&two)[0].contains(&3), "{}", describe(&two));
+    assert!(
+        two.plan.safety_of_given_nodes() == Safety::Safe && starts(&two)[0].contains(&3),
+        "{}",
+        describe(&two)
+    );
     assert_eq!(
         starts(&two)[0].len(),
         2,
@@ -575,7 +579,7 @@ fn damaged_voters_are_not_started_as_majority() {
     );
     let all = damaged(&["n1", "n2", "n3"]);
     assert!(
-        all.plan.safety == Safety::DoNotStart && !starts_unconditionally(&all),
+        all.plan.safety_of_given_nodes() == Safety::DoNotStart && !starts_unconditionally(&all),
         "{}",
         describe(&all)
     );

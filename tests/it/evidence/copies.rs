@@ -242,7 +242,7 @@ fn uncommitted_tail_is_no_split_brain() {
     // Offsets 0 to 8 are on 2 and 3, which are two of three voters.
     assert_eq!(committed(cluster).0, 9);
     assert!(
-        answer.plan.safety == Safety::Safe && edits(&answer).is_empty(),
+        answer.plan.safety_of_given_nodes() == Safety::Safe && edits(&answer).is_empty(),
         "{}",
         describe(&answer)
     );
@@ -716,7 +716,7 @@ fn newest_of_two_metadata_dirs_is_best() {
     let answer = assess_case("disks/two-metadata-dirs/node-1", &["disk-a", "disk-b"]);
     assert!(answer.cluster.best_node().path().ends_with("disk-b"));
     assert_eq!(
-        (codes(&answer), answer.plan.safety),
+        (codes(&answer), answer.plan.safety_of_given_nodes()),
         (vec!["two-metadata-logs"], Safety::Safe),
         "{}",
         describe(&answer)
@@ -729,7 +729,7 @@ fn needed_damaged_voter_is_not_emptied() {
     let node = |id| long(id, &[1, 2]).level(1, 22).noops(1, 2);
     let answer = assess([node(1), node(2).damaged(160)]);
     assert_eq!(
-        (answer.plan.safety, starts(&answer)),
+        (answer.plan.safety_of_given_nodes(), starts(&answer)),
         (Safety::Safe, vec![vec![1, 2]]),
         "{}",
         describe(&answer)
@@ -744,7 +744,7 @@ fn all_damaged_copies_are_backed_up_before_start() {
     let node = |id| long(id, &VOTERS).level(1, 22).level(1, 23).level(1, 24);
     let all = assess([node(1).damaged(20), node(2).damaged(110), node(3).damaged(200)]);
     assert_eq!(
-        (all.plan.safety, &all.plan.loss.offsets[..]),
+        (all.plan.safety_of_given_nodes(), &all.plan.loss.offsets[..]),
         (Safety::DoNotStart, &[(Offset(4), Offset(4))][..])
     );
     assert!(
@@ -755,7 +755,7 @@ fn all_damaged_copies_are_backed_up_before_start() {
     );
     let one = assess([node(1).damaged(20), node(2), node(3)]);
     assert_eq!(
-        (alarms(&one), one.plan.safety),
+        (alarms(&one), one.plan.safety_of_given_nodes()),
         (vec![(Severity::Error, "crc-mismatch")], Safety::Safe)
     );
     assert_eq!(alarms(&assess(VOTERS.map(node))), []);

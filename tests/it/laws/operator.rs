@@ -159,8 +159,10 @@ impl Answer {
         self.values("/severity").any(|severity| severity == "error")
     }
 
+    /// Whether the steps keep what is on the nodes that were passed. The laws hold them to that
+    /// even if a machine is gone.
     pub(super) fn is_safe(&self) -> bool {
-        self.values("/plan/safety").all(|safety| safety == "safe")
+        self.0.iter().all(|cluster| crate::cli::safety_of_given_nodes(cluster) == "safe")
     }
 
     pub(super) fn has_step(&self, kind: &str) -> bool {

@@ -126,8 +126,16 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
         if start["verdict"] == "cannot-start" {
             require!(answer["severity"] == "error", "no error: {headline}");
         }
-        if start["verdict"] == "safe" && answer["severity"] == "error" {
-            require!(start["quorum"]["hasMajority"] != false, "safe without a leader: {headline}");
+        if start["verdict"] == "safe" {
+            require!(start["quorum"]["hasMajority"] == true, "safe without a leader: {headline}");
+            require!(items(&answer["absentVoters"]).is_empty(), "safe without all voters");
+            let is_only_cluster = items(&document["clusters"]).len() == 1;
+            let fails = is_only_cluster && kraftlens(["verify", arg(path)]).status != 0;
+            require!(!fails, "safe, but verify fails: {headline}");
+        }
+        if keeps_nodes_down(answer) {
+            require!(answer["severity"] == "error", "nodes must stay down, but there is no error");
+            require!(start["verdict"] != "safe", "safe, but nodes must stay down: {headline}");
         }
         if start["verdict"] == "do-not-start" {
             require!(answer["severity"] == "error", "no error: {headline}");
@@ -148,6 +156,13 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
         );
     }
     Ok(())
+}
+
+/// Whether a step stops a node that is not running, which the text gives as "Do not start".
+fn keeps_nodes_down(answer: &Value) -> bool {
+    let stops = crate::cli::steps(answer, "stop");
+    let mut indexes = stops.iter().flat_map(|step| items(&step["action"]["nodes"]));
+    indexes.any(|index| answer["nodes"][index.as_u64().unwrap() as usize]["runState"] != "running")
 }
 
 /// Quiet: a start that loses nothing, whoever is elected, is not forbidden.

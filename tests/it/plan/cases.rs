@@ -89,7 +89,7 @@ fn each_fault_raises_one_alarm() {
     ] {
         let assessment = assess_dir(&case(name));
         assert_eq!(
-            (alarms(&assessment), assessment.plan.safety),
+            (alarms(&assessment), assessment.plan.safety_of_given_nodes()),
             (vec![(code, severity)], safety),
             "{name}"
         );
@@ -117,7 +117,7 @@ fn near_misses_raise_no_alarm() {
 fn logs_that_never_met_are_not_started_together() {
     let assessment = assess_dir(&case("quorum/one-voter-grown-to-three/never-met"));
     assert_eq!(
-        (alarms(&assessment)[0].0, assessment.plan.safety),
+        (alarms(&assessment)[0].0, assessment.plan.safety_of_given_nodes()),
         (Code::SplitBrain, Safety::DoNotStart)
     );
 }

@@ -34,7 +34,11 @@ fn histories_with_equal_states_are_no_split_brain() {
             }
             let is_harmless = !is_split && !has_common_end;
             assert_eq!(answer.diagnosis.has_code(Code::HarmlessFork), is_harmless, "{context}");
-            assert_eq!(answer.plan.safety == Safety::DoNotStart, is_split, "{context}");
+            assert_eq!(
+                answer.plan.safety_of_given_nodes() == Safety::DoNotStart,
+                is_split,
+                "{context}"
+            );
         }
     }
 }

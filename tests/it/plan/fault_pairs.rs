@@ -84,15 +84,18 @@ fn check(scenario: Scenario) -> Result<(), String> {
     scenario.write(root, PORT);
     let assessment = assess_dir(root);
     let plan = &assessment.plan;
-    if plan.safety == Safety::Unknown || (plan.safety == Safety::Safe) != plan.loss.is_empty() {
+    if plan.safety_of_given_nodes() == Safety::Unknown
+        || (plan.safety_of_given_nodes() == Safety::Safe) != plan.loss.is_empty()
+    {
         return Err(format!(
             "all voters are here, but the plan is {:?} with {:?}",
-            plan.safety, plan.loss
+            plan.safety_of_given_nodes(),
+            plan.loss
         ));
     }
     let has_complete_log =
         (1..=scenario.voters).any(|id| contains(&recovered(&node(id)), TOPICS[2].as_bytes()));
-    if has_complete_log && plan.safety != Safety::Safe {
+    if has_complete_log && plan.safety_of_given_nodes() != Safety::Safe {
         return Err("a node has the complete log, but the plan is not safe".to_owned());
     }
     let promised = promised_topics(scenario, root, &assessment);

@@ -61,7 +61,7 @@ fn new_disk_under_the_last_in_sync_replica_forbids_its_start() {
     let answer = assess_path(&case("disks/new-data-disk-beside-the-metadata/last-in-sync"));
     assert_eq!(alarms(&answer)[0], (Severity::Error, "absent-directory"));
     assert_eq!(only_partition(&answer).at_risk, offsets(0..20));
-    assert_eq!(answer.plan.safety, Safety::DoNotStart);
+    assert_eq!(answer.plan.safety_of_given_nodes(), Safety::DoNotStart);
     let Action::Stop { nodes } = &answer.plan.steps[0].action else {
         panic!("{}", describe(&answer))
     };
@@ -139,7 +139,7 @@ fn pasted_steps_replace_a_replica_that_could_erase_the_others() {
     let answer = assess_path(drill.root());
     assert_eq!(only_partition(&answer).possible_leaders, [4, 5, 6]);
     assert!(matches!(edits(&answer)[..], [(5, FileEdit::CopyLog { .. })]), "{}", describe(&answer));
-    assert_eq!(answer.plan.safety, Safety::Safe);
+    assert_eq!(answer.plan.safety_of_given_nodes(), Safety::Safe);
 
     paste_steps(&answer);
     assert!(assess_path(drill.root()).diagnosis.outcome.partitions.is_empty());
@@ -183,7 +183,7 @@ fn broker_by_itself_does_not_show_whether_its_start_is_safe() {
     drill.remove("broker-5/data/orders-1");
     let answer = assess_path(&drill.path("broker-5"));
     assert_eq!(alarms(&answer), [(Severity::Warning, "missing-replica")]);
-    assert_eq!(answer.plan.safety, Safety::Unknown);
+    assert_eq!(answer.plan.safety_of_given_nodes(), Safety::Unknown);
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn emptied_metadata_segment_is_a_missing_end() {
         fs::write(log.join("00000000000000000000.log"), "").unwrap();
     });
     assert_eq!(codes(&answer)[0], "missing-end");
-    assert_ne!(answer.plan.safety, Safety::Safe);
+    assert_ne!(answer.plan.safety_of_given_nodes(), Safety::Safe);
 }
 
 #[test]
@@ -294,12 +294,12 @@ fn a_bundle_keeps_that_a_partition_metadata_file_was_empty() {
 #[test]
 fn no_start_of_a_series_of_backups_is_called_safe() {
     let nodes = case("disks/largest-loss-comes-first/two-records-more");
-    assert_eq!(assess_path(&nodes).plan.safety, Safety::Safe);
+    assert_eq!(assess_path(&nodes).plan.safety_of_given_nodes(), Safety::Safe);
     let series = assess_changed(&nodes, |root| {
         copy_dir(&root.join("n1"), &root.join("n2-earlier"));
         fs::copy(root.join("n2/meta.properties"), root.join("n2-earlier/meta.properties")).unwrap();
     });
-    assert_eq!(series.plan.safety, Safety::Unknown);
+    assert_eq!(series.plan.safety_of_given_nodes(), Safety::Unknown);
 }
 
 #[test]
@@ -389,7 +389,7 @@ fn broker_that_was_merely_down_is_started_last_and_not_repaired() {
 
         let answer = assess_path(drill.root());
         assert_eq!(only_partition(&answer).at_risk, offsets(60..70));
-        assert_eq!(answer.plan.safety, Safety::Safe, "{}", describe(&answer));
+        assert_eq!(answer.plan.safety_of_given_nodes(), Safety::Safe, "{}", describe(&answer));
         assert_eq!(edits(&answer).is_empty(), is_order_enough, "{}", describe(&answer));
         if is_order_enough {
             assert_eq!(starts(&answer), [vec![1, 2, 3, 4, 6], vec![5]]);
@@ -557,7 +557,7 @@ fn epoch_list_that_begins_at_the_end_of_the_log_still_shows_old_metadata() {
 fn wrong_epoch_list_of_an_only_replica_is_a_warning() {
     let answer = assess_with_epoch_list("broker-6/data/clicks-0", &["99 0"], false);
     assert_eq!(find(&answer, "corrupt-replica").unwrap().severity, Severity::Warning);
-    assert_eq!(answer.plan.safety, Safety::Safe);
+    assert_eq!(answer.plan.safety_of_given_nodes(), Safety::Safe);
 }
 
 #[test]
@@ -618,7 +618,7 @@ fn record_that_only_an_observer_has_is_in_doubt_while_a_voter_is_absent() {
     drill.remove("controller-1/server.properties");
     drill.remove("controller-2/server.properties");
     let answer = assess_path(drill.root());
-    assert_eq!(answer.plan.safety, Safety::Unknown, "{}", describe(&answer));
+    assert_eq!(answer.plan.safety_of_given_nodes(), Safety::Unknown, "{}", describe(&answer));
 }
 
 #[test]
@@ -641,7 +641,7 @@ fn torn_tail_blocks_consumers_only_after_a_clean_shutdown() {
                 change_file(&segment, |log| log.extend([0; 18]));
             }
         });
-        assert_eq!(answer.plan.safety, safety, "{}", describe(&answer));
+        assert_eq!(answer.plan.safety_of_given_nodes(), safety, "{}", describe(&answer));
     }
 }
 

@@ -157,7 +157,7 @@ fn unchecked_replica_is_verified_before_it_is_copied() {
     let actions: Vec<&Action> = answer.plan.steps.iter().map(|step| &step.action).collect();
     let copy = actions.iter().position(|action| matches!(action, Action::Edit { .. })).unwrap();
     assert_eq!(actions[copy - 1], &Action::VerifyDeep);
-    assert_eq!(answer.plan.safety, Safety::Unknown);
+    assert_eq!(answer.plan.safety_of_given_nodes(), Safety::Unknown);
 }
 
 #[test]

@@ -99,7 +99,8 @@ impl InfoArgs {
 /// would do on startup. For a broker, pass all of its log directories.
 ///
 /// Given several nodes or backups, it also checks whether their logs agree, and says which copy to
-/// keep. Include all voters if you can. Exits with 1 if the copies diverge or are unsafe to start.
+/// keep. Exits with 1 if the copies diverge or are unsafe to start. Only all nodes together show
+/// whether a cluster is safe to start: for that, test start.verdict in the JSON.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -1,4 +1,4 @@
-//! `audit` of `server.properties` files by themselves.
+//! The check of `server.properties` files by themselves.
 
 use crate::base::error::Result;
 use crate::base::problem::Severity;

@@ -11,7 +11,7 @@ use crate::evidence::inventory::Presence;
 use crate::evidence::series::Receipt;
 use crate::evidence::{Assumed, CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
 use crate::plan::{Assessment, Safety, Step};
-use crate::predict::{Loss, StartupEvent};
+use crate::predict::{Loss, MissingInput, StartupEvent};
 use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition, Verdict};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -85,7 +85,7 @@ struct StartEntry<'a> {
     verdict: StartVerdict,
     /// Null if it is safe. Why not to start: `loses-metadata`, `loses-messages` or
     /// `unfinished-recovery`. Why it cannot start: `no-majority`, `fatal-config` or `node-fails`.
-    /// Why it is unknown: a code such as `absent-voters` or `backups`.
+    /// Why it is unknown: a code such as `absent-voters`, `absent-partition-data` or `problems`.
     reason: Option<&'static str>,
     quorum: &'a QuorumOutcome,
     /// The partitions with an incomplete replica.
@@ -100,8 +100,8 @@ struct StartEntry<'a> {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 enum StartVerdict {
-    /// No obstacle to a start was found, and nothing that is on these disks would be lost, apart
-    /// from the replicas in `loss`.
+    /// Every voter and every replica is here, `verify` finds no problem in them, and nothing that
+    /// is on their disks would be lost, apart from the replicas in `loss`.
     Safe,
     /// It depends on what the files do not show, such as voters that are not here.
     Unknown,
@@ -126,8 +126,12 @@ impl From<&Verdict> for StartVerdict {
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 struct PlanEntry<'a> {
     safety: Safety,
+    /// Set if `safety` is unknown only because this was not passed. The steps then keep what is on
+    /// the nodes that were.
+    missing_input: Option<MissingInput>,
     /// What the steps lose. If the plan is not to start, what even the best start would lose.
     loss: &'a Loss,
     steps: Vec<StepEntry<'a>>,
@@ -228,7 +232,12 @@ impl<'a> ClusterEntry<'a> {
                 loss: &diagnosis.outcome.loss,
                 assumptions: &diagnosis.outcome.assumptions,
             },
-            plan: PlanEntry { safety: plan.safety, loss: &plan.loss, steps },
+            plan: PlanEntry {
+                safety: plan.safety,
+                missing_input: plan.missing_input,
+                loss: &plan.loss,
+                steps,
+            },
             not_checked: &diagnosis.not_checked,
             best: cluster.best_node_index,
             superseded_copies: cluster.superseded_copy_count,

@@ -2,9 +2,9 @@
 
 use super::{CheckReport, CheckRequest};
 use crate::base::problem::{Code, Problem, Severity};
+use crate::diagnosis::Cause;
 use crate::diagnosis::rule_runner::RULES;
 use crate::diagnosis::rules::static_configs::config_mismatch;
-use crate::diagnosis::{Cause, Scope};
 use crate::render::cluster_label;
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
@@ -13,8 +13,7 @@ use std::io::{self, Write};
 pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
     let CheckRequest { filter, fail_on, .. } = report.request;
     let is_wanted = |code: &Code| report.request.wants_code(code.as_str());
-    let has_rules = filter.scopes.is_empty() || filter.scopes.contains(&Scope::State);
-    let rules = if has_rules { RULES } else { &[] };
+    let rules = if filter.is_only_for_start { &[] } else { RULES };
     let rules = rules.iter().map(|rule| Code::Rule(rule.code)).filter(is_wanted);
 
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;

@@ -2,6 +2,7 @@
 //! select and show.
 
 mod args;
+mod blind_check;
 mod config_files;
 mod json;
 mod junit;
@@ -26,7 +27,7 @@ use crate::cli::exit_status::{
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, Scope};
+use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge};
 use crate::evidence::series::{CopyReceipt, Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision};
 use crate::history::{ContradictionKind, Gap};
@@ -71,8 +72,10 @@ struct CheckReport<'a> {
     receipts: Vec<Receipt>,
     /// Only `audit --server-log` has this.
     server_log: Option<ServerLogAnswer>,
-    /// Set, in place of clusters, if `audit` was given nothing but `server.properties` files.
+    /// Set, in place of clusters, if the paths are nothing but `server.properties` files.
     config_files: Option<ConfigFilesAudit>,
+    /// Those files.
+    lone_files: Vec<ServerProperties>,
 }
 
 impl<'a> CheckRequest<'a> {
@@ -87,16 +90,16 @@ impl<'a> CheckRequest<'a> {
         } else {
             FailOn::Warning
         });
-        let scopes = if command == CheckCommand::Verify {
-            vec![Scope::Quorum, Scope::Files, Scope::Node]
-        } else {
-            Vec::new()
-        };
-        let filter = CauseFilter { scopes, ..CauseFilter::default() };
+        let is_only_for_start = command == CheckCommand::Verify;
+        let filter = CauseFilter { is_only_for_start, ..CauseFilter::default() };
         Self { command, check_args, options, filter, fail_on }
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
+        if let Some(files) = self.read_lone_config_files(global)? {
+            return self.assess_config_files(files);
+        }
+
         // The receipts come first, so that the older copies are read only once.
         let mut receipts = Vec::new();
         if self.command == CheckCommand::Verify && global.at.is_none() {
@@ -122,11 +125,26 @@ impl<'a> CheckRequest<'a> {
             receipts,
             server_log: None,
             config_files: None,
+            lone_files: Vec::new(),
         })
     }
 
-    fn assess_config_files(&self, files: &[ServerProperties]) -> Result<CheckReport<'_>, Failure> {
-        let mut audit = ConfigFilesAudit::new(files, &self.options.audit_options)?;
+    /// The files to check, if the paths are nothing but `server.properties` files.
+    fn read_lone_config_files(
+        &self,
+        global: &GlobalArgs,
+    ) -> Result<Option<Vec<ServerProperties>>, Failure> {
+        let paths = global.file_groups.distinct_inputs(&self.check_args.paths);
+        let Some(mut files) = config_files::read_all(&paths)? else { return Ok(None) };
+        files.extend(global.server_properties.iter().cloned());
+        Ok(Some(files))
+    }
+
+    fn assess_config_files(
+        &self,
+        files: Vec<ServerProperties>,
+    ) -> Result<CheckReport<'_>, Failure> {
+        let mut audit = ConfigFilesAudit::new(&files, &self.options.audit_options)?;
         audit.problems.retain(|problem| self.wants_code(problem.code.as_str()));
         Ok(CheckReport {
             request: self,
@@ -137,6 +155,7 @@ impl<'a> CheckRequest<'a> {
             receipts: Vec::new(),
             server_log: None,
             config_files: Some(audit),
+            lone_files: files,
         })
     }
 
@@ -412,10 +431,19 @@ impl CheckReport<'_> {
             CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console.out)?,
             CheckFormat::Junit => junit::write(self, console.out)?,
         }
+
+        // A check that could not see does not pass. One that fails has said enough.
+        if !outcome.is_negative_verdict
+            && let Some(failure) = blind_check::find_failure(self)
+        {
+            console.out.flush()?;
+            failure.print(console.err);
+            outcome.has_failed = true;
+        }
         Ok(outcome)
     }
 
-    /// The exit status of all three commands.
+    /// The exit status of all three commands, going by what they could see.
     fn outcome(&self) -> Outcome {
         let fail_on = self.request.fail_on;
         let mut copies = self.receipts.iter().flat_map(|receipt| &receipt.copies);
@@ -427,12 +455,6 @@ impl CheckReport<'_> {
             || self
                 .all_selected_causes()
                 .any(|(_, cause)| fail_on.includes(cause.problem.severity));
-        // What a filter looks for may be in the records that cannot be read.
-        let mut hidden =
-            self.clusters.iter().flat_map(|assessment| self.causes_hidden_by_filter(assessment));
-        let hides_damage = hidden.any(|cause| {
-            cause.problem.code.is_data_damage() && fail_on.includes(cause.problem.severity)
-        });
         // The state before a gap is no answer about a time in it. `info` only looks, and says so.
         let is_in_gap = self.request.command != CheckCommand::Info
             && self
@@ -442,10 +464,7 @@ impl CheckReport<'_> {
         // `verify` is asked whether Kafka can be started, and does not know.
         let is_unchecked = self.request.command == CheckCommand::Verify
             && self.clusters.iter().any(|it| it.cluster.unchecked_data().is_some());
-        let has_failed = !self.read_errors.is_empty()
-            || is_in_gap
-            || is_unchecked
-            || (hides_damage && !is_negative_verdict);
+        let has_failed = !self.read_errors.is_empty() || is_in_gap || is_unchecked;
         Outcome { is_negative_verdict, has_failed, ..Outcome::default() }
     }
 }
@@ -516,20 +535,10 @@ pub(crate) fn audit(
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let server_log = args.read_server_log()?;
 
-    let mut lone_files = Vec::new();
-    let mut report = match config_files::read_all(
-        &global.file_groups.distinct_inputs(&args.check_args.paths),
-    )? {
-        Some(files) => {
-            lone_files = files;
-            lone_files.extend(global.server_properties.iter().cloned());
-            request.assess_config_files(&lone_files)?
-        }
-        None => request.assess(global)?,
-    };
+    let mut report = request.assess(global)?;
     let release = request.options.audit_options.overrides.active_controller_release;
-    report.server_log =
-        server_log.map(|log| ServerLogAnswer::new(log, &report.clusters, &lone_files, release));
+    report.server_log = server_log
+        .map(|log| ServerLogAnswer::new(log, &report.clusters, &report.lone_files, release));
     let report = global.leak_if_exiting(report);
     args.baseline.save(&report, global)?;
     report.print(global, console)

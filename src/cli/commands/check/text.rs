@@ -22,7 +22,7 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
             page.add_disk_changes(plan);
         }
     }
-    if report.request.command == CheckCommand::Info {
+    if report.request.command == CheckCommand::Info && report.config_files.is_none() {
         add_info_page(report, global, &mut page);
         return page;
     }
@@ -109,7 +109,10 @@ fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Ro
     for clause in clauses {
         rows.push(Row::note(&format!("this answer assumes that {clause}")));
     }
-    if let Verdict::Unknown(unknown) = diagnosis.verdict {
+    // The problems and "Not checked" already say why a simulation without loss is not enough.
+    if let Verdict::Unknown(unknown) = diagnosis.verdict
+        && !diagnosis.verdict.is_unconfirmed()
+    {
         let (_, reason) = unknown.code_and_clause();
         rows.push(Row::note(&format!("it is unknown whether a start is safe, because {reason}")));
     }

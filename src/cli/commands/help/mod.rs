@@ -70,10 +70,13 @@ a segment without the files before it. --include-damaged accepts such an answer
 and exits with 0. A half-written batch at the end of the log is not damage.
 
 A question whose answer may be in those records gives 2: diff, whatif, preflight
-and access --operation. records, growth, bundle and report exit with 0 even if
-the files are damaged. For audit and verify, files that you did not pass are not
-checked, and do not change the status. --strict gives 2 if any data is damaged
-or unknown.
+and access --operation. So does a check that finds nothing to fail on: audit,
+verify and info --fail-on. To let a check pass, use --include-damaged, --fail-on
+never, or a baseline that accepts the damage. verify accepts a segment without
+the files before it. Nodes that you did not pass never change the status.
+
+records, growth, bundle and report exit with 0 even if the files are damaged.
+--strict gives 2 if any data is damaged or unknown.
 
 Results go to standard output, errors and notes to standard error. -q prints no
 results. A closed pipe (| head) does not change the status of a check. It gives

@@ -28,6 +28,8 @@ const MAX_SHOWN_WARNINGS: usize = 5;
 ///
 /// Secrets are masked, but the names of topics, users and hosts are not. Add --reveal if you need
 /// the bundle as a backup or for a recovery.
+///
+/// Damaged metadata is packed as it is, with a warning. For a backup, add --strict to exit with 2.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -113,7 +115,15 @@ pub(crate) fn run(
     for line in summary_lines(args, &contents, &packed, global.reveal) {
         writeln!(out, "{}", Escaped(&line))?;
     }
-    Ok(Outcome { is_negative_verdict: packed.lacks_metadata, ..Outcome::default() })
+
+    // Damage is often why people pack a bundle, so only --strict makes it a failure. A running node
+    // is often in the middle of a batch, and mentioning that would make cron send mail.
+    let mut outcome = Outcome::default();
+    if global.strict || contents.defects.has_damage_errors() {
+        outcome = Outcome::new(&contents.defects);
+    }
+    outcome.is_negative_verdict = packed.lacks_metadata;
+    Ok(outcome)
 }
 
 /// The name of the file without its extensions, so that bundles can be unpacked side by side.
@@ -173,6 +183,11 @@ fn summary_lines(
         lines.push(warning.to_owned());
     }
     lines.push(format!("Packed {nodes} with {partitions}{target}."));
+    if contents.defects.has_damage_errors() {
+        let warning = "The metadata is damaged, and was packed as it is. For details, run \
+                       `kraftlens audit` on the bundle.";
+        lines.push(warning.to_owned());
+    }
     lines.push(secrets.to_owned());
     if packed.unchecked_bytes > 0 {
         lines.push(format!(

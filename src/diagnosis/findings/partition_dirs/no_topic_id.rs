@@ -16,7 +16,8 @@ pub struct NoTopicId {
 
 impl NoTopicId {
     pub(in crate::diagnosis) fn find(facts: &NodeFacts<'_>, found: &DirFacts<'_>) -> Option<Self> {
-        if found.classification.class != DirClass::NoTopicId {
+        // A directory without a segment has no data to keep. Its replica is short of messages.
+        if found.classification.class != DirClass::NoTopicId || !found.dir.has_segment() {
             return None;
         }
         let likely_id = found.classification.expected_topic_or_dir_id;

@@ -20,12 +20,13 @@ pub struct StrayedTopics {
     pub new_log_since: Option<Timestamp>,
     /// The former IDs of the topics that clients have created again since.
     pub former_ids: BTreeMap<String, Uuid>,
-    /// How many messages those new topics hold.
-    pub newer_message_count: u64,
+    /// How many messages those new topics hold. `None` unless all partition data is here.
+    pub newer_message_count: Option<u64>,
 }
 
 impl StrayedTopics {
-    pub(in crate::diagnosis) fn find(cluster: &Cluster) -> Option<Self> {
+    pub(in crate::diagnosis) fn find(facts: &ClusterFacts<'_>) -> Option<Self> {
+        let cluster = facts.cluster;
         let mut strays: Vec<(NodeIndex, &PartitionDir)> = Vec::new();
         for index in cluster.one_copy_per_node() {
             let dirs = cluster.nodes[index].partition_dirs().map(|(_, dir)| (index, dir));
@@ -55,7 +56,8 @@ impl StrayedTopics {
         if new_log_since.is_some() {
             nodes.extend(cluster.one_copy_per_node());
         }
-        let (former_ids, newer_message_count) = find_recreated_topics(cluster, &dirs);
+        let (former_ids, count) = find_recreated_topics(cluster, &dirs);
+        let newer_message_count = facts.outcome.missing_input.is_none().then_some(count);
         Some(Self {
             nodes: nodes.into_iter().collect(),
             topics,
@@ -174,7 +176,7 @@ impl Report for StrayedTopics {
                 .fix(Fix::new(keep))
                 .fix(Fix::new(advise_against_next_loss(cluster)));
         }
-        problem.fix(FixAction::Recover(self.advise_restoring()).into())
+        problem.fix(self.advise_restoring())
     }
 
     fn explains(&self, symptom: &Symptom<'_>) -> bool {
@@ -184,17 +186,26 @@ impl Report for StrayedTopics {
 
 impl StrayedTopics {
     /// `recover` has to be told which topic to keep if there are two of the same name.
-    fn advise_restoring(&self) -> String {
+    fn advise_restoring(&self) -> Fix {
         let advice = "to restore them, stop all nodes and run `kraftlens recover`";
         if self.former_ids.is_empty() {
-            return advice.to_owned();
+            return FixAction::Recover(advice.to_owned()).into();
         }
-        format!(
-            "{advice} with {}. That would set aside the current {}, with {}",
-            self.former_ids.values().map(|id| format!("--keep-topic={id}")).join(" "),
-            join_all_with_noun("topic", &Vec::from_iter(self.former_ids.keys())),
-            count_messages(self.newer_message_count)
-        )
+
+        // What that choice costs is on the other brokers too.
+        let current = join_all_with_noun("topic", &Vec::from_iter(self.former_ids.keys()));
+        let Some(count) = self.newer_message_count else {
+            return Fix::new(format!(
+                "audit all nodes together before you restore them, because that would set aside \
+                 the current {current}"
+            ));
+        };
+        let options = self.former_ids.values().map(|id| format!("--keep-topic={id}")).join(" ");
+        FixAction::Recover(format!(
+            "{advice} with {options}. That would set aside the current {current}, with {}",
+            count_messages(count)
+        ))
+        .into()
     }
 }
 

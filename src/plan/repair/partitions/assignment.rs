@@ -15,7 +15,7 @@ pub(crate) struct Assignment {
     pub leader_epoch: Epoch,
     pub partition_epoch: Epoch,
     is_reassigning: bool,
-    /// The first one leads.
+    /// In a planned assignment, the first one leads.
     pub isr: Vec<i32>,
     /// One for each replica.
     pub directories: Vec<Uuid>,
@@ -30,6 +30,7 @@ impl Assignment {
             leader_epoch: view.partition.leader_epoch(),
             partition_epoch: view.partition.partition_epoch(),
             is_reassigning: view.partition.is_reassigning(),
+            isr: view.isr.iter().collect(),
             ..Self::default()
         }
     }

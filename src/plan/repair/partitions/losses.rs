@@ -3,6 +3,7 @@
 use super::{PartitionPlanner, Ranking};
 use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
+use crate::evidence::log_dirs::DirSuffix;
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
 use crate::plan::repair::notes::list_offsets;
 use crate::plan::repair::topics::CONSUMER_OFFSETS_TOPIC;
@@ -79,6 +80,16 @@ impl PartitionPlanner<'_, '_> {
         assessment: &PartitionAssessment<'_>,
         leader: &ReplicaCopy<'_>,
     ) -> bool {
+        if self.may_have_grown_until_deleted(assessment) {
+            let detail = format!(
+                "broker {} was down or out of sync when the topic was deleted, and its log ends at \
+                 offset {}",
+                leader.broker, leader.end
+            );
+            self.notes.add(NoteCode::LastReplica, &self.subject, detail);
+            return true;
+        }
+
         if !assessment.is_end_known || self.earlier_brokers.may_hide_messages(assessment) {
             let detail = format!(
                 "the new leader is {}, whose log ends at offset {}",
@@ -96,6 +107,20 @@ impl PartitionPlanner<'_, '_> {
         }
         self.notes.add(NoteCode::UnconfirmedEnd, &self.subject, list_offsets(&offsets));
         true
+    }
+
+    /// Whether a broker that was in sync has removed its replica of a deleted topic, and none of
+    /// those that are left is known to have kept up until the deletion.
+    fn may_have_grown_until_deleted(&self, assessment: &PartitionAssessment<'_>) -> bool {
+        if !self.was_deleted {
+            return false;
+        }
+        let isr = &self.old.isr;
+        let has_kept_up = assessment
+            .copies()
+            .any(|copy| isr.contains(&copy.broker) && copy.dir.suffix == Some(DirSuffix::Delete));
+        let is_one_removed = isr.iter().any(|id| assessment.copies().all(|it| it.broker != *id));
+        is_one_removed && !has_kept_up
     }
 
     /// Names the backups that have some of the `missing` offsets, and returns those.

@@ -29,6 +29,8 @@ pub(super) struct PartitionPlanner<'p, 'a> {
     pub old: Assignment,
     /// Whether the metadata proves nothing about where replicas belong.
     pub has_stale_metadata: bool,
+    /// Whether its topic was deleted, so that `old` is from before the deletion.
+    pub was_deleted: bool,
     pub earlier_brokers: &'p EarlierBrokers,
 }
 

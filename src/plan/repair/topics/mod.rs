@@ -117,7 +117,7 @@ impl TopicPlanner<'_, '_> {
     ) {
         // Kafka numbers the partitions of a topic without gaps.
         let last = candidate.partition_numbers().max().unwrap_or(0);
-        let Candidate { topic, origin, .. } = candidate;
+        let Candidate { topic, origin, is_deleted, .. } = candidate;
         for number in 0..=last {
             let subject = format!("partition:{}-{number}", topic.name);
             if *origin != TopicOrigin::DisksOnly && !topic.partitions.contains_key(&number) {
@@ -134,6 +134,7 @@ impl TopicPlanner<'_, '_> {
                 subject,
                 old: topic.partitions.get(&number).cloned().unwrap_or_default(),
                 has_stale_metadata: is_stale || *origin != TopicOrigin::SourceCopy,
+                was_deleted: *is_deleted,
                 earlier_brokers,
             };
             let assignment = planner.plan(inventory);

@@ -47,7 +47,8 @@ fn damage_fails_like_other_errors() {
     assert_eq!((ran.status, ran.err.as_str()), (1, ""));
     assert!(ran.out.contains("crc-mismatch"), "{}", ran.out);
     assert_eq!(run(&["--fail-on", "never"]).status, 0);
-    assert_eq!(run(&["--ignore", "crc-mismatch"]).status, 0);
+    // Hiding the problem does not bring back the records that the other checks need.
+    assert_eq!(run(&["--ignore", "crc-mismatch"]).status, 2);
     assert_eq!(run(&["--strict"]).status, 2);
 }
 

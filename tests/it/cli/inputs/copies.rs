@@ -292,7 +292,10 @@ fn damaged_offset_or_epoch_does_not_make_log_newer() {
             assert_eq!(codes(&cluster), ["damaged-header"], "{positions:?}");
             let [step] = steps(&cluster, "edit")[..] else { panic!("{cluster}") };
             let edit = &step["action"]["edit"];
-            assert!(edit["kind"] == "copy-log" && cluster["plan"]["safety"] == "safe", "{cluster}");
+            assert!(
+                edit["kind"] == "copy-log" && crate::cli::safety_of_given_nodes(&cluster) == "safe",
+                "{cluster}"
+            );
             assert_eq!(edit["from"], arg(&dir.path().join("controller-3001/__cluster_metadata-0")));
             assert_eq!(edit["to"], arg(file.parent().unwrap()));
         }

@@ -333,7 +333,7 @@ fn files_by_themselves_are_never_safe_to_start() {
     let damaged = vec![temp.path().join("damaged.checkpoint")];
     for paths in [damaged, segments(&samples().join(BROKEN_DIR))] {
         let cluster = only_cluster(&with_paths("audit", &paths));
-        assert_eq!(cluster["plan"]["safety"], "unknown", "{paths:?}");
+        assert_eq!(crate::cli::safety_of_given_nodes(&cluster), "unknown", "{paths:?}");
     }
 }
 

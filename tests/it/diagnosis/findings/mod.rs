@@ -29,7 +29,7 @@ fn records_at_risk_have_their_offsets_holders_and_objects() {
 
     // The files as they are, and after the steps, are two questions.
     assert_eq!(answer.diagnosis.verdict, Verdict::LosesMetadata);
-    assert_eq!(answer.plan.safety, Safety::Safe);
+    assert_eq!(answer.plan.safety_of_given_nodes(), Safety::Safe);
 }
 
 #[test]

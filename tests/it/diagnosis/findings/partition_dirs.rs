@@ -54,7 +54,7 @@ fn emptied_replica_endangers_its_messages_but_not_its_topic() {
     let answer = assess_path(drill.root());
     let replicas = finding!(answer, IncompleteReplicas);
     assert_eq!(replicas.partitions.len(), 1);
-    insta::assert_snapshot!(answer.headline(), @"Do not start nodes 4 and 5 yet. Broker 4 has no partition.metadata for payments-0. You could lose up to 54 messages that brokers 5 and 6 still have.");
+    insta::assert_snapshot!(answer.headline(), @"Do not start nodes 4 and 5 yet. Broker 4 lacks 54 messages at the end of payments-0. You could lose up to 54 messages that brokers 5 and 6 still have.");
 }
 
 #[test]

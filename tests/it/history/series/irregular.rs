@@ -244,8 +244,8 @@ fn a_reset_between_single_copies_of_each_node_is_in_doubt() {
         if first_day == 4 {
             assert_eq!(problem_codes(dir).contains("contradiction"), is_wiped);
             let answer = ask(dir, "audit");
-            let safety = &items(&answer["clusters"])[0]["plan"]["safety"];
-            assert_eq!(*safety, if is_wiped { "unknown" } else { "safe" });
+            let safety = crate::cli::safety_of_given_nodes(&items(&answer["clusters"])[0]);
+            assert_eq!(safety, if is_wiped { "unknown" } else { "safe" });
         }
     }
 }
