@@ -154,6 +154,21 @@ def stays_down(row):
     return row["plain"]["verdict"] == "down"
 
 
+def is_wrongly_safe(row):
+    """Whether `start.verdict` is safe, but a node fails, or a message on some disk is lost."""
+    if row["audit"]["verdict"] != "safe":
+        return False
+    plain = row["plain"]
+    if plain["verdict"] == "down" or plain.get("faults"):
+        return True
+
+    # `gone` does not count group offsets, which go with the messages.
+    allowed = dict(row["gone"])
+    if allowed:
+        allowed["__consumer_offsets"] = ALL
+    return exceeds(plain, allowed)
+
+
 def classify_audit(row):
     """Yields the classes of mistake that `audit` made."""
     audit = row["audit"]
@@ -161,6 +176,8 @@ def classify_audit(row):
     is_too_hopeful = stays_down(row) if row["traceless"] else is_false_reassurance(row)
     if is_too_hopeful:
         yield "false reassurance"
+    if is_wrongly_safe(row):
+        yield "wrongly safe"
     is_alarm = audit["safety"] != "safe" or audit["severity"] == "error"
     if is_alarm and row["plain"]["verdict"] == "whole":
         yield "false alarm"

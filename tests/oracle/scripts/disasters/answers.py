@@ -55,13 +55,19 @@ class Operator:
             losses = answer["start"]["loss"]["messages"]
             at_risk += [loss["partition"] for loss in losses if loss["atRisk"]]
 
+        # The steps are judged even if a machine is gone, and the plan is unknown only for that.
         plans = [answer["plan"] for answer in answers]
+        plans = [plan | {"safety": "safe"} if plan["missingInput"] else plan for plan in plans]
+        starts = [answer["start"] for answer in answers]
         problems = [cause["problem"] for cause in causes]
         names = mentioned(cluster, [causes, [plan["loss"] for plan in plans]])
         return {
             "headline": " | ".join(answer["headline"] for answer in answers),
             "severity": worst(problems, "severity", ("error", "warning")),
             "codes": sorted({problem["code"] for problem in problems}),
+            "verdict": worst(
+                starts, "verdict", ("do-not-start", "cannot-start", "unknown", "safe")
+            ),
             "safety": worst(plans, "safety", ("do-not-start", "unknown", "safe")),
             "steps": steps,
             "atRisk": at_risk,
@@ -217,7 +223,12 @@ def doubts_about_audit(row, others):
     audit = row["audit"]
     for other in others:
         has_same_plan = audit["safety"] == other["safety"] and audit["steps"] == other["steps"]
-        if not has_same_plan or (other["severity"] and not audit["severity"]):
+        has_same_verdict = audit["verdict"] == other["verdict"]
+        if (
+            not has_same_plan
+            or not has_same_verdict
+            or (other["severity"] and not audit["severity"])
+        ):
             yield "info, audit and verify differ"
             break
     if not row["traceless"] and row["gone"].keys() - audit["names"].keys():

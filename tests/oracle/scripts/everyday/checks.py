@@ -51,7 +51,9 @@ def alarms(moment, past):
             is_excused = problem["severity"] == "warning" and is_about_ghosts
             if problem["severity"] not in allowed and not is_excused:
                 wrong.append(f"{problem['severity']}: {problem['summary']}")
-        if not wrong and audit["plan"]["safety"] != "safe":
+        # For a part of the cluster, the plan is unknown only because the rest is missing.
+        is_safe = audit["plan"]["safety"] == "safe" or audit["plan"]["missingInput"]
+        if not wrong and not is_safe:
             wrong.append(audit["headline"])
         return wrong
 
