@@ -3,7 +3,6 @@
 //!
 //! Predictions contain no advice, and are tested against real nodes (`tests/cases/starts.jsonl`).
 
-mod admin_object;
 mod data_ahead;
 mod data_loss;
 mod no_segments;
@@ -19,11 +18,10 @@ pub mod upgrade;
 mod verdict;
 mod worst_copies;
 
-pub use admin_object::AdminObject;
 pub(crate) use data_ahead::find_later_message;
 pub use data_ahead::{DataAhead, UnknownNumber};
 pub(crate) use data_loss::admin_changes_since;
-pub use data_loss::{Loss, MessageLoss, ReplicaFate, ReplicaLoss};
+pub use data_loss::{AdminObject, Loss, MessageLoss, ReplicaFate, ReplicaLoss};
 pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCondition};
 pub(crate) use outcome::metadata_for_node;
 pub use outcome::{AbsentVoters, Outcome, QuorumOutcome, Scenario, outcome};

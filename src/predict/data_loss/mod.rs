@@ -1,6 +1,10 @@
 //! What a cluster loses if it goes on from a given log: records, objects, and replicas on the
 //! brokers' disks.
 
+mod admin_object;
+
+pub use admin_object::AdminObject;
+
 use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Code, Severity};
@@ -13,7 +17,6 @@ use crate::history::shutdown::Shutdown;
 use crate::image::{DecodedRecord, State};
 use crate::kafka::codes::NO_LEADER_CHANGE;
 use crate::model::{Id, TopicNames};
-use crate::predict::AdminObject;
 use crate::predict::partition_dirs::{
     DirClass, DirClassification, DirClassifications, DirStartupAction,
 };
