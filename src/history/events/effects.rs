@@ -59,13 +59,17 @@ pub(super) enum Effect {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct NamedPartition {
     topic: Uuid,
-    topic_name: Arc<str>,
+    /// `None` if the topic was created before the files begin.
+    topic_name: Option<Arc<str>>,
     index: i32,
 }
 
 impl fmt::Display for NamedPartition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}-{}", self.topic_name, self.index)
+        match &self.topic_name {
+            Some(name) => write!(f, "{name}-{}", self.index),
+            None => write!(f, "{}-{}", self.topic, self.index),
+        }
     }
 }
 
@@ -141,7 +145,7 @@ impl PartitionEffects {
         effect: Effect,
         topic: Uuid,
         index: i32,
-        topic_name: impl FnOnce() -> Arc<str>,
+        topic_name: impl FnOnce() -> Option<Arc<str>>,
     ) {
         self.spans_topics |= self.named.first().is_some_and(|(_, first)| first.topic != topic);
         if self.count(effect) < MAX_KEPT_NAMES as u64 {
@@ -197,8 +201,7 @@ impl PartitionEffects {
     pub(super) fn unnamed_topics(&self, effect: Effect) -> Option<Vec<Uuid>> {
         let mut ids = Vec::new();
         for (_, partition) in self.named.iter().filter(|(its, _)| *its == effect) {
-            // The ID takes the place of an unknown name.
-            if *partition.topic_name != partition.topic.to_string() {
+            if partition.topic_name.is_some() {
                 return None;
             }
             ids.push(partition.topic);
@@ -209,18 +212,20 @@ impl PartitionEffects {
     /// The name of the topic, if all partitions belong to one.
     pub(super) fn only_topic(&self) -> Option<&str> {
         let (_, first) = self.named.first()?;
-        (!self.spans_topics).then_some(&*first.topic_name)
+        if self.spans_topics { None } else { first.topic_name.as_deref() }
     }
 
     /// The partition if there is only one, or else the topic if there is only one.
     pub(super) fn object_key(&self) -> Option<ObjectKey> {
-        let name = self.only_topic()?;
+        if self.spans_topics {
+            return None;
+        }
         let (_, first) = self.named.first()?;
         let id = if self.named.iter().all(|(_, partition)| partition == first) {
             Id::Partition(first.topic, first.index)
         } else {
             Id::Topic(first.topic)
         };
-        Some(ObjectKey::new(&id, Some(name)))
+        Some(ObjectKey::new(&id, first.topic_name.as_deref()))
     }
 }

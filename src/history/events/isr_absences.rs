@@ -51,7 +51,7 @@ impl HistoryRecorder {
 
         let effects = &mut self.events[event_index].effects;
         effects.record(Effect::LeftIsr(broker), topic, partition, || {
-            self.partitions.topic_name(topic)
+            self.partitions.known_topic_name(topic)
         });
         let absence = Absence { event_index, start: self.log_point_of(record) };
         self.isr_absences.entry((topic, partition)).or_default().insert(broker, absence);

@@ -137,8 +137,13 @@ impl PartitionTracker {
         self.pending_since.is_some_and(|first| now.millis_since(first) > MAX_CAUSE_DELAY_MS)
     }
 
+    pub(super) fn known_topic_name(&self, topic: Uuid) -> Option<Arc<str>> {
+        self.topic_names.get(&topic).cloned()
+    }
+
+    /// The ID takes the place of an unknown name.
     pub(super) fn topic_name(&self, topic: Uuid) -> Arc<str> {
-        self.topic_names.get(&topic).cloned().unwrap_or_else(|| topic.to_string().into())
+        self.known_topic_name(topic).unwrap_or_else(|| topic.to_string().into())
     }
 }
 
@@ -484,14 +489,14 @@ impl HistoryRecorder {
                 (Effect::UnknownIsrChange, change.has_unknown_isr_change),
             ];
             if let Some(replicas) = change.replica_change {
-                let name = || self.partitions.topic_name(topic);
+                let name = || self.partitions.known_topic_name(topic);
                 event.effects.record(Effect::Replicas(replicas), topic, partition, name);
             }
             for (effect, applies) in effects {
                 if applies {
-                    event
-                        .effects
-                        .record(effect, topic, partition, || self.partitions.topic_name(topic));
+                    event.effects.record(effect, topic, partition, || {
+                        self.partitions.known_topic_name(topic)
+                    });
                 }
             }
         }
@@ -533,7 +538,8 @@ impl HistoryRecorder {
             affected.add(&name, partition);
         }
         if let Some(index) = event_index {
-            self.events[index].effects.record(Effect::WentOffline, topic, partition, || name);
+            let name = || state.known_topic_name(topic);
+            self.events[index].effects.record(Effect::WentOffline, topic, partition, name);
         }
     }
 

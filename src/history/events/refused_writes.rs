@@ -248,7 +248,7 @@ impl HistoryRecorder {
         for refusal in new.iter().filter(|it| !self.intervals[it.interval_index].began_before_log) {
             let Some(index) = finder.find(refusal.start.offset) else { continue };
             let effects = &mut events[index].effects;
-            let name = || self.partitions.topic_name(refusal.topic);
+            let name = || self.partitions.known_topic_name(refusal.topic);
             effects.record(Effect::RefusedWrites, refusal.topic, refusal.partition, name);
 
             let so_far = log_end.map(|end| end.millis_since(refusal.start));

@@ -12,7 +12,8 @@ use crate::history::EventSubject;
 use crate::history::{BrokerChange, BrokerPhase, ControllerChange};
 use crate::image::{Change, Partition, RecordResolver, VoterSet};
 use crate::kafka::codes::{
-    ConfigResourceType, ScramMechanism, fencing_change, leader_recovery, shutdown_change,
+    ConfigResourceType, NO_LEADER, NO_LEADER_CHANGE, ScramMechanism, fencing_change,
+    leader_recovery, shutdown_change,
 };
 use crate::log::Log;
 use crate::model::{Id, ObjectKey, TopicNames};
@@ -21,9 +22,6 @@ use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::sync::Arc;
 
-// Kafka: PartitionChangeBuilder and LeaderConstants.
-const NO_LEADER_CHANGE: i32 = -2;
-const NO_LEADER: NodeId = NodeId(-1);
 /// Stands for a leader that no record has named.
 const UNKNOWN_LEADER: NodeId = NodeId(i32::MAX);
 
@@ -183,7 +181,7 @@ pub(crate) fn describe_partition_change(record: &PartitionChangeRecord<'_>) -> S
     let mut parts = Vec::new();
     match record.leader.value() {
         NO_LEADER_CHANGE => {}
-        leader if NodeId(leader) == NO_LEADER => parts.push("goes offline".to_owned()),
+        NO_LEADER => parts.push("goes offline".to_owned()),
         leader => parts.push(format!("gets leader {leader}")),
     }
     for (name, ids) in [("ISR", record.isr.value()), ("replicas", record.replicas.value())] {
@@ -313,7 +311,8 @@ impl HistoryRecorder {
         if let Some(isr) = change.isr.value() {
             after.isr_count = Some(isr.len());
             after.isr_record = Some(record_ref);
-            if after.isr_count > before.isr_count && after.leader == before.leader {
+            let has_grown = before.isr_count.is_some_and(|count| isr.len() > count);
+            if has_grown && after.leader == before.leader {
                 self.flush_pending_shrinks();
             }
             self.end_isr_absences_of(key, isr, record_ref);
@@ -328,7 +327,7 @@ impl HistoryRecorder {
         let old_leader = match (before.leader, cause) {
             (Some(leader), _) => leader,
             _ if after.leader.is_none() => new_leader,
-            (None, Some((_, BrokerRecord::Unfences))) => NO_LEADER,
+            (None, Some((_, BrokerRecord::Unfences))) => NodeId(NO_LEADER),
             (None, Some((broker, _))) => NodeId(broker),
             (None, None) => UNKNOWN_LEADER,
         };
@@ -412,7 +411,7 @@ impl HistoryRecorder {
         let mut candidates = shutdown.into_iter().chain(next).map(|&(_, id, kind)| (id, kind));
         candidates.find(|&(id, kind)| match kind {
             BrokerRecord::Unfences => leader == id,
-            _ => NodeId(leader) == NO_LEADER || (leader != id && !is_in_isr(id)),
+            _ => leader == NO_LEADER || (leader != id && !is_in_isr(id)),
         })
     }
 }
