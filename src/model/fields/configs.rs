@@ -70,13 +70,6 @@ pub(super) static CONFIG: &[Field] = &[
         .read(|o, to| to.put(resource(o).map(|resource| &*resource.name))),
     NAME,
     Field::text("value", "its value").default_column().in_unit_of_key().read(write_value),
-    Field::text("withoutIt", "what would apply if it were deleted, and where that is set")
-        .default_column()
-        .derive_from_state(|o, d, to| {
-            let Id::Config(resource, key) = o.id() else { return to.null() };
-            let text = d.describe_without_override(resource, key);
-            if text.is_empty() { to.null() } else { to.put(text) }
-        }),
     VALUE_TYPE,
     DEFAULT,
     DIFFERS_FROM_DEFAULT,
@@ -88,6 +81,13 @@ pub(super) static CONFIG: &[Field] = &[
             to.put(!configs::survives_kafka_replay(ConfigResourceType(resource.kind), key));
         },
     ),
+    Field::text("withoutIt", "what would apply if it were deleted, and where that is set")
+        .default_column()
+        .derive_from_state(|o, d, to| {
+            let Id::Config(resource, key) = o.id() else { return to.null() };
+            let text = d.describe_without_override(resource, key);
+            if text.is_empty() { to.null() } else { to.put(text) }
+        }),
 ];
 
 pub(super) static STATIC_CONFIG: &[Field] = &[

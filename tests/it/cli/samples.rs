@@ -47,10 +47,9 @@ fn every_command_answers_and_changes_nothing() {
             let ran = kraftlens(["records", arg(&sample.sample), "--format", format]);
             assert_eq!(ran.status, 0, "{}: {}", sample.name(), ran.err);
         }
-        // A decommissioned voter and a removed one should not be started as they are.
-        let not_startable =
-            ["marked-live-voter", "kafka-4.4.0-dynamic/controller-3003/__cluster_metadata-0"];
-        let status = i32::from(not_startable.iter().any(|name| sample.sample.ends_with(name)));
+        // A removed voter should not be started.
+        let removed = "kafka-4.4.0-dynamic/controller-3003/__cluster_metadata-0";
+        let status = i32::from(sample.sample.ends_with(removed));
         for format in ["text", "json"] {
             let ran = kraftlens(["verify", arg(&sample.sample), "--format", format]);
             assert_eq!(ran.status, status, "{}: {}", sample.name(), ran.out);

@@ -98,7 +98,7 @@ fn typo_in_log_dirs_is_not_checked_and_hides_no_other_setting() {
     });
     assert!(is_not_checked("log.dirs") && is_not_checked("process.roles"));
     drill.edit(CONFIG, |text| text + "\nnum.io.threads=8x\n");
-    assert_eq!(codes_also_in_bundle(&broker), ["server-properties"]);
+    assert_eq!(codes_also_in_bundle(&broker), ["server-properties", "unread-config"]);
 }
 
 #[test]

@@ -38,7 +38,7 @@ fn assert_corrected(right_by_wrong: &[(String, &str)]) {
         let fixes = fixes_by_key(&lines.join("\n"));
         for (wrong, right) in part {
             let fix = fixes.get(wrong).unwrap_or_else(|| panic!("no warning for {wrong}"));
-            assert!(fix.split(' ').any(|word| word == *right), "{wrong} is {right}: {fix}");
+            assert!(fix.split([' ', ',']).any(|word| word == *right), "{wrong} is {right}: {fix}");
         }
     }
 }

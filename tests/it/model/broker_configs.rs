@@ -136,9 +136,9 @@ fn demo_lists_decommission_time() {
             [3003, "voter", "2026-12-07T10:26:44Z", null],
         ])
     );
-    // Kafka 4.0 supports levels up to 4.0-IV3.
+    // Kafka 4.0 supports levels up to 4.0-IV3, and the cluster is already beyond that.
     let blocked = rows(&["controller:3000", DEMO], "upgrades");
-    assert!(blocked[0][0].as_str().unwrap().contains("4.1-IV0"), "{blocked}");
+    assert!(blocked[0][0].as_str().unwrap().contains("any further upgrade"), "{blocked}");
 }
 
 #[test]

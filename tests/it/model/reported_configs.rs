@@ -6,7 +6,7 @@ use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
 use kraftlens::internal::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 const BROKERS: [i32; 3] = [1, 2, 3];
@@ -156,16 +156,19 @@ fn healthy_cluster_has_only_its_drift_and_can_be_upgraded() {
 }
 
 #[test]
-fn file_of_a_broker_that_was_not_passed_is_not_called_checked() {
+fn file_of_a_broker_that_was_not_passed_is_checked() {
     let cluster = sample("after");
-    let file = properties(1);
-    let mentions_broker = |args: &[&str]| {
-        let answer = only_cluster(args);
-        items(&answer["notSeen"]).iter().any(|it| has_facts(it.as_str().unwrap(), &["node 1"]))
+    let has_mistake = |file: &Path| {
+        let answer = only_cluster(&["audit", arg(&cluster), "--server-properties", arg(file)]);
+        items(&answer["problems"]).iter().any(|it| it["problem"]["code"] == "server-properties")
     };
+    assert!(!has_mistake(&properties(1)));
 
-    assert!(mentions_broker(&["audit", arg(&cluster), "--server-properties", arg(&file)]));
-    assert!(!mentions_broker(&["audit", arg(&cluster)]));
+    let temp = tempfile::tempdir().unwrap();
+    let wrong = temp.path().join("broker-1.properties");
+    let text = std::fs::read_to_string(properties(1)).unwrap();
+    std::fs::write(&wrong, text + "background.threads=0\n").unwrap();
+    assert!(has_mistake(&wrong));
 }
 
 #[test]

@@ -52,7 +52,8 @@ fn dumps_use_relative_file_names() {
 /// Whether this is the meta.properties that gives a made-up sample its cluster id.
 fn is_hand_written(path: &Path) -> bool {
     let name = path.strip_prefix(samples()).unwrap().to_str().unwrap();
-    path.ends_with("meta.properties") && !name.starts_with("kafka-")
+    name.starts_with("server-properties/")
+        || (path.ends_with("meta.properties") && !name.starts_with("kafka-"))
 }
 
 /// A checkout that translates line ends or drops a file makes every other comparison meaningless.
