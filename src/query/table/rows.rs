@@ -132,6 +132,15 @@ impl<'a> Table<'a> {
         if field.is_set() { value_order::as_set(value) } else { value }
     }
 
+    /// The value that a row is sorted by.
+    pub(super) fn sort_value(&self, field: &Field, object: &Object<'a>) -> Value {
+        let value = self.comparable_value(field, object);
+        if field.has_unit_of_key {
+            return value_order::with_no_limit_as_infinity(object.id(), value);
+        }
+        value
+    }
+
     /// Whether a filter or a sort has used the time of a snapshot in place of an unknown one.
     pub(crate) fn has_compared_inexact_time(&self) -> bool {
         self.has_compared_inexact_time.load(Ordering::Relaxed)

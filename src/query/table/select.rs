@@ -75,7 +75,7 @@ pub(crate) fn sort(
             FieldType::Number | FieldType::Size | FieldType::Time | FieldType::Bool => Vec::new(),
             _ => {
                 let counts = count_values(table, &rows, &|_| progress(0), |object, add| {
-                    add(table.comparable_value(field, object))
+                    add(table.sort_value(field, object))
                 })?;
                 counts.into_keys().map(|value| value.0).collect()
             }
@@ -91,7 +91,7 @@ pub(crate) fn sort(
                 let object = cursor.seek(*row)?;
                 let value = match field.read_int_without_decoding(object) {
                     Some(number) => number.map_or(Value::Null, Value::Int),
-                    None => table.comparable_value(field, object),
+                    None => table.sort_value(field, object),
                 };
                 (!matches!(value, Value::Null)).then(|| key(&value))
             };
@@ -232,7 +232,7 @@ mod tests {
             let selected = select(&table, table.rows(), &[filter], &|_| true).unwrap();
             assert_eq!(selected, sequential);
             let value =
-                |row: &RowIndex| table.comparable_value(field, table.cursor().seek(*row).unwrap());
+                |row: &RowIndex| table.sort_value(field, table.cursor().seek(*row).unwrap());
             for descending in [false, true] {
                 let sorted =
                     sort(&table, selected.clone(), &[(field, descending)], &|_| true).unwrap();

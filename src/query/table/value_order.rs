@@ -2,7 +2,7 @@
 
 use crate::base::text::java_cmp;
 use crate::kafka::secrets::REDACTED;
-use crate::model::{NamedValue, Value, ValueFormat};
+use crate::model::{Id, NamedValue, Value, ValueFormat};
 use std::cmp::Ordering;
 
 /// A value with a total order: numbers by value regardless of unit, text in Java string order
@@ -50,6 +50,45 @@ pub(super) fn to_comparable(value: Value, reveal: bool) -> Value {
         Value::LevelRange(..) | Value::Endpoint(..) => Value::Text(value.to_line()),
         value => value,
     }
+}
+
+/// The unit that the key of a config or quota implies.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum KeyUnit {
+    Bytes,
+    /// A duration, with the milliseconds in one unit.
+    Millis(f64),
+}
+
+impl KeyUnit {
+    pub(super) fn of(id: &Id) -> Option<Self> {
+        const BY_END_OF_KEY: [(&str, KeyUnit); 8] = [
+            ("bytes", KeyUnit::Bytes),
+            ("byte_rate", KeyUnit::Bytes),
+            ("bytes.per.second", KeyUnit::Bytes),
+            (".ms", KeyUnit::Millis(1.0)),
+            (".seconds", KeyUnit::Millis(1000.0)),
+            (".secs", KeyUnit::Millis(1000.0)),
+            (".minutes", KeyUnit::Millis(60_000.0)),
+            (".hours", KeyUnit::Millis(3_600_000.0)),
+        ];
+        let (Id::Config(_, key)
+        | Id::StaticConfig(_, key)
+        | Id::EffectiveConfig(_, key)
+        | Id::Quota(_, key)) = id
+        else {
+            return None;
+        };
+        BY_END_OF_KEY.into_iter().find(|(end, _)| key.ends_with(end)).map(|(_, unit)| unit)
+    }
+}
+
+/// A duration or a size of -1 means no limit, as in `retention.ms`, and is above all others.
+pub(super) fn with_no_limit_as_infinity(id: &Id, value: Value) -> Value {
+    if as_integer(&value) == Some(-1) && KeyUnit::of(id).is_some() {
+        return Value::Real(f64::INFINITY);
+    }
+    value
 }
 
 /// Sorts a list, so that it compares as a set.

@@ -3,20 +3,10 @@
 use super::literal::{parse_number, parse_size};
 use crate::base::text::parse_duration_ms;
 use crate::model::{Id, Value};
-use crate::query::table::value_order::{is_number, value_order};
+use crate::query::table::value_order::{
+    KeyUnit, is_number, value_order, with_no_limit_as_infinity,
+};
 use std::cmp::Ordering;
-
-/// The ends of the keys that are durations, with their unit in milliseconds.
-const DURATION_KEYS: [(&str, f64); 5] = [
-    (".ms", 1.0),
-    (".seconds", 1000.0),
-    (".secs", 1000.0),
-    (".minutes", 60_000.0),
-    (".hours", 3_600_000.0),
-];
-const SIZE_KEYS: [&str; 3] = ["bytes", "byte_rate", "bytes.per.second"];
-/// What `retention.ms` and `retention.bytes` have for no limit.
-const UNLIMITED: Value = Value::Int(-1);
 
 /// A duration or a size. `5m` is both, and the key of each row decides.
 #[derive(Clone, Debug)]
@@ -46,35 +36,17 @@ impl Amount {
 
     /// How the value of the config or quota `id` compares with this amount. `None` if its key has
     /// another unit, or none.
-    pub(super) fn compare(&self, id: &Id, value: &Value) -> Option<Ordering> {
+    pub(super) fn compare(&self, id: &Id, value: Value) -> Option<Ordering> {
         // The config of a plugin may be written with its unit.
-        if matches!(value, Value::Text(text) if *text == self.text) {
+        if matches!(&value, Value::Text(text) if *text == self.text) {
             return Some(Ordering::Equal);
         }
 
-        let amount = Value::Real(self.in_unit_of(id)?);
-        if !is_number(value) {
-            return None;
-        }
-        if value_order(value, &UNLIMITED).is_eq() {
-            return Some(Ordering::Greater);
-        }
-        Some(value_order(value, &amount))
-    }
-
-    fn in_unit_of(&self, id: &Id) -> Option<f64> {
-        let (Id::Config(_, key)
-        | Id::StaticConfig(_, key)
-        | Id::EffectiveConfig(_, key)
-        | Id::Quota(_, key)) = id
-        else {
-            return None;
+        let amount = match KeyUnit::of(id)? {
+            KeyUnit::Bytes => self.bytes?,
+            KeyUnit::Millis(unit) => self.millis? as f64 / unit,
         };
-
-        if SIZE_KEYS.iter().any(|end| key.ends_with(end)) {
-            return self.bytes;
-        }
-        let (_, unit_ms) = DURATION_KEYS.iter().find(|(end, _)| key.ends_with(end))?;
-        Some(self.millis? as f64 / unit_ms)
+        let value = with_no_limit_as_infinity(id, value);
+        is_number(&value).then(|| value_order(&value, &Value::Real(amount)))
     }
 }

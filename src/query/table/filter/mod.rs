@@ -318,7 +318,7 @@ impl Predicate {
                 }
             }
             Self::CompareAmount(field, comparison, amount) => {
-                match amount.compare(object.id(), &table.comparable_value(field, object)) {
+                match amount.compare(object.id(), table.comparable_value(field, object)) {
                     Some(order) => comparison.accepts(order),
                     None => *comparison == Comparison::NotEqual,
                 }
