@@ -85,6 +85,7 @@ fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
 /// A row for each broker or rack. If they are too many, the worst come first, and those with the
 /// same impact share a row.
 fn part_rows(noun: &str, all: &[Outage<'_>], describe: fn(&Outage<'_>) -> String) -> Vec<Row> {
+    const MAX_NAMES_IN_LABEL: usize = 3;
     let is_shortened = all.len() > MAX_ROWS;
     let mut outages: Vec<&Outage<'_>> = all.iter().collect();
     if is_shortened {
@@ -102,14 +103,15 @@ fn part_rows(noun: &str, all: &[Outage<'_>], describe: fn(&Outage<'_>) -> String
 
     let left_out = groups.split_off(groups.len().min(MAX_ROWS));
     let mut rows = Vec::new();
-    for (text, members) in groups {
+    for (mut text, members) in groups {
         let names: Vec<&str> = members.iter().map(|outage| part_name(outage)).collect();
         let is_harmful = members.iter().any(|outage| outage.is_harmful());
-        let label = if is_harmful {
-            join_all_with_noun(noun, &names)
-        } else {
-            join_with_noun(noun, &names)
-        };
+        let mut label = join_all_with_noun(noun, &names);
+        // A label cannot be wrapped.
+        if names.len() > MAX_NAMES_IN_LABEL {
+            label = format!("{} {}s", names.len(), noun.to_lowercase());
+            text += &format!(" (each of {})", join_all(&names));
+        }
         rows.push(Row::new(label, text).with_tone(is_harmful.then_some(Tone::Warning)));
     }
 
