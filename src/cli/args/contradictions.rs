@@ -41,12 +41,15 @@ impl GlobalArgs {
         let period = HistoryBounds::of_state(self.at);
         let contradictions = self.find_contradictions(paths, log, period, selects);
         self.warn_of_contradictions(&contradictions);
-
-        let gap = Gap::at_moment(log, self.at);
-        if let Some(gap) = gap {
-            self.queue_note(gap.to_string());
-        }
+        let gap = self.note_gap_at_moment(log);
         StateCaveats { gap, contradictions, damage: Damage::of_state(state) }
+    }
+
+    /// Notes that the files do not cover the moment of `--at`, for which `log` was opened.
+    pub(crate) fn note_gap_at_moment(&self, log: &Log) -> Option<Gap> {
+        let gap = Gap::at_moment(log, self.at)?;
+        self.queue_note(gap.to_string());
+        Some(gap)
     }
 
     /// The contradictions that could change an answer about `period` that shows the selected

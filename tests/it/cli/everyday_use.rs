@@ -1,7 +1,9 @@
 //! What every user meets on the first day: names, times, queries, narrow terminals and hints.
 
 use crate::cli::{arg, items, kraftlens, run_json};
+use crate::support::builder::{U, acl, broker, cluster, partition, topic, write};
 use kraftlens::Kind;
+use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::cli::{help_pages, run_in_process};
 
 /// Its records are from 2026-12-07, 09:00 to 17:45. Topic invoices was deleted at 15:36:19.
@@ -126,11 +128,12 @@ fn conditions_that_cannot_match_are_errors() {
 #[test]
 fn config_values_compare_as_numbers_in_their_unit() {
     let sorted = column("value", &["config:retention.ms", "--sort", "-value"]);
-    let millis: Vec<i64> = sorted.iter().map(|value| value.parse().unwrap()).collect();
+    let as_millis = |value: &String| if value == "-1" { i64::MAX } else { value.parse().unwrap() };
+    let millis: Vec<i64> = sorted.iter().map(as_millis).collect();
     assert!(millis.is_sorted_by(|a, b| a >= b), "{millis:?}");
     assert!(!sorted.is_sorted_by(|a, b| a >= b), "the sample must tell the two orders apart");
 
-    // Retention is the only duration here, and -1 is no limit.
+    // Retention is the only duration here.
     let week = 7 * 86_400_000;
     let short = millis.iter().filter(|millis| (0..week).contains(*millis)).count();
     assert!(short > 0 && short < millis.len());
@@ -141,6 +144,15 @@ fn config_values_compare_as_numbers_in_their_unit() {
     assert_eq!(column("name", &["configs", "--where", "value = 100M"])[0], "segment.bytes");
     assert_eq!(column("entity", &["quotas", "--where", "value = 50M"]), ["user=analytics"]);
     assert!(kraftlens(["list", DEMO, "quotas", "-o", "csv"]).out.contains(",52428800,"));
+}
+
+#[test]
+fn no_limit_is_the_greatest_value() {
+    let unlimited = column("resource", &["config:retention.ms", "--where", "value = -1"]);
+    assert_ne!(unlimited, [""; 0]);
+    let sorted = column("resource", &["config:retention.ms", "--sort", "-value"]);
+    assert_eq!(sorted[..unlimited.len()], unlimited);
+    assert_eq!(column("resource", &["config:retention.ms", "--where", "value > 9999d"]), unlimited);
 }
 
 #[test]
@@ -247,6 +259,40 @@ fn wildcard_history_counts_what_the_snapshot_has() {
     };
     assert_eq!(count(&["topic:*"]), 1);
     assert!(count(&["topic:orders"]) > 1);
+}
+
+#[test]
+fn shortened_whatif_begins_with_the_worst_broker() {
+    let mut records = cluster();
+    records.extend((4..=20).map(|id| broker(id, 3, 33, "a", &[])));
+    records.extend([topic("lonely", U), partition(U, 0, &[20])]);
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &records);
+
+    let text = kraftlens(["whatif", arg(dir.path())]).out;
+    let first_row = text.lines().find(|line| line.starts_with("  ")).unwrap();
+    assert!(first_row.starts_with("  Broker 20 "), "{text}");
+    // Those without replicas share a row.
+    assert!(text.contains("  16 brokers "), "{text}");
+}
+
+#[test]
+fn shortened_page_keeps_the_producer() {
+    const READ: i8 = 3;
+    const WRITE: i8 = 4;
+    let mut records = cluster();
+    for n in 0..15 {
+        let reader = format!("User:reader-{n}");
+        records.push(acl(Uuid([100 + n; 16]), ("t", 3), (&reader, "*"), READ, 3));
+    }
+    records.push(acl(Uuid([99; 16]), ("t", 3), ("User:writer", "*"), WRITE, 3));
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &records);
+
+    let page = kraftlens(["cat", arg(dir.path()), "t"]).out;
+    let (_, access) = page.split_once("\nAccess\n").unwrap();
+    let (listed, _) = access.split_once(" more\n").unwrap();
+    assert!(listed.contains("User:writer") && !listed.contains("User:reader-9"), "{page}");
 }
 
 #[test]

@@ -402,8 +402,8 @@ fn near_misses_get_suggestions() {
     for (args, status, expected) in [
         (&["find", path, "brokers"][..], 2, " /image/cluster/brokers\n"),
         (&["find", path, "orders"], 0, "/image/topics/byName/orders/0\n"),
-        (&["find", path, "order"], 2, " /image/topics/byName/orders\n"),
-        (&["find", path, "_"], 2, "'/image/topics/byName/*_*'\n"),
+        (&["find", path, "order"], 2, " topic:orders?\n"),
+        (&["find", path, "state"], 2, " topic:__transaction_state?\n"),
         (&["diff", path], 2, "`kraftlens diff --help`"),
         (&["info", path, "--nope"], 2, "`kraftlens info --help`"),
         (&["cat", path, "/image/features/metadata.version"], 0, "4.4-IV2"),

@@ -204,7 +204,7 @@ fn refused_records_are_reported() {
 fn unknown_object_exits_2_with_hint() {
     let ran = kraftlens(["history", arg(&dynamic()), "orderz"]);
     assert_eq!(ran.status, 2);
-    assert!(ran.err.contains("no record"), "{}", ran.err);
+    assert!(ran.err.contains("orderz"), "{}", ran.err);
     assert!(has_facts(&ran.err, &["help:", "topic:orders"]), "{}", ran.err);
     for (name, intended) in [("orders-0", "partition:orders-0"), ("1", "broker:1")] {
         let ran = kraftlens(["history", arg(&dynamic()), name]);

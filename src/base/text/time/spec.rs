@@ -95,11 +95,11 @@ impl TimeSpec {
         }
     }
 
-    /// For a time of day, the first time after `start` at which the clocks show it.
+    /// For a time of day, the first time from `start` on at which the clocks show it.
     pub(crate) fn first_after(self, start: Timestamp) -> Option<Timestamp> {
         let Self::TimeOfDayMs(time) = self else { return None };
         let same_day = after_midnight(start, time);
-        Some(if same_day > start { same_day } else { after_midnight(start, time + DAY_MS) })
+        Some(if same_day >= start { same_day } else { after_midnight(start, time + DAY_MS) })
     }
 
     /// Whether it is a time of day that was resolved to `time`, on another date than `log_end`.

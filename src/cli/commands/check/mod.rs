@@ -318,15 +318,14 @@ fn collect_evidence(
         }
         return Ok(catalog.collect_newest(configs, &log_options));
     }
-    if let Some(log) = global.open_series(paths, BaseSnapshot::Newest)? {
-        return Ok(Evidence::from_log(log, configs.to_vec()));
-    }
 
-    let path = match paths {
-        [path] => path.clone(),
-        _ => crate::cli::args::open_input::choose_copy(paths, global)?,
+    let log = match (global.open_series(paths, BaseSnapshot::Newest)?, paths) {
+        (Some(log), _) => log,
+        (None, [path]) => global.open_log(path)?,
+        (None, _) => global.open_log(&crate::cli::args::open_input::choose_copy(paths, global)?)?,
     };
-    Ok(Evidence::from_log(global.open_log(&path)?, configs.to_vec()))
+    global.note_gap_at_moment(&log);
+    Ok(Evidence::from_log(log, configs.to_vec()))
 }
 
 impl CheckReport<'_> {

@@ -31,8 +31,7 @@ pub(super) fn report_missing(
             matches!(resolved.presence, Presence::NeverMentioned(_) | Presence::Unknown(_));
         let may_be_path = is_unknown && resolved.name.is_bare_word();
         let is_path = may_be_path
-            && (path_with_name(tree, path).is_some()
-                || (resolved.help(image.log()).is_none() && similar_path(tree, path).is_some()));
+            && (path_with_name(tree, path).is_some() || resolved.help(image.log()).is_none());
         if !is_path {
             return absence_error(resolved, image.log()).print(err);
         }
