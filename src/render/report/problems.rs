@@ -42,19 +42,21 @@ pub(super) fn to_html(
         }
     }
 
-    let mut plan = loss_on_start_rows(assessment);
+    let losses = loss_on_start_rows(assessment);
+    let mut steps = Vec::new();
     if !assessment.plan.has_only_advice_steps() {
-        plan.extend(marked_step_rows(assessment, InstructionOptions::brief(&|_| true), ""));
+        steps = marked_step_rows(assessment, InstructionOptions::brief(&|_| true), "");
     }
 
     html! {
         @if problems.is_empty() { p.empty { "No problems found in the files that were read." } }
         @for index in problems.iter().take(MAX_ROWS) { (card(assessment, *index, plan_id)) }
         (truncation_note(problems.len(), "kraftlens audit -v"))
-        @if !plan.is_empty() {
+        @if !losses.is_empty() || !steps.is_empty() {
             h3 id=(plan_id) { "Plan" }
             @if let Some(summary) = assessment.plan_summary() { p { (prose_to_html(&summary)) } }
-            (rows_to_html(&plan))
+            @if !losses.is_empty() { (rows_to_html(&losses)) }
+            @if !steps.is_empty() { (rows_to_html(&steps)) }
         }
         @if harms_partitions(assessment) { (affected_topics(derived)) }
         @if !notes.is_empty() { h3 { "Notes" } (rows_to_html(&notes)) }
@@ -88,7 +90,11 @@ fn card(assessment: &Assessment, index: usize, plan_id: &str) -> Markup {
         }
         details.more {
             summary { "Background and evidence (" code { (cause.problem.code.as_str()) } ")" }
-            (rows_to_html(&parts.background))
+            @if parts.background.is_empty() {
+                p.empty { "The files show no further details." }
+            } @else {
+                (rows_to_html(&parts.background))
+            }
         }
     } }
 }
