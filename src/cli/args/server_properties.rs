@@ -157,7 +157,11 @@ impl GlobalArgs {
         files.retain(|(config, _)| !paths.iter().any(|dir| is_found_beside(config, dir)));
         let mut taken = Vec::new();
         for (path, file) in files {
-            self.add_server_properties(file)?;
+            // A path may be repeated, like any other input.
+            let place = Storage::Disk.canonical(path);
+            if self.server_properties.iter().all(|it| Storage::Disk.canonical(&it.path) != place) {
+                self.add_server_properties(file)?;
+            }
             taken.push(path);
         }
         Ok(taken)
@@ -171,9 +175,6 @@ impl GlobalArgs {
             self.server_properties.push(file);
             return Ok(());
         };
-        if Storage::Disk.canonical(&other.path) == Storage::Disk.canonical(&file.path) {
-            return Ok(());
-        }
 
         let message =
             format!("it has the same node.id as {}; pass one file per node", other.path.display());
