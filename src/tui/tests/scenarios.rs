@@ -43,7 +43,7 @@ fn which_static_configs_differ_and_what_is_effective() {
     assert_eq!((row, values.find('8')), (heading + 1, ids.find('1')));
 
     let model = demo_after_keys("5j");
-    line_with(&model, &["min.insync.replicas", "2 d   2 d", "static values differ"]);
+    line_with(&model, &["min.insync.replicas", "2*    2*", "static values differ"]);
     line_with(&model, &["On broker 2"]);
     line_with(&model, &["▶ dynamic, all brokers", "2"]);
 }
