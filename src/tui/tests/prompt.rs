@@ -142,13 +142,13 @@ fn sorting_selects_first_row() {
     }
 }
 
-/// A tab's key returns to its main screen from any depth.
+/// The key of the current tab returns to its main screen from any depth.
 #[test]
 fn tab_key_returns_to_main_screen() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "4jc");
     assert_eq!(breadcrumbs(&model), "brokers › configs of broker 2");
-    keys(&mut model, "14");
+    keys(&mut model, "4");
     assert_eq!((&*breadcrumbs(&model), selection(&model).1), ("brokers", 1));
 }
 

@@ -47,7 +47,7 @@ fn which_topics_were_hit_by_the_outage_saved_as_csv() {
     // The rolling restart hit it too, and the deletion of a topic hit nothing.
     keys(&mut model, "1o");
     assert_eq!(saved_rows(&mut model).len(), 2);
-    keys(&mut model, "2ko");
+    keys(&mut model, "22ko");
     assert_eq!(saved_rows(&mut model).len(), 0);
 }
 

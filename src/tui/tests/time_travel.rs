@@ -21,8 +21,7 @@ fn keys_travel_in_time() {
     for (text, expected, message) in [
         ("", 235, None),
         ("J", 235, Some("end")),
-        // `kraftlens history` ends with the events at 197-212, 213-230, 231 and 232.
-        ("K", 231, None),
+        // `kraftlens history` ends with the events at 197-212, 213-230 and 231-232.
         ("K", 230, None),
         ("K", 212, None),
         ("J", 230, None),
@@ -134,7 +133,7 @@ fn live_log_is_followed() {
     assert_eq!(offset(&model), 235);
     keys(&mut model, "K");
     assert!(browser(&model).time_travel.following.is_none());
-    assert_eq!(offset(&model), 231);
+    assert_eq!(offset(&model), 230);
 }
 
 /// A directory with the log of the sample and its snapshots.
