@@ -205,7 +205,7 @@ impl TableWriter<'_> {
             return Ok(());
         }
         if row_count == 0 {
-            return text.print(&[], true, out);
+            text.print(&[], true, out)?;
         }
         text.print_dropped_columns(out)
     }

@@ -37,7 +37,7 @@ use std::path::{Path, PathBuf};
 Examples:
   kraftlens export /var/lib/kafka --out fleet
   kraftlens export backups/*.tar.gz --out fleet
-  kraftlens export /var/lib/kafka --at yesterday -o csv --out tables")]
+  kraftlens export /var/lib/kafka --at -2h -o csv --out tables")]
 #[allow(clippy::doc_markdown, reason = "this is help text")]
 pub(crate) struct ExportArgs {
     /// Directories, files or archives, or - for stdin
