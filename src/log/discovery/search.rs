@@ -221,11 +221,12 @@ impl DiscoveredPaths {
         });
         let count = dirs.len();
         dirs.retain(|entry| !is_partition_data(storage, &entry.path, has_own_files));
-        let is_of_a_node =
-            dirs.len() < count || dirs.iter().any(|entry| has_metadata_dir_name(&entry.path));
+        let has_partitions = dirs.len() < count;
+        let has_metadata_dir = dirs.iter().any(|entry| has_metadata_dir_name(&entry.path));
+
         // Small files beside loose ones do not make a log directory.
-        let is_log_dir =
-            dirs.len() < count || is_new_disk || has_own_files && (is_of_a_node || !holds_metadata);
+        let is_formatted = has_own_files && (has_metadata_dir || !holds_metadata);
+        let is_log_dir = has_partitions || is_new_disk || is_formatted;
         if holds_metadata {
             self.add_loose_files(storage, dir, listing, &dirs, is_log_dir);
         }

@@ -21,9 +21,9 @@ pub struct FileGroups {
 }
 
 impl FileGroups {
-    /// Groups the segments of each directory with the other files that were given of it. If only one
-    /// directory has segments, it gets the snapshots from elsewhere too. Snapshots without a segment
-    /// stay separate, as copies from different times.
+    /// Groups the segments of each directory with the other files that were given of it. If only
+    /// one directory has segments, it gets the snapshots from elsewhere too. Snapshots without a
+    /// segment stay separate, as copies from different times.
     pub(crate) fn find(storage: &Storage, paths: &[PathBuf]) -> Self {
         let mut groups = Self::default();
         if paths.len() < 2 {
