@@ -378,7 +378,8 @@ impl PreflightPageBuilder<'_> {
         let Preflight { cluster, sent_changes, losses, .. } = self.preflight;
         let mut rows = Vec::new();
         let gains = gained_capabilities(cluster, sent_changes);
-        if !gains.is_empty() {
+        // A refusal is long enough without them. What would be lost is always said.
+        if self.preflight.can_proceed() && !gains.is_empty() {
             rows.push(Row::note(&format!("This enables {}", gains.join(", "))));
         }
 
