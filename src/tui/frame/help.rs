@@ -25,10 +25,8 @@ const LEGEND: [(Status, &str); 6] = [
 ];
 
 /// Commands that work in every view.
-const GLOBAL_COMMANDS: [Command; 9] = [
+const GLOBAL_COMMANDS: [Command; 7] = [
     Command::OpenPrompt,
-    Command::StepInTime { forward: false },
-    Command::StepInTime { forward: true },
     Command::LastHealthy,
     Command::ToggleMark,
     Command::Diff,
@@ -81,11 +79,14 @@ fn lines(model: &Model) -> Vec<Line<'static>> {
     let mut commands =
         model.browser.as_ref().map(|browser| browser.available_commands()).unwrap_or_default();
     commands.extend(GLOBAL_COMMANDS);
+    // They share a line below, so that the page fits 24 rows.
+    commands.retain(|command| !matches!(command, Command::StepInTime { .. }));
     add("1 to 8", "open a tab; again for its next list", theme::ACCENT);
     add("↑  ↓  PgUp  PgDn", "move; g and G: first and last line", theme::ACCENT);
     for binding in commands.into_iter().unique().filter_map(non_typing_binding) {
         add(&names(binding.keys), binding.help, theme::ACCENT);
     }
+    add("K  J", "the previous and the next event; in Records: batch", theme::ACCENT);
     add(":9:00..", "what changed since 9:00; :9:00 goes to that time", theme::ACCENT);
     lines
 }
