@@ -150,8 +150,9 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
     let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-');
     let first = text.split(|c| !is_name_char(c)).next().unwrap_or_default();
     let rest = text.get(first.len()..).unwrap_or_default();
-    // A column's name alone is a word like any other, as in `default.replication.factor`.
-    let column = kind.field(first).is_ok() && rest.starts_with([' ', '=', '!', '<', '>', '~']);
+    // A column's name alone is a word like any other, as in `default.replication.factor` or
+    // the entity `user=<default>`.
+    let column = kind.field(first).is_ok() && rest.starts_with(' ');
     let keyword = ["not", "len"].contains(&first) && rest.starts_with([' ', '(']);
     if column
         || keyword
