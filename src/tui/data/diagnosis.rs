@@ -3,10 +3,10 @@
 
 use super::context::Context;
 use crate::base::problem::{Code, Severity, Subjects};
-use crate::base::text::{Thousands, capitalize};
+use crate::base::text::{Thousands, capitalize, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
-use crate::diagnosis::{Cause, DiagnoseOptions, Situation};
-use crate::evidence::IncompleteState;
+use crate::diagnosis::{Cause, DiagnoseOptions, Scope, Situation};
+use crate::evidence::{Cluster, IncompleteState};
 use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
 use crate::render::subject::{ProblemMarks, StopPredictions};
@@ -16,6 +16,7 @@ use crate::render::{
 };
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The most rows that one problem marks.
@@ -215,6 +216,18 @@ fn verdict(assessment: &Assessment, ctx: &Context) -> (Status, String) {
     (if is_fine { Status::Good } else { status }, assessment.headline())
 }
 
+/// Says why nodes are marked by a problem in their own files, which need not name them.
+fn found_on_row(cause: &Cause, cluster: &Cluster) -> Option<Row> {
+    let is_local = matches!(cause.scope, Scope::Files | Scope::Node);
+    let nodes = cause.nodes.iter().filter_map(|node| cluster.nodes[*node].id());
+    let ids: BTreeSet<i32> = nodes.map(|id| id.0).collect();
+    if !is_local || ids.is_empty() {
+        return None;
+    }
+    let nodes = join_with_noun("node", &Vec::from_iter(ids));
+    Some(Row::note(&format!("Found on {nodes}")))
+}
+
 fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
     let problem = &cause.problem;
@@ -222,6 +235,7 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     let mut details = Page::default();
     details.add_cause_heading(assessment, cause);
     let mut rows = linked_evidence_rows(&assessment.diagnosis.causes, index, cause);
+    rows.extend(found_on_row(cause, cluster));
 
     let mut evidence = vec![problem.code.as_str().to_owned()];
     evidence.extend(problem.consequences.iter().map(|it| consequence_row(it).text));

@@ -70,6 +70,12 @@ fn marked_but_not_named(model: &mut Model) -> Vec<i32> {
     let mut unnamed = Vec::new();
     for subject in diagnosis.marks.subjects() {
         let (Subject::Broker(id) | Subject::Controller(id)) = *subject else { continue };
+        // Where several directories claim one ID, problems name the directories instead.
+        let copies = browser(model).ctx.input.copies_if_several.iter();
+        if copies.filter(|copy| copy.node_id == Some(id)).count() > 1 {
+            continue;
+        }
+
         let mark = &diagnosis.marks.of_subject(subject.clone())[0];
         let (Severity::Error, Some(cause)) = (mark.severity, mark.cause_index) else { continue };
 
