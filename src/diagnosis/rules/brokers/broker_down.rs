@@ -450,12 +450,13 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
             if combined.len() == 1 { "it" } else { "them" }
         )
     };
+
+    // The start is a fix of its own, so that the plan can hold it back where it is not safe.
     let action = format!(
-        "first start {names}, and reassign the replicas to {targets} with \
+        "wait for {names} to be up again, and then reassign the replicas to {targets} with \
          kafka-reassign-partitions.sh. {last_step}"
     );
-    violations
-        .add_fix_when("to scale down", Fix::start(retired.iter().map(|id| NodeId(*id)), action));
+    violations.add_fix_when("to scale down", action);
 }
 
 /// Each group has its coordinator on the leader of one partition of `__consumer_offsets`.
