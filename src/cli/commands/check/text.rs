@@ -150,7 +150,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
 fn intact_files_headline(assessment: &Assessment) -> String {
     let headline = match assessment.cluster.nodes.as_slice() {
         [node] if node.log.dir().is_none() && node.log_dirs.is_empty() => {
-            if node.log.files().len() == 1 {
+            if node.log.files().len() == 1 && assessment.cluster.superseded_copy_count == 0 {
                 "The file is intact."
             } else {
                 "The files are intact."
