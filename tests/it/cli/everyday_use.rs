@@ -1,7 +1,7 @@
 //! What every user meets on the first day: names, times, queries, narrow terminals and hints.
 
 use crate::cli::{arg, items, kraftlens, run_json};
-use crate::support::builder::{U, acl, broker, cluster, partition, topic, write};
+use crate::support::builder::{U, acl, broker, cluster, feature, partition, topic, write};
 use kraftlens::Kind;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::cli::{help_pages, run_in_process};
@@ -263,9 +263,13 @@ fn wildcard_history_counts_what_the_snapshot_has() {
 
 #[test]
 fn shortened_whatif_begins_with_the_worst_broker() {
-    let mut records = cluster();
-    records.extend((4..=20).map(|id| broker(id, 3, 33, "a", &[])));
-    records.extend([topic("lonely", U), partition(U, 0, &[20])]);
+    let directories = |id: u8| vec![Uuid([id; 16])];
+    let mut records = vec![feature("metadata.version", 29)];
+    for id in 1..=20_u8 {
+        records.push(broker(id.into(), 3, 33, "a", &[]).set("LogDirs", directories(id)));
+    }
+    records.push(topic("lonely", U));
+    records.push(partition(U, 0, &[20]).set("Directories", directories(20)));
     let dir = tempfile::tempdir().unwrap();
     write(dir.path(), &records);
 
@@ -273,7 +277,7 @@ fn shortened_whatif_begins_with_the_worst_broker() {
     let first_row = text.lines().find(|line| line.starts_with("  ")).unwrap();
     assert!(first_row.starts_with("  Broker 20 "), "{text}");
     // Those without replicas share a row.
-    assert!(text.contains("  16 brokers "), "{text}");
+    assert!(text.contains("  19 brokers "), "{text}");
 }
 
 #[test]
