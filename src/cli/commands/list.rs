@@ -105,10 +105,7 @@ pub(crate) fn run(
         if !args.help {
             return list_kinds(args, global, console);
         }
-        let page =
-            super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
-        console.out.write_all(page.as_bytes())?;
-        return Ok(Outcome::default());
+        return command_help(console);
     };
     if args.help {
         return help(*kind, console);
@@ -141,10 +138,8 @@ pub(crate) fn run(
         Table::from_derived(derived, *kind, global.reveal).with_keys_named_by(&request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
-    let mut empty_note = None;
-    if rows.is_empty() {
-        empty_note = explain_empty_table(&table, name, global)?;
-    }
+    let empty_note =
+        if rows.is_empty() { explain_empty_table(&table, name, global)? } else { None };
     print(&table, rows, &request, caveats.as_caveats(), args, console)?;
     console.out.flush()?;
     if table.has_compared_inexact_time() {
@@ -520,6 +515,13 @@ fn print(
         }
     };
     writer("rows", &columns).print(rows.len(), &write, console.out)
+}
+
+/// `list --help`.
+fn command_help(console: &mut Console<'_>) -> CommandResult {
+    let page = super::help::command_help(&crate::cli::command(), "list", true).unwrap_or_default();
+    console.out.write_all(page.as_bytes())?;
+    Ok(Outcome::default())
 }
 
 /// `list KIND --help`.
