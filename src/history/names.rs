@@ -205,10 +205,15 @@ impl ResolvedName {
                 format!("{object} does not exist yet; it appears {time} (offset {})", time.offset)
             }
             Presence::Mentioned => format!("'{text}' is not in this state, but records mention it"),
-            Presence::NeverMentioned(_) if self.name.selector.names_specific_objects() => {
-                format!("these files never mention '{text}'")
-            }
-            Presence::NeverMentioned(_) => format!("nothing in these files matches '{text}'"),
+            Presence::NeverMentioned(_) => match &self.name.selector {
+                _ if self.name.is_bare_word() => {
+                    format!("no topic, partition or node in these files matches '{text}'")
+                }
+                Selector::Named(Kind::Config, _) => {
+                    format!("no dynamic config in these files matches '{text}'")
+                }
+                _ => format!("nothing in these files matches '{text}'"),
+            },
             Presence::Unknown(_) => {
                 format!("'{text}' is not in the records that were read, but it may exist")
             }

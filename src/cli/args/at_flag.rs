@@ -2,8 +2,9 @@
 //! was wrong.
 
 use super::global::GlobalArgs;
+use crate::base::error::ErrorKind;
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{HumanTime, TimeSpec};
+use crate::base::text::{HumanTime, Rfc3339, TimeSpec};
 use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
 use crate::history::{
@@ -116,7 +117,7 @@ pub(crate) fn resolve_period(
 ) -> Result<HistoryBounds, Failure> {
     let mut bounds = HistoryBounds::default();
     if let Some(from) = from {
-        bounds.from = Some(from.resolve_bound("--from", path, global)?);
+        bounds.from = Some(from.resolve_start(path, global)?);
     }
     let Some(to) = to else { return Ok(bounds) };
 
@@ -132,7 +133,7 @@ pub(crate) fn resolve_period(
             return Ok(HistoryBounds { to: Some(Moment::Time(next)), ..bounds });
         }
     }
-    Ok(HistoryBounds { to: Some(to.resolve_bound("--to", path, global)?), ..bounds })
+    Ok(HistoryBounds { to: Some(to.resolve_end(path, global)?), ..bounds })
 }
 
 fn note_other_day(
@@ -148,6 +149,40 @@ fn note_other_day(
             HumanTime(time),
             HumanTime(log_end)
         ));
+    }
+}
+
+/// Resolves the time of a state. A time of day after the last record means the day before, unless
+/// the files begin after that.
+fn time_of_state(
+    spec: TimeSpec,
+    log_end: Timestamp,
+    path: &Path,
+    global: &GlobalArgs,
+) -> Timestamp {
+    let time = spec.resolve(log_end, log_end);
+    if !spec.has_moved_to_other_day(time, log_end) {
+        return time;
+    }
+
+    let day_before = global.with_moment(Some(Moment::Time(time))).with_own_queues();
+    match day_before.open_log(path) {
+        Err(error) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
+            spec.first_after(log_end).unwrap_or(time)
+        }
+        _ => time,
+    }
+}
+
+/// Kafka's tools take milliseconds since 1970, where a number is an offset here.
+fn note_if_timestamp(moment: Moment, global: &GlobalArgs) {
+    /// The years 2001 to 2286. At two records a second, no log gets there.
+    const TIMESTAMPS: std::ops::Range<i64> = 1_000_000_000_000..10_000_000_000_000;
+    if let Moment::Offset(Offset(number)) = moment
+        && TIMESTAMPS.contains(&number)
+    {
+        let time = Rfc3339(Timestamp(number));
+        global.queue_note(format!("{number} is read as an offset; for the time, pass {time}"));
     }
 }
 
@@ -181,28 +216,35 @@ pub(crate) fn check_from_not_after_to(
 }
 
 impl MomentSpec {
-    /// Like [`Self::resolve`] for one end of a period, with a note if a time of day is not on the
-    /// date of the last record.
-    pub(crate) fn resolve_bound(
-        self,
-        flag: &str,
-        path: &Path,
-        global: &GlobalArgs,
-    ) -> Result<Moment, Failure> {
+    /// Like [`Self::resolve`] for `--from`, which may be before the files begin. A note says if a
+    /// time of day is not on the date of the last record.
+    pub(crate) fn resolve_start(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
         let Self::Relative(spec) = self else { return self.resolve(path, global) };
         let log_end = last_record_time(path, global)?;
         let time = spec.resolve(log_end, log_end);
-        note_other_day(flag, spec, time, log_end, global);
+        note_other_day("--from", spec, time, log_end, global);
+        Ok(Moment::Time(time))
+    }
+
+    /// Like [`Self::resolve`] for `--to`, with the same note.
+    pub(crate) fn resolve_end(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
+        let Self::Relative(spec) = self else { return self.resolve(path, global) };
+        let log_end = last_record_time(path, global)?;
+        let time = time_of_state(spec, log_end, path, global);
+        note_other_day("--to", spec, time, log_end, global);
         Ok(Moment::Time(time))
     }
 
     /// Resolves it against the log at a path.
     pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
         match self {
-            Self::Absolute(moment) => Ok(moment),
+            Self::Absolute(moment) => {
+                note_if_timestamp(moment, global);
+                Ok(moment)
+            }
             Self::Relative(time) => {
                 let end = last_record_time(path, global)?;
-                Ok(Moment::Time(time.resolve(end, end)))
+                Ok(Moment::Time(time_of_state(time, end, path, global)))
             }
             Self::End => {
                 let log = global.with_moment(None).open_log(path)?;

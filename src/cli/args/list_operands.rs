@@ -36,6 +36,14 @@ impl ListOperands {
         if paths.is_empty() {
             return Ok(input_path::resolve(Path::new(".")));
         }
+
+        // `list PATH partitions orders`: the kind is right, and the word after it is too much.
+        let before_last = self.rest.split_last().map_or(&[][..], |(_, others)| others);
+        if before_last.iter().any(|it| has_kind(&it.to_string_lossy()) && !exists(it)) {
+            let message = "list takes a kind or an object, but not both".to_owned();
+            let hint = "use topic:NAME, 'partition:NAME-*', or a kind with --where".to_owned();
+            return Err(Failure::Other { message, hint: Some(hint) });
+        }
         only_input(&paths, global)
     }
 

@@ -1,7 +1,9 @@
 //! `list`: tables for people and scripts.
 
 use crate::base::problem::Code;
-use crate::base::text::{Escaped, Thousands, counted, escape_keeping_shell_quotes, join_with_noun};
+use crate::base::text::{
+    Escaped, Thousands, counted, escape_keeping_shell_quotes, join_with_noun, similar_names,
+};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
@@ -19,6 +21,7 @@ use crate::model::{
 };
 use crate::query::table::{Filter, FilterError, RowIndex, Table, count_by_field, select, sort};
 use crate::render::formats::caveats::Caveats;
+use crate::render::formats::fit::is_name_column;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{stopped_cluster_note, wrap_text};
@@ -139,7 +142,7 @@ pub(crate) fn run(
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
     let empty_note =
-        if rows.is_empty() { explain_empty_table(&table, name, global)? } else { None };
+        if rows.is_empty() { explain_empty_table(&table, name, &request, global)? } else { None };
     print(&table, rows, &request, caveats.as_caveats(), args, console)?;
     console.out.flush()?;
     if table.has_compared_inexact_time() {
@@ -220,14 +223,19 @@ fn select_rows(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> Ve
 fn explain_empty_table(
     table: &Table<'_>,
     name: &ObjectName,
+    request: &ListRequest,
     global: &GlobalArgs,
 ) -> Result<Option<String>, Failure> {
     let kind = table.kind;
     let image = table.state().image();
-    let unfiltered_count = select_rows(table, &name.selector, &[]).len();
-    if unfiltered_count > 0 {
-        let checked = counted(unfiltered_count, "row", "rows");
-        return Ok(Some(format!("no {} match --where ({checked} checked)", kind.plural())));
+    let unfiltered = select_rows(table, &name.selector, &[]);
+    if !unfiltered.is_empty() {
+        let checked = counted(unfiltered.len(), "row", "rows");
+        let mut note = format!("no {} match --where ({checked} checked)", kind.plural());
+        if let Some(condition) = similar_condition(table, &unfiltered, &request.filters) {
+            note += &format!("; did you mean {condition}?");
+        }
+        return Ok(Some(note));
     }
 
     if name.selector.names_topic_or_node() {
@@ -260,6 +268,22 @@ fn explain_empty_table(
         note += &format!("; {hint}");
     }
     Ok(Some(note))
+}
+
+/// A test for a name that one of `rows` has, in place of a similar name that none has.
+fn similar_condition(table: &Table<'_>, rows: &[RowIndex], filters: &[Filter]) -> Option<String> {
+    for field in table.kind.fields().filter(|field| is_name_column(field.name)) {
+        for wanted in filters.iter().flat_map(|filter| filter.texts_asked_of(field.name)) {
+            let counts = count_by_field(table, rows, field);
+            let known = counts.iter().filter_map(|(value, _)| value.as_text());
+            if let [similar, ..] = similar_names(wanted, known)[..]
+                && counts.iter().all(|(value, _)| value.as_text() != Some(wanted))
+            {
+                return Some(format!("{} = {similar}", field.name));
+            }
+        }
+    }
+    None
 }
 
 /// `list PATH`: each kind, with the number of rows that its table has.

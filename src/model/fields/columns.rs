@@ -18,7 +18,7 @@ impl Kind {
             Self::Acl => &["created"],
             Self::Scram => &["setWith", "created", "iterations"],
             Self::Token => &["renewers", "requester", "expiresAtLatest"],
-            Self::User => &["quotas", "login"],
+            Self::User => &["quotas", "superUser"],
             Self::Voter => &["kraftVersion", "directoryId", "source", "registered"],
             Self::EpochLeader => &["grantingVoters", "startOffset"],
             Self::File => &["batches", "firstOffset", "lastOffset", "ignored"],

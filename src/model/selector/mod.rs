@@ -185,7 +185,7 @@ impl FromStr for Selector {
             });
         };
         let syntax_error =
-            |example: &str| Err(format!("there is no {kind} {name}; use the form {example}"));
+            |example: &str| Err(format!("{kind}:{name} has the wrong form; write it as {example}"));
         let parsed = NamePattern::parse(name);
         match kind {
             _ if name.is_empty() => Ok(Self::Kind(kind)),

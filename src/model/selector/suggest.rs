@@ -69,6 +69,12 @@ pub(crate) fn suggest_names(
         }
         Selector::Named(Kind::EpochLeader, _) => None,
         Selector::Named(kind, name) => {
+            if *kind == Kind::Config
+                && let Some(selector) = static_config_selector(name, image)
+            {
+                return Some(NameHint::Similar(vec![selector]));
+            }
+
             let known: BTreeSet<_> =
                 ids_in_image(image, *kind).iter().flat_map(typed_names).collect();
             suggest_among(kind.name(), name, known.iter().map(String::as_str))
@@ -96,12 +102,13 @@ fn suggest_among<'a>(
 fn suggest_for_topic(name: &str, image: &Image, topics: &BTreeSet<&str>) -> Option<NameHint> {
     // An object of another kind with this very name is likelier than a typo.
     let mut others = Vec::new();
-    for kind in [Kind::Partition, Kind::Broker, Kind::Controller] {
+    for kind in [Kind::Partition, Kind::Broker, Kind::Controller, Kind::Config] {
         let text = format!("{kind}:{name}");
         if text.parse().is_ok_and(|selector: Selector| selector.exists_in(image)) {
             others.push(text);
         }
     }
+    others.extend(static_config_selector(name, image));
     if user_names(image).contains(name) {
         others.push(format!("User:{name}"));
     }
@@ -145,6 +152,13 @@ fn suggest_partition(
     }
     names.truncate(MAX_SUGGESTIONS);
     (!names.is_empty()).then_some(NameHint::Similar(names))
+}
+
+/// The selector for this key on all brokers, quoted for a shell, if any broker reports it.
+fn static_config_selector(key: &str, image: &Image) -> Option<String> {
+    let text = format!("static-config:*/{key}");
+    let selector: Selector = text.parse().ok()?;
+    selector.exists_in(image).then(|| shell_quote(&text).into_owned())
 }
 
 /// Without `User:`.

@@ -95,6 +95,8 @@ fn empty_table_has_a_note_and_succeeds() {
     for (args, expected) in [
         (&["tokens"][..], "no tokens"),
         (&["partitions", "--where", "leader = 7"], "--where"),
+        (&["partitions", "--where", "topic = ordrs"], "topic = orders?"),
+        (&["acls", "--where", "principal = billing"], "principal = User:billing?"),
         (&["topic:x*"], "topic:x*"),
         (&["config:orders"], "config:TOPIC:orders"),
         (&["acl:User:billing"], "principal = User:billing"),
@@ -196,7 +198,7 @@ fn moment_after_the_files_has_one_note() {
         ("whatif", &[]),
         ("access", &[]),
     ] {
-        for (at, count) in [("2026-12-29", 1), ("17:45:02", 0)] {
+        for (at, count) in [("2026-12-29", 1), ("18:00", 1), ("17:45:02", 0)] {
             let ran = kraftlens([&[command, DEMO, "--at", at], operands].concat());
             assert_eq!((ran.out + &ran.err).matches(note).count(), count, "{command} {at}");
         }
@@ -317,6 +319,19 @@ fn refused_options_get_our_form_or_no_hint() {
         // The last one points to --help.
         assert_eq!(hints.len(), 1 + usize::from(expected.is_some()), "{args:?}: {}", ran.err);
         assert!(hints[0].contains(expected.unwrap_or("--help")), "{args:?}: {}", ran.err);
+    }
+}
+
+#[test]
+fn words_in_the_wrong_place_get_the_right_form() {
+    for (args, expected) in [
+        (&["history", DEMO, "retention.ms"][..], "config:retention.ms"),
+        (&["history", DEMO, "config:num.io.threads"], "'static-config:*/num.io.threads'"),
+        (&["history", DEMO, "--from", "1796659200000"], "2026-12-07T16:00:00Z"),
+        (&["list", DEMO, "partitions", "orders"], "--where"),
+    ] {
+        let ran = kraftlens(args);
+        assert!(ran.status == 2 && ran.err.contains(expected), "{args:?}: {}", ran.err);
     }
 }
 

@@ -154,8 +154,8 @@ impl<'a> DiffInputs<'a> {
             resolve_period(args.from, args.to, first, global)?
         } else {
             // Each time counts from the last record of its own input.
-            let from = args.from.map(|when| when.resolve_bound("--from", first, global));
-            let to = args.to.map(|when| when.resolve_bound("--to", second, global));
+            let from = args.from.map(|when| when.resolve_start(first, global));
+            let to = args.to.map(|when| when.resolve_end(second, global));
             HistoryBounds { from: from.transpose()?, to: to.transpose()? }
         };
         let from = global.with_moment(period.from);

@@ -93,7 +93,7 @@ impl Filter {
     }
 
     /// The texts that the filter tests a field for, with `=` or `in`.
-    pub(super) fn texts_asked_of(&self, field_name: &str) -> Vec<&str> {
+    pub(crate) fn texts_asked_of(&self, field_name: &str) -> Vec<&str> {
         let mut values = Vec::new();
         let mut pending = vec![&self.0];
         while let Some(expression) = pending.pop() {
