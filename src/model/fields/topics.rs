@@ -3,7 +3,7 @@
 use super::{Field, FieldType as T};
 use crate::image::{BrokerList, Partition, Topic};
 use crate::kafka::codes::MirrorState;
-use crate::model::availability::OfflineCause;
+use crate::model::availability::{OfflineCause, refuses_writes};
 use crate::model::effective_configs::ConfigSource;
 use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
@@ -59,7 +59,7 @@ pub(super) static TOPIC: &[Field] = &[
     .derive_from_state(|o, d, to| {
         let topic_override = o.topic().and_then(|t| d.min_isr().topic_override(t));
         write_partition_count(o, to, |p| {
-            is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0)
+            is_under_min_isr(p, d.min_isr().resolve(topic_override, p.leader().0).0, d)
         });
     }),
     Field::number("reassigning", "partitions", "partitions that are being reassigned")
@@ -169,9 +169,10 @@ pub(super) static PARTITION: &[Field] = &[
         "fewer in-sync replicas than replicas, not counting those being added",
     )
     .derive(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
-    Field::flag("underMinIsr", "offline, or fewer in-sync replicas than minIsr").derive_from_state(
-        |o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min))),
-    ),
+    Field::flag("underMinIsr", "offline, or too few in-sync replicas for a write with acks=all")
+        .derive_from_state(|o, d, to| {
+            to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min, d)))
+        }),
     Field::flag("atMinIsr", "exactly minIsr in-sync replicas")
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, p)| isr_count(p) == min))),
     Field::number("preferredLeader", "broker ID", "its first replica")
@@ -203,8 +204,8 @@ fn isr_count(partition: &Partition) -> i32 {
     i32::try_from(partition.isr_count()).unwrap_or(i32::MAX)
 }
 
-fn is_under_min_isr(partition: &Partition, min: i32) -> bool {
-    partition.is_offline() || isr_count(partition) < min
+fn is_under_min_isr(partition: &Partition, min: i32, derived: &DerivedState<'_>) -> bool {
+    partition.is_offline() || refuses_writes(partition, min, derived.state().image())
 }
 
 #[inline(always)]

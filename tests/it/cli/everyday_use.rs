@@ -1,7 +1,7 @@
 //! What every user meets on the first day: names, times, queries, narrow terminals and hints.
 
 use crate::cli::{arg, items, kraftlens, run_json};
-use crate::support::builder::{U, acl, broker, cluster, feature, partition, topic, write};
+use crate::support::builder::{T, U, acl, broker, cluster, feature, partition, topic, write};
 use kraftlens::Kind;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::cli::{help_pages, run_in_process};
@@ -165,6 +165,21 @@ fn isr_is_a_set_and_replicas_are_a_list() {
     assert_eq!(count("17:00", "replicas != isr"), count("17:00", "underReplicated"));
     assert_eq!(count("14:00", "isr = (3, 1, 2)"), count("14:00", "replicaCount = 3"));
     assert!(count("14:00", "replicas = (3, 1, 2)") < count("14:00", "replicaCount = 3"));
+}
+
+// Kafka: Partition.effectiveMinIsr.
+#[test]
+fn single_replica_is_not_under_min_isr() {
+    // Topic t has min.insync.replicas=2.
+    let mut records = cluster();
+    records.push(partition(T, 2, &[1]));
+    records.push(partition(T, 3, &[1, 2]).set("Isr", vec![1]));
+    let dir = tempfile::tempdir().unwrap();
+    write(dir.path(), &records);
+
+    let document = run_json(&["list", arg(dir.path()), "partitions", "--where", "underMinIsr"]);
+    let rows = items(&document["rows"]);
+    assert!(rows.len() == 1 && rows[0]["partition"] == 3, "{document}");
 }
 
 #[test]
