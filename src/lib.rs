@@ -12,10 +12,11 @@
 //! | ACLs | [`Image::acl_bindings`] |
 //! | Any object's fields, such as a quota's | [`ids`], [`Object`] |
 //! | The differences between two states | [`diff()`] |
-//! | A cluster's problems, and what to do | [`unstable`], which may change in any release |
+//! | A cluster's problems, and what to do | `unstable`, with the feature of that name |
 //!
-//! Use `default-features = false` to leave out the command line and the browser. The code on this
-//! page runs on the demo cluster in `sample-snapshots`, and `examples/` has three small programs.
+//! Use `default-features = false` to build only the reader, without the audit, the command line and
+//! the browser. The code on this page runs on the demo cluster in `sample-snapshots`, and
+//! `examples/` has three small programs.
 //!
 //! Passwords and keys are printed as `[redacted]`, also by `Debug`. To get one, you have to ask for
 //! it: with [`metadata::ConfigValue::reveal`] or [`records::RecordData::to_json_with_secrets`], by
@@ -112,19 +113,26 @@ mod kafka;
 
 // View: objects, tree and tables, differences, events.
 mod diff;
+#[cfg(any(feature = "unstable", test))]
 mod history;
 mod model;
+#[cfg(any(feature = "unstable", test))]
 mod query;
 
 // Judge: what is there, what Kafka would do, what is wrong, what to do.
+#[cfg(any(feature = "unstable", test))]
 mod diagnosis;
+#[cfg(any(feature = "unstable", test))]
 mod evidence;
+#[cfg(any(feature = "unstable", test))]
 mod plan;
+#[cfg(any(feature = "unstable", test))]
 mod predict;
 
 // Write: repaired metadata, files for others, pages and machine-readable formats.
 #[cfg(feature = "cli")]
 mod export;
+#[cfg(any(feature = "unstable", test))]
 mod recover;
 #[cfg(feature = "cli")]
 mod render;
@@ -233,6 +241,7 @@ pub mod problems {
 ///     println!("{}", step.describe(cluster));
 /// }
 /// ```
+#[cfg(feature = "unstable")]
 pub mod unstable {
     /// Unstable: which clusters, nodes and log directories are in the given paths.
     pub mod evidence {
@@ -308,20 +317,24 @@ pub mod unstable {
             Versions,
         };
     }
+}
 
-    /// The types of hidden methods and fields, and of the bounds of `Array`.
-    #[doc(hidden)]
-    pub mod details {
-        pub use crate::base::bytes::Cursor;
-        pub use crate::image::{Change, Quota, Tally, TypeTally};
-        pub use crate::kafka::codes::ZkMigrationState;
-        pub use crate::log::{
-            CopySeries, FileGroups, MomentRange, ReadProgress, RecoveredLog, RecoveryFailure,
-            Truncation,
-        };
-        pub use crate::record::{Decode, SpanSink, Text};
-        pub use crate::source::{BufferId, Overlay, SourceBuffers};
-    }
+/// The types of hidden methods and fields, of the bounds of `Array`, and of those options that only
+/// `unstable` documents.
+#[doc(hidden)]
+pub mod details {
+    pub use crate::base::bytes::Cursor;
+    pub use crate::image::{Change, Quota, Tally, TypeTally};
+    pub use crate::kafka::codes::ZkMigrationState;
+    pub use crate::log::{
+        CopySeries, FileGroups, LiveProbe, MomentRange, ReadDepth, ReadProgress, RecoveredLog,
+        RecoveryFailure, Truncation,
+    };
+    pub use crate::record::schema::{
+        DefaultValue, Field, RecordSchema, Schemas, Struct, Type, Versions,
+    };
+    pub use crate::record::{Decode, SpanSink, Text};
+    pub use crate::source::{BufferId, Overlay, SourceBuffers};
 }
 
 /// For this package's binary, tests, benchmarks and fuzz targets. It is not part of the library's

@@ -5,7 +5,6 @@
 
 use kraftlens::metadata::ConfigResourceType;
 use kraftlens::records::RecordData;
-use kraftlens::unstable::evidence::ServerProperties;
 use kraftlens::{Code, Kind, Log, LogOptions, Object, Selection, State, diff, ids};
 use serde_json::{Value as Json, json};
 use std::collections::BTreeMap;
@@ -194,10 +193,21 @@ fn secrets_are_not_printed_by_accident() {
         Ok::<(), ()>(())
     })
     .unwrap();
-    let properties = format!("node.id=1\nssl.keystore.password={PASSWORD}\n");
-    let properties = ServerProperties::parse("server.properties".as_ref(), properties.as_bytes());
-    printed += &format!("{:?}", properties.unwrap());
 
+    assert_has_no_password(&printed);
+}
+
+#[cfg(feature = "unstable")]
+#[test]
+fn debug_output_of_server_properties_has_no_password() {
+    use kraftlens::unstable::evidence::ServerProperties;
+
+    let text = format!("node.id=1\nssl.keystore.password={PASSWORD}\n");
+    let properties = ServerProperties::parse("server.properties".as_ref(), text.as_bytes());
+    assert_has_no_password(&format!("{:?}", properties.unwrap()));
+}
+
+fn assert_has_no_password(printed: &str) {
     assert!(!printed.contains(PASSWORD));
     let as_numbers = format!("{:?}", PASSWORD.as_bytes());
     assert!(!printed.contains(as_numbers.trim_matches(['[', ']'])));
