@@ -131,7 +131,7 @@ impl<'a> ImagePair<'a> {
         let mut keys = BTreeSet::new();
         for image in [self.before, self.after] {
             if let Some(configs) = image.configs().get(&resource) {
-                keys.extend(configs.iter().map(|(key, _)| key.clone()));
+                keys.extend(configs.keys().cloned());
             }
         }
 

@@ -9,6 +9,7 @@ use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow};
 use crate::image::{Progress as _, State, StepSize, Timeline};
 use crate::render::time_axis::short_time;
 use crate::render::{self, Page, Tone, action_mark, field_rows};
+use crate::source::Storage;
 use crate::tui::data::context::Context;
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::data::log_position::{LogPosition, MarkedState};
@@ -83,7 +84,8 @@ impl DiffSource {
 fn two_snapshots(ctx: &Context) -> Option<[&Path; 2]> {
     let [first, second] = ctx.input.paths.as_slice() else { return None };
     let has_no_log = ctx.state.image().log().segments().is_empty();
-    let applies = has_no_log && ctx.log_position.is_end && first.is_file() && second.is_file();
+    let are_files = Storage::Disk.is_file(first) && Storage::Disk.is_file(second);
+    let applies = has_no_log && ctx.log_position.is_end && are_files;
     applies.then_some([first.as_path(), second.as_path()])
 }
 

@@ -53,7 +53,7 @@ impl QuorumCheck for TooFewVoters {
             Some(LostVote::OtherDirectory)
         };
 
-        let mut absent_voters: Vec<NodeId> = voters.ids.iter().copied().collect();
+        let mut absent_voters = voters.ids.clone();
         absent_voters.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
 
         let mut nodes = current.iter().map(|&node| &cluster.nodes[node]);
