@@ -8,15 +8,14 @@ use itertools::Itertools as _;
 /// What Kafka's own components and drafts read, outside the broker's list of configs. An entry that
 /// ends in a dot is a prefix.
 // Kafka: StandardAuthorizer, JmxReporter, AbstractConfig.instantiateConfigProviders and
-// TopicBasedRemoteLogMetadataManagerConfig.
-const COMPONENT_KEYS: [&str; 10] = [
+// RemoteLogManagerConfig.
+const COMPONENT_KEYS: [&str; 9] = [
     "allow.everyone.if.no.acl.found",
     "client.configs.max.bytes",
     "client.configs.policy.class.name",
     "config.providers.",
     "metrics.context.",
     "metrics.jmx.",
-    "remote.log.metadata.",
     "rlmm.config.",
     "rsm.config.",
     "super.users",
