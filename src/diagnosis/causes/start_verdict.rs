@@ -4,6 +4,7 @@ use super::{Cause, Scope};
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::Diagnosis;
 use crate::diagnosis::findings::Finding;
+use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{
     AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, StartFailure, Unknown, Verdict,
@@ -46,10 +47,17 @@ pub(in crate::diagnosis) fn confirm(
     if let Some(missing) = outcome.missing_input {
         return Verdict::Unknown(Unknown::PartOfCluster(missing));
     }
-    if causes.iter().any(|cause| cause.needs_action() && cause.concerns_start()) {
+    if causes.iter().any(casts_doubt_on_start) {
         return Verdict::Unknown(Unknown::Problems);
     }
     Verdict::Safe
+}
+
+fn casts_doubt_on_start(cause: &Cause) -> bool {
+    // The simulation starts each node on the files that were passed. A node whose settings do not
+    // match those of the others may not even find them.
+    let has_mismatch = cause.problem.code == config_mismatch::RULE.code();
+    cause.needs_action() && (cause.concerns_start() || has_mismatch)
 }
 
 /// Only an error counts: a node that was never meant to start again has a lesser problem.

@@ -4,6 +4,7 @@ use super::cluster::Cluster;
 use crate::assessed::{alarms, assess_path, codes, describe, find, ids};
 use crate::cli::{arg, kraftlens};
 use crate::support::{sweep, walk};
+use kraftlens::internal::predict::{Unknown, Verdict};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt as _, chown};
@@ -82,7 +83,6 @@ fn unusual_settings_that_work_raise_no_alarm() {
         &second_controller_listener[..],
         &["controller.quorum.voters=3@c:9303,1@localhost:9301,2@b:9302"],
         &["advertised.listeners=PLAINTEXT://node-2.example:9101,SASL_PLAINTEXT://localhost:9201"],
-        &["broker.heartbeat.interval.ms=4000", "super.users=User:CN=a,O=b;User:ANONYMOUS"],
         &["log.dirs", "log.dir=node-1/data", "\u{feff}# a=b"],
         &["node.id", "broker.id=1"],
         &["node.id=${env:ID}", "config.providers=env", "config.providers.env.class=a.Env"],
@@ -93,6 +93,22 @@ fn unusual_settings_that_work_raise_no_alarm() {
         let answer = assess_path(dir.path());
         assert_eq!(alarms(&answer), [], "{changes:?}: {}", describe(&answer));
     }
+}
+
+#[test]
+fn valid_settings_of_only_one_node_are_drift() {
+    let changes = ["broker.heartbeat.interval.ms=4000", "super.users=User:CN=a,O=b;User:ANONYMOUS"];
+    let dir = cluster_with(1, &changes);
+    let answer = assess_path(dir.path());
+    assert_eq!(alarms(&answer), [(Warning, "static-config-drift")]);
+    assert_eq!(answer.diagnosis.verdict, Verdict::Safe);
+}
+
+#[test]
+fn start_is_not_safe_if_a_node_would_look_for_its_data_elsewhere() {
+    let dir = cluster_with(1, &["log.dirs"]);
+    let answer = assess_path(dir.path());
+    assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(Unknown::Problems));
 }
 
 #[test]
