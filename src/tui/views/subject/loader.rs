@@ -1,6 +1,7 @@
 //! Builds a page in the background, in two steps.
 
 use crate::base::ids::Offset;
+use crate::history::ObjectName;
 use crate::model::DerivedState;
 use crate::query::tree::Node;
 use crate::render::subject::{PageOptions, Subject, subject_page};
@@ -69,7 +70,11 @@ impl PageLoader {
                 marks: diagnosis.as_ref().map(|diagnosis| &diagnosis.marks),
                 is_state_outdated: ctx.is_state_outdated(),
             };
-            subject_page(&subject, derived, options)
+            let page = subject_page(&subject, derived, options);
+            if page.is_none() && is_final {
+                return mistaken_name_page(&subject, ctx);
+            }
+            page
         })
     }
 
@@ -134,6 +139,24 @@ fn origin_offset(node: &Node, derived: &DerivedState<'_>) -> Option<Offset> {
     let object = derived.object(node.object_id()?)?;
     let time = derived.time_of_record(&object, |object| object.origin_record())?;
     time.is_exact.then_some(time.offset)
+}
+
+/// What the commands say, if no record ever mentions the subject.
+fn mistaken_name_page(subject: &Subject, ctx: &Context) -> Option<Page> {
+    let image = ctx.state.image();
+    let name: ObjectName = subject.to_string().parse().ok()?;
+    let resolved = name.resolve(image);
+    if !resolved.is_mistake() {
+        return None;
+    }
+
+    let mut text = resolved.describe_absence();
+    if let Some(help) = resolved.help(image.log()) {
+        text += &format!("; {help}");
+    }
+    let mut page = Page::default();
+    page.line(text, Tone::Dim);
+    Some(page)
 }
 
 fn missing_page(ctx: &Context) -> Page {

@@ -129,7 +129,8 @@ impl TimelineView {
         let mut hits = vec![0];
         if !self.matcher.is_empty() {
             for row in &history.rows {
-                let is_hit = self.matcher.accepts_row([&row.folded_text]);
+                let time = short_time(row.start.time, Some(row.start.time));
+                let is_hit = self.matcher.accepts_row([&time, &row.folded_text]);
                 hits.push(hits.last().unwrap_or(&0) + usize::from(is_hit));
             }
         }
