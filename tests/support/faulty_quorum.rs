@@ -146,7 +146,7 @@ impl Scenario {
         }
     }
 
-    fn quorum_state(self) -> String {
+    pub(crate) fn quorum_state(self) -> String {
         let leader = r#""leaderId":1,"leaderEpoch":1,"votedId":-1"#;
         if self.is_dynamic {
             return format!(

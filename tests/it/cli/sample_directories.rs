@@ -5,11 +5,15 @@ use crate::support::{copy_dir, has_facts, is_data_partition, samples, subdirs, s
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+fn has_only_configs(dir: &Path) -> bool {
+    dir.ends_with("server-properties") || dir.ends_with("static-configs-by-draft/properties")
+}
+
 /// The paths that each have one cluster, as the READMEs of the samples describe them.
 fn cluster_dirs() -> Vec<PathBuf> {
     let variants = samples().join("marked-controllers");
     let mut dirs = subdirs(&samples());
-    dirs.retain(|dir| *dir != variants);
+    dirs.retain(|dir| *dir != variants && !has_only_configs(dir));
     dirs.extend(subdirs(&variants));
     // Two clusters wrote each of these. Of several states of a node, the worst is diagnosed.
     let fork = samples().join("decommissioned-by-fork");
@@ -32,7 +36,7 @@ fn info_answers_for_every_directory() {
 
     for dir in sweep::one_in(12, dirs) {
         let ran = kraftlens(["info", arg(dir)]);
-        if is_data_partition(dir) || dir.ends_with("static-configs-by-draft/properties") {
+        if is_data_partition(dir) || has_only_configs(dir) {
             assert_eq!(ran.status, 2, "{dir:?}");
             assert!(ran.err.contains("\nhelp: "), "{}", ran.err);
             continue;

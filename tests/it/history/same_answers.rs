@@ -82,7 +82,7 @@ impl<'a> Surfaces<'a> {
         for [id, state, since] in nodes {
             let node = format!("{} {kind} {id}", self.path);
 
-            let cells = Regex::new(&format!(" {id}  +(last seen )?{state}  ")).unwrap();
+            let cells = Regex::new(&format!(" {id}  +(last )?{state}  ")).unwrap();
             let row = table.lines().find(|line| cells.is_match(line));
             let row = row.unwrap_or_else(|| panic!("{node} is {state}\n{table}"));
             // The time of a broker is on its page, below the table.
@@ -128,7 +128,9 @@ impl<'a> Surfaces<'a> {
             assert!(is_right, "{what}: {stated} in a verdict, {count} in `list`");
         }
         let counts = self.report_lines("Partitions").collect::<String>().replace(',', "");
-        assert!(counts.to_lowercase().contains(&format!("|{words}|{count}|")), "{what} {counts}");
+        let is_damaged = counts.contains("in the records that were read");
+        let shown = if is_damaged { "unknown".to_owned() } else { count.to_string() };
+        assert!(counts.to_lowercase().contains(&format!("|{words}|{shown}|")), "{what} {counts}");
 
         topics.sort_by_key(of_topic);
         let Some(worst) = topics.last() else { return count };

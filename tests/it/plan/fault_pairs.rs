@@ -130,7 +130,9 @@ fn check(scenario: Scenario) -> Result<(), String> {
     for id in 1..=scenario.voters {
         can_vote(scenario, &node(id), id)?;
         fs::create_dir_all(metadata_dir(&node(id))).unwrap();
+        // A node that has run again has the leader's log, and remembers the election.
         fs::write(metadata_dir(&node(id)).join(SEGMENT), worst_leader).unwrap();
+        fs::write(metadata_dir(&node(id)).join("quorum-state"), scenario.quorum_state()).unwrap();
     }
     let after = assess_dir(root).diagnosis;
     let mut left = after
