@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::log::has_metadata_dir_name;
 
 pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check::State(check), {
     title: "Metadata logs with an overdue snapshot",
@@ -22,7 +23,8 @@ const MINUTE_MS: u64 = 60_000;
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let log = context.log();
     let Some(segment) = log.segments().last() else { return };
-    if log.dir().is_none() {
+    // Any other folder has the files that somebody picked.
+    if !log.dir().is_some_and(has_metadata_dir_name) {
         return;
     }
 

@@ -76,7 +76,11 @@ fn examples() -> Vec<Example> {
 fn audit_records(records: &[(i64, RecordBuilder)], parameters: &AuditOptions) -> Audit {
     let timed =
         records.iter().map(|(second, record)| (Timestamp(WRITE_TIME.0 + second * 1000), record));
-    audit(&LogBuilder::from_timed(timed).open(), parameters)
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path().join("__cluster_metadata-0");
+    std::fs::create_dir(&dir).unwrap();
+    LogBuilder::from_timed(timed).write(&dir);
+    audit(&open(&dir), parameters)
 }
 
 fn open(path: &Path) -> Arc<Log> {

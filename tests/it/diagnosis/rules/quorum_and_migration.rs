@@ -132,6 +132,22 @@ fn bytes_from_before_a_restart_make_no_snapshot_overdue() {
 }
 
 #[test]
+fn picked_files_make_no_snapshot_overdue() {
+    let demo = crate::support::samples().join("demo/controller-3001/__cluster_metadata-0");
+    let temp = tempfile::tempdir().unwrap();
+    for (folder, expected_count) in [("ticket", 0), ("__cluster_metadata-0", 1)] {
+        let dir = temp.path().join(folder);
+        std::fs::create_dir(&dir).unwrap();
+        for name in ["00000000000000482185-0000000005.checkpoint", "00000000000000482185.log"] {
+            std::fs::copy(demo.join(name), dir.join(name)).unwrap();
+        }
+
+        let audit = super::audit(&super::open(&dir), &AuditOptions::default());
+        assert_eq!(reported_objects("missing-snapshot", &audit).len(), expected_count, "{folder}");
+    }
+}
+
+#[test]
 fn overdue_snapshot_is_reported() {
     let rule = "missing-snapshot";
     let idle = record("NoOpRecord", 0);
