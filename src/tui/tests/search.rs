@@ -130,6 +130,20 @@ fn records_name_a_topic_that_the_newest_snapshot_lacks() {
     line_with(&model, &["15:36:19", "remove topic", "invoices"]);
 }
 
+#[test]
+fn timeline_is_searched_by_time() {
+    let mut model = open_overview(DEMO, (120, 50));
+    keys(&mut model, "2/15:36:19<Enter>");
+    line_with(&model, &["15:36:19", "invoices", "deleted"]);
+}
+
+#[test]
+fn page_of_a_mistyped_topic_suggests_the_right_one() {
+    let mut model = open_overview(DEMO, (160, 50));
+    keys(&mut model, ":topic:invoics<Enter>");
+    line_with(&model, &["did you mean", "invoices"]);
+}
+
 fn type_ahead(model: &mut Model, text: &str) {
     for key in parse_keys(text) {
         model.handle_key(key);
