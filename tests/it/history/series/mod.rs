@@ -290,7 +290,7 @@ fn a_series_is_no_quorum_but_three_nodes_are() {
     assert_eq!(series["supersededCopies"], 3);
     assert!(series["nodes"][0]["path"].as_str().unwrap().contains("day-004"));
     assert_eq!(codes(series), Vec::<&str>::new());
-    assert_ne!(crate::cli::safety_of_given_nodes(&series), "safe");
+    assert_ne!(crate::cli::safety_of_given_nodes(series), "safe");
 
     let nights = Nights::new(3, 4);
     assert_eq!(items(&ask(&nights.dir, "audit")["clusters"][0]["nodes"]).len(), 3);
