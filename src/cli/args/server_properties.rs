@@ -185,8 +185,13 @@ impl GlobalArgs {
     /// `path`.
     pub(crate) fn find_server_properties(&self, path: &Path) -> Vec<ServerProperties> {
         let past = self.server_properties_in_series(path);
-        let options =
-            LogOptions { at: None, partition_depth: ReadDepth::Listing, ..self.log_options() };
+        // Whose file it is does not depend on whether a node runs, which takes seconds to settle.
+        let options = LogOptions {
+            at: None,
+            partition_depth: ReadDepth::Listing,
+            live_probe: None,
+            ..self.log_options()
+        };
         if !past.is_empty() || !may_have_server_properties(path, &options) {
             return self.with_given_properties(past);
         }
