@@ -57,7 +57,11 @@ fn words_of_a_row_find_it_again() {
             for word in words {
                 keys(&mut model, "/");
                 model.browser.as_mut().unwrap().active_view_mut().0.set_filter(word);
+                // A view applies its filter with the next action.
+                model.update(Action::Resize(240, 120));
                 keys(&mut model, "<Enter>");
+                let filter = browser(&model).active_view().filter();
+                assert!(filter.is_none_or(|it| !it.is_empty()), "{word} in list {list}");
                 // An event that is found in a restart unfolds it, which shortens its text.
                 let found = rows(&model);
                 let is_found = found.iter().any(|it| it == row || list == "2" && it.contains(word));
