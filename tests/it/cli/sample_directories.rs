@@ -15,11 +15,11 @@ fn cluster_dirs() -> Vec<PathBuf> {
     let mut dirs = subdirs(&samples());
     dirs.retain(|dir| *dir != variants && !has_only_configs(dir));
     dirs.extend(subdirs(&variants));
-    // Two clusters wrote each of these. Of several states of a node, the worst is diagnosed.
+    // Two clusters wrote each of these. Of several states of a node, the rules judge the newest.
     let fork = samples().join("decommissioned-by-fork");
     let draft = samples().join("static-configs-by-draft");
     dirs.retain(|dir| *dir != fork && *dir != draft);
-    dirs.extend([fork.join("after"), fork.join("dynamic-live-voter")]);
+    dirs.extend([fork.join("after"), fork.join("dynamic-restarted")]);
     dirs.extend([draft.join("after"), draft.join("validator-only")]);
     // The two loose snapshots count as one more cluster, whose state is the later one.
     dirs.push(samples().join("after.checkpoint"));
