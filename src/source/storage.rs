@@ -48,7 +48,9 @@ impl Storage {
         options: ArchiveOptions,
     ) -> Result<Self> {
         let is_container = |path: &Path| {
-            checked(path.metadata()).is_ok_and(|m| is_pipe(&m) || (m.is_file() && is_archive(path)))
+            let Ok(metadata) = checked(path.metadata()) else { return false };
+            // Each member is asked for by its path, so an archive is only recognized once.
+            is_pipe(&metadata) || metadata.is_file() && (archives.has(path) || is_archive(path))
         };
         let container = match checked(path.metadata()) {
             _ if path.starts_with(STDIN) => Path::new(STDIN),
@@ -592,6 +594,10 @@ impl ArchiveCache {
             *cached = Arc::clone(&smaller);
         }
         Storage::Archive(smaller)
+    }
+
+    fn has(&self, path: &Path) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains_key(path)
     }
 
     fn load(&self, path: &Path, options: ArchiveOptions) -> io::Result<Arc<Archive>> {

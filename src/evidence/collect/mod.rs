@@ -264,6 +264,10 @@ impl Collector<'_> {
 
     /// A segment that was given together with its directory is no second copy.
     fn remove_segments_of_found_dirs(&self, found: &mut DiscoveredPaths) {
+        if found.single_files.is_empty() {
+            return;
+        }
+
         let place = |path: &Path| self.storage_for(path).canonical(path);
         let dirs: HashSet<_> = found.metadata_dirs.iter().map(|dir| place(dir)).collect();
         found.single_files.retain(|file| {
