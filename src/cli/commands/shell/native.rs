@@ -16,7 +16,7 @@ use clap::error::{ContextKind, ErrorKind};
 use itertools::Itertools as _;
 use rustyline::completion::{FilenameCompleter, Pair};
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Commands that exist only at the prompt: name, arguments, description.
 const BUILTINS: [(&str, &str, &str); 6] = [
@@ -94,26 +94,37 @@ impl<'a> NativeShell<'a> {
         }
     }
 
-    /// Turns the commands that a message suggests into those of the prompt.
-    fn reword_for_prompt(&self, message: &str) -> String {
-        let metadata = self.state.image().log().path();
-        let paths = [metadata, &self.path].map(|it| shell_quote(&it.to_string_lossy()).to_string());
-
-        let mut message = message.to_owned();
-        for name in self.command_names() {
-            let outside = format!("kraftlens {name}");
-            for path in paths.iter().map(String::as_str).chain(["PATH"]) {
-                for end in [' ', '`', '\n'] {
-                    message =
-                        message.replace(&format!("{outside} {path}{end}"), &format!("{name}{end}"));
-                }
-            }
-            for end in [" --help", "`"] {
-                message = message.replace(&format!("{outside}{end}"), &format!("{name}{end}"));
-            }
+    /// Hints and guides show commands as they are typed outside the prompt. Those work here too:
+    /// the name of the program is dropped, and so is the PATH if it is that of the shell.
+    fn drop_program_and_path(&self, tokens: &mut Vec<String>) {
+        if tokens.len() < 2 || tokens[0] != "kraftlens" {
+            return;
         }
-        // This one takes no PATH.
-        message.replace("`kraftlens explain ", "`explain ")
+        tokens.remove(0);
+
+        let own_paths = [&self.path, self.state.image().log().path(), Path::new("PATH")];
+        if tokens.get(1).is_some_and(|token| own_paths.contains(&Path::new(token))) {
+            tokens.remove(1);
+        }
+    }
+
+    /// The help of a command, with a usage line that has no PATH.
+    fn command_help(&self, name: &str, is_long: bool) -> String {
+        let mut built = self.command.clone();
+        built.build();
+        let arguments = built.find_subcommand(name).into_iter().flat_map(|it| it.get_positionals());
+
+        let mut usage = format!("{name} [OPTIONS]");
+        for argument in arguments.filter(|argument| !tokens::is_path(argument)) {
+            usage += &format!(" {argument}");
+        }
+        // The shell's own state is the other side.
+        if name == "diff" {
+            usage += " [BEFORE]";
+        }
+
+        let program = self.command.clone().mut_subcommand(name, |it| it.override_usage(usage));
+        cli::commands::help::command_help(&program, name, is_long).unwrap_or_default()
     }
 
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {
@@ -193,11 +204,7 @@ impl<'a> NativeShell<'a> {
             Ok(parsed) => parsed,
             Err(error) if error.kind() == ErrorKind::DisplayHelp => {
                 let is_long = tokens.iter().any(|token| token == "--help");
-                let page = cli::commands::help::command_help(&self.command, name, is_long)
-                    .unwrap_or_default();
-                let page =
-                    page.replace("Usage: kraftlens ", "Usage: ").replacen(" [PATH]...", "", 1);
-                write!(console.out, "{}", page.replacen(" <PATH>", "", 1))?;
+                write!(console.out, "{}", self.command_help(name, is_long))?;
                 return Ok(LineStatus::Done);
             }
             Err(mut error) => {
@@ -273,18 +280,10 @@ impl Interpreter for NativeShell<'_> {
             return print_failure(Err(self.pipe_error(command, rest)), console);
         }
 
-        // The commands word their errors for the command line.
-        let mut errors = Vec::new();
-        let mut line_console = Console { out: &mut *console.out, err: &mut errors, ..*console };
-        let result = self.run(&tokens::split_prompt_line(line), history, &mut line_console);
-        let result = print_failure(result, &mut line_console);
-
-        if !errors.is_empty() {
-            let _ = console.out.flush();
-            let errors = self.reword_for_prompt(&String::from_utf8_lossy(&errors));
-            let _ = console.err.write_all(errors.as_bytes());
-        }
-        result
+        let mut tokens = tokens::split_prompt_line(line);
+        self.drop_program_and_path(&mut tokens);
+        let result = self.run(&tokens, history, console);
+        print_failure(result, console)
     }
 
     fn run(

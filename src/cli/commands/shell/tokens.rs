@@ -45,11 +45,16 @@ pub(crate) fn expects_value(flag: &Arg, token: &str) -> bool {
     is_named && flag.get_action().takes_values()
 }
 
+/// Whether this is the argument that the shell fills in.
+pub(super) fn is_path(argument: &clap::Arg) -> bool {
+    ["path", "paths"].contains(&argument.get_id().as_str())
+}
+
 /// Where to insert the implicit PATH: after the command, or after the other path of `diff`.
 pub(super) fn implicit_path_index(program: &Command, tokens: &[String]) -> Option<usize> {
     let name = tokens.first()?;
     let mut arguments = program.find_subcommand(name)?.get_arguments();
-    arguments.find(|arg| ["path", "paths"].contains(&arg.get_id().as_str()))?;
+    arguments.find(|argument| is_path(argument))?;
 
     match operands_and_pending_flag(program, tokens).0.first() {
         Some(first) if name == "diff" => Some(first + 1),

@@ -443,11 +443,23 @@ fn redirection_gets_the_same_error_as_a_pipe() {
 }
 
 #[test]
-fn errors_at_the_prompt_name_its_own_commands() {
+fn the_commands_in_hints_work_at_the_prompt() {
     let (_, err) = type_lines(&[], "ls -l\ncat zzzzzz\nlist nothing\nexplain zz\n");
     assert_eq!(err.matches("error:").count(), 4, "{err}");
-    assert!(!err.contains("kraftlens") && !err.contains("-- -l"), "{err}");
-    assert!(err.contains("`ls --help`") && err.contains("`ls /`"), "{err}");
+    assert!(!err.contains("-- -l"), "{err}");
+
+    let mut hints = err.split('`').skip(1).step_by(2).filter(|it| it.starts_with("kraftlens "));
+    assert!(hints.clone().count() >= 3, "{err}");
+    let (_, err) = type_lines(&[], &(itertools::join(&mut hints, "\n") + "\n"));
+    assert!(!err.contains("error:"), "{err}");
+}
+
+#[test]
+fn usage_at_the_prompt_has_no_path() {
+    let (out, _) = type_lines(&[], "help ls\nhelp diff\n");
+    let usages = Vec::from_iter(out.lines().filter_map(|line| line.strip_prefix("Usage: ")));
+    let expected = ["ls [OPTIONS] [ENTRY]...", "diff [OPTIONS] [BEFORE]"];
+    assert_eq!(usages, expected);
 }
 
 #[test]
