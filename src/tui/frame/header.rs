@@ -101,7 +101,9 @@ fn title_parts(browser: &Browser, now: Option<Timestamp>) -> Vec<(String, Style)
         }
         TrustMode::AsKafka => vec![("AS KAFKA".to_owned(), Status::Warning.symbol_style())],
     };
-    let path = ctx.input.paths.first().map_or(log.path(), |path| path.as_path());
+    let given = &ctx.input.paths;
+    let open = given.iter().find(|path| log.path().starts_with(path));
+    let path = open.or(given.first()).map_or(log.path(), |path| path.as_path());
     parts.push((
         path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned(),
         theme::TITLE,

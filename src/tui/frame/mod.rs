@@ -205,9 +205,9 @@ fn draw_panel(view: &dyn View, border: &Border<'_>, browser: &Browser, canvas: C
     let is_filtered = view.filter().is_some_and(|filter| !filter.is_empty());
     if is_filtered && view.is_loaded() && list.len() == 0 {
         let message = if browser.has_other_panels() {
-            "No match. Tab searches the next list, and the : prompt searches everything."
+            "No match. Tab searches the next list, and the : prompt finds any object."
         } else {
-            "No match. The : prompt searches everything."
+            "No match. The : prompt finds any object."
         };
         Grid::draw_empty(message, &mut Canvas { buffer, area: content, focus });
     } else if !content.is_empty() {

@@ -173,10 +173,7 @@ fn empty_filter_result_shows_hint() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     for (text, hint) in [
         (":partitions<Enter>/leader = 99", "0 found"),
-        (
-            "<Esc>/zzz",
-            "no topic or broker matches; for other columns use a condition: leader = 3, 2 in isr",
-        ),
+        ("<Esc>/zzz", "nothing matches; try a condition: leader = 3, 2 in isr"),
         ("<Esc>/leader = -1", "19 found"),
     ] {
         keys(&mut model, text);

@@ -366,9 +366,11 @@ impl View for ListView {
         let all = Thousands(self.listing.rows.len() as u64).to_string();
         let filter = (!self.matcher.is_empty())
             .then(|| format!("{} of {all} with {}", self.matching_rows.len(), self.matcher.text()));
-        // The listing's own summary may say that the rows are incomplete, so it stays beside a
-        // filter.
+        // Beside a filter, the listing's own summary only stays to say that rows may be missing.
         let mut summary = self.listing.title_summary.clone();
+        if filter.is_some() && !ctx.state.image().is_incomplete() {
+            summary = None;
+        }
         if summary.is_none() && filter.is_none() {
             summary = Some(all);
         }

@@ -86,6 +86,39 @@ fn filter_follows_tab_and_an_empty_result_says_so() {
 }
 
 #[test]
+fn topics_are_found_by_any_column() {
+    let mut model = open_overview(DEMO, (160, 50));
+    keys(&mut model, "3/^12$<Enter>");
+    line_with(&model, &["clickstream", " 12 "]);
+    let by_text = row_count(&model);
+    keys(&mut model, "<Esc>/partitions = 12<Enter>");
+    assert!(row_count(&model) > 0 && row_count(&model) <= by_text);
+
+    let id = browser(&model).ctx.state.image().topics().by_name("orders").unwrap().id();
+    keys(&mut model, &format!("<Esc>a/{id}<Enter>"));
+    assert_eq!(row_count(&model), 1, "{}", text(&model));
+}
+
+#[test]
+fn offline_finds_the_topic_and_its_place_in_the_tree() {
+    let mut model = open_overview(DEMO, (120, 40));
+    keys(&mut model, "3/offline<Enter>");
+    assert_eq!(row_count(&model), 1);
+    line_with(&model, &["✗", "audit"]);
+
+    keys(&mut model, "<Esc>7/offline<Enter>");
+    line_with(&model, &["topics", "1 partition offline"]);
+    assert!(!text(&model).contains("no expanded entry"));
+}
+
+#[test]
+fn a_record_is_found_by_its_key_and_value() {
+    let mut model = open_overview(DEMO, (160, 40));
+    keys(&mut model, "8/cleanup.policy = compact<Enter>");
+    assert!(row_count(&model) > 0, "{}", text(&model));
+}
+
+#[test]
 fn problem_is_found_by_its_consequences() {
     let mut model = open_overview(DEMO, (80, 24));
     keys(&mut model, "/audit-0<Enter>");

@@ -56,6 +56,7 @@ fn load(ctx: &Context) -> Listing {
             Ok(_) if copies.first().is_some_and(|newest| newest.cluster_id != copy.cluster_id) => {
                 (Status::Warning, "another cluster".to_owned())
             }
+            Ok((_, time)) if records > 0 && time.0 <= 0 => (Status::Plain, count),
             Ok(_) if records > 0 => {
                 (Status::Plain, format!("{count}, {}", HumanDuration(millis.max(0))))
             }

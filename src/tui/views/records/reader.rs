@@ -243,7 +243,11 @@ impl RecordFilter {
         }
         let type_name = record_type_name(log, record.reference);
         let is_accepted = with_record(log, record.reference, names, |record| {
-            let mut texts = Vec::from(format_cells(record, self.secrets));
+            let cells = format_cells(record, self.secrets);
+            // These two read as one, as in `cleanup.policy = compact`.
+            let [.., about, value, _] = &cells;
+            let mut texts = vec![format!("{about} {value}")];
+            texts.extend(cells);
             texts.extend(type_name.map(str::to_owned));
             texts.extend(describe_all_fields(record, self.secrets == Secrets::Revealed));
             self.matcher.accepts_row(&texts)

@@ -2,7 +2,7 @@
 
 use super::column_title;
 use crate::base::text::escape;
-use crate::model::{Field, Kind};
+use crate::model::{Field, FieldType, Kind};
 use crate::query::table::{Filter, quote_value};
 use crate::tui::widgets::text_filter::{Matcher, Syntax};
 
@@ -42,7 +42,7 @@ impl FilterInput {
         matches!(self.parsed, ParsedFilter::Text(_) | ParsedFilter::Condition(_))
     }
 
-    /// Whether it is a text that is looked for in names.
+    /// Whether it is a text, and no condition.
     pub(super) fn is_text(&self) -> bool {
         matches!(self.parsed, ParsedFilter::Text(_))
     }
@@ -64,16 +64,17 @@ impl FilterInput {
     }
 
     /// A text that is looked for in every cell, which no [`Filter`] can do.
-    pub(super) fn cell_matcher(&self, kind: Kind) -> Option<Matcher> {
+    pub(super) fn cell_matcher(&self) -> Option<Matcher> {
         match &self.parsed {
-            ParsedFilter::Text(text) if !is_searched_by_name(kind) => Some(Matcher::new(text)),
+            ParsedFilter::Text(text) => Some(Matcher::new(text)),
             _ => None,
         }
     }
 
+    /// A condition, or the search of the names that comes before that of the cells.
     pub(super) fn to_filter(&self, kind: Kind) -> Option<Filter> {
         match &self.parsed {
-            ParsedFilter::Text(_) if !is_searched_by_name(kind) => None,
+            ParsedFilter::Text(text) if !searches_names_first(text, kind) => None,
             ParsedFilter::Text(text) => {
                 let matcher = Matcher::new(text);
                 let filter = match &matcher.syntax {
@@ -95,6 +96,7 @@ impl FilterInput {
     pub(super) fn as_condition(&self, kind: Kind) -> Option<String> {
         let (column, matcher) = match (&self.parsed, kind) {
             (ParsedFilter::Condition(condition), _) => return Some(condition.clone()),
+            (ParsedFilter::Text(text), _) if !searches_names_first(text, kind) => return None,
             (ParsedFilter::Text(text), Kind::Topic) => ("name", Matcher::new(text)),
             (ParsedFilter::Text(text), Kind::Partition) => ("topic", Matcher::new(text)),
             _ => return None,
@@ -113,9 +115,17 @@ impl FilterInput {
     }
 }
 
-/// These tables can have millions of rows, and their other columns are numbers.
-fn is_searched_by_name(kind: Kind) -> bool {
-    matches!(kind, Kind::Topic | Kind::Partition)
+/// These tables can have millions of rows, and formatting all their cells takes seconds. A word is
+/// nearly always part of a name, so the other columns are searched only if no name has it.
+fn searches_names_first(text: &str, kind: Kind) -> bool {
+    let is_word = text.contains(char::is_alphabetic);
+    match kind {
+        Kind::Topic => is_word,
+        Kind::Partition => {
+            is_word || replica_on_broker_condition(Matcher::new(text).pattern(), kind).is_some()
+        }
+        _ => false,
+    }
 }
 
 /// The condition for the partitions of a broker, where a text may be its id.
@@ -128,7 +138,7 @@ fn replica_on_broker_condition(text: &str, kind: Kind) -> Option<String> {
 pub(super) fn hint(kind: Kind) -> &'static str {
     match kind {
         Kind::Partition => "orders, orders-3, a broker's id, offline, or a condition: leader = 3",
-        Kind::Topic => "part of a name, !name, a|b, or a condition: partitions > 10",
+        Kind::Topic => "text in any column, !name, a|b, or a condition: partitions > 10",
         Kind::Broker => "text in any column, or a condition: state = down",
         _ => "text in any column, or a condition: some column = 3",
     }
@@ -142,6 +152,9 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
     if let Some(rest) = text.strip_prefix(['"', '\'']) {
         let inner = rest.strip_suffix(['"', '\'']).unwrap_or(rest);
         return ParsedFilter::Text(inner.to_owned());
+    }
+    if kind == Kind::Topic && counts_partitions_with_flag(text) {
+        return ParsedFilter::Condition(format!("{text} > 0"));
     }
     let text = &replace_column_title(text, kind);
     let Err(error) = Filter::parse(text, kind) else {
@@ -164,6 +177,12 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
         return ParsedFilter::Invalid(escape(&message).into_owned());
     }
     ParsedFilter::Text(text.to_owned())
+}
+
+/// Whether a word such as `offline` is a flag of partitions, which a topic has a count of.
+fn counts_partitions_with_flag(word: &str) -> bool {
+    let has_type = |kind: Kind, wanted| kind.field(word).is_ok_and(|it| it.value_type == wanted);
+    has_type(Kind::Partition, FieldType::Bool) && has_type(Kind::Topic, FieldType::Number)
 }
 
 fn starts_with_comparison(text: &str) -> bool {

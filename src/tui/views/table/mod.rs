@@ -426,9 +426,7 @@ impl View for TableView {
                     && self.kind == Kind::Partition
                     && self.filter_input.is_text() =>
             {
-                "no topic or broker matches; for other columns use a condition: leader = 3, 2 in \
-                 isr"
-                .to_owned()
+                "nothing matches; try a condition: leader = 3, 2 in isr".to_owned()
             }
             (None, true) => format!("{} found", Thousands(self.len() as u64)),
         }

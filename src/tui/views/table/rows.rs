@@ -14,6 +14,8 @@ use rayon::prelude::*;
 use std::ops::Range;
 use std::sync::Arc;
 
+const ROWS_PER_CHUNK: usize = 4096;
+
 #[derive(Clone)]
 pub(super) struct QueryResult {
     pub(super) owned_table: Arc<OwnedTable>,
@@ -89,7 +91,7 @@ impl TableView {
         let kind = self.kind;
         let sorted = self.sort_field_and_descending;
         let typed = self.filter_input.to_filter(self.kind);
-        let cell_matcher = self.filter_input.cell_matcher(self.kind);
+        let cell_matcher = self.filter_input.cell_matcher();
         let fields = self.column_fields.clone();
         let topic = self.scope.as_ref().and_then(|scope| scope.topic);
         let mut filters = Vec::new();
@@ -116,15 +118,18 @@ impl TableView {
                 let mut matching_rows =
                     if filters.is_empty() { None } else { Some(run(&filters)?) };
                 let unfiltered_count = matching_rows.as_ref().map_or(range.len(), Vec::len);
+                let mut found = None;
                 if let Some(typed) = typed {
                     filters.push(typed);
-                    matching_rows = Some(run(&filters)?);
+                    found = Some(run(&filters)?);
                 }
-                if let Some(matcher) = &cell_matcher {
-                    let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
-                    matching_rows =
-                        Some(search_cells(table, &rows, &fields, matcher, ctx, progress)?);
+                if let Some(matcher) = &cell_matcher
+                    && found.as_ref().is_none_or(|rows| rows.is_empty() && !matcher.negated)
+                {
+                    let rows = matching_rows.take().unwrap_or_else(|| range.clone().collect());
+                    found = Some(search_cells(table, &rows, &fields, matcher, ctx, progress)?);
                 }
+                matching_rows = found.or(matching_rows);
                 if let Some(sorted) = sorted {
                     let rows = matching_rows.unwrap_or_else(|| range.clone().collect());
                     progress.set_total(rows.len());
@@ -201,24 +206,23 @@ fn search_cells(
     progress: &TaskProgress,
 ) -> Option<Vec<RowIndex>> {
     progress.set_total(rows.len());
-    let mut cursor = table.cursor();
-    let mut found = Vec::new();
-    for row in rows {
-        if !progress.advance(1) {
-            return None;
+    let chunks = rows.par_chunks(ROWS_PER_CHUNK).map(|chunk| {
+        let mut cursor = table.cursor();
+        let mut found = Vec::new();
+        for row in chunk {
+            let Some(object) = cursor.seek(*row) else { continue };
+            let mut texts = Vec::new();
+            for field in fields {
+                texts.push(cell(field, object, table, ctx).to_string());
+                texts.push(field.value(object, Some(table.derived())).to_line());
+            }
+            if matcher.accepts_row(&texts) {
+                found.push(*row);
+            }
         }
-        let Some(object) = cursor.seek(*row) else { continue };
-
-        let mut texts = Vec::new();
-        for field in fields {
-            texts.push(cell(field, object, table, ctx).to_string());
-            texts.push(field.value(object, Some(table.derived())).to_line());
-        }
-        if matcher.accepts_row(&texts) {
-            found.push(*row);
-        }
-    }
-    Some(found)
+        progress.advance(chunk.len()).then_some(found)
+    });
+    Some(chunks.collect::<Option<Vec<_>>>()?.concat())
 }
 
 /// Rows that are equally well off keep their order. None if canceled.
@@ -228,8 +232,6 @@ fn worst_first(
     ctx: &Context,
     progress: &TaskProgress,
 ) -> Option<Vec<RowIndex>> {
-    const ROWS_PER_CHUNK: usize = 4096;
-
     progress.set_total(rows.len());
     let chunks = rows.par_chunks(ROWS_PER_CHUNK).map(|chunk| {
         let mut cursor = table.cursor();

@@ -20,7 +20,9 @@ pub(crate) fn open_latest_events() -> Box<dyn View> {
 
 fn list_latest_events(ctx: &Context) -> Listing {
     let events = ctx.event_history.iter().flat_map(|log| log.top_level_events().rev());
-    let past = events.filter(|event| event.start.offset <= ctx.log_position.offset);
+    // Snapshots that have lost their names have no offsets to compare.
+    let now = &ctx.log_position;
+    let past = events.filter(|event| now.is_end || event.start.offset <= now.offset);
 
     let mut rows = Vec::new();
     for event in past.take(MAX_EVENTS) {

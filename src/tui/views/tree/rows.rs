@@ -75,7 +75,8 @@ impl TreeQuery {
     ) -> bool {
         let index = rows.len();
         let is_open = self.open_dirs.contains(&node);
-        let is_match = !self.filter.is_empty() && self.filter.accepts_row([&name]);
+        let is_match = !self.filter.is_empty()
+            && self.filter.accepts_row([&name, &tree.annotation(&node).text]);
         let children = if is_open { tree.children(&node) } else { Vec::new() };
         let show_children = show_all || self.unfiltered_dirs.contains(&node);
         rows.push(TreeRow {
