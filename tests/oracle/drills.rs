@@ -99,8 +99,16 @@ fn assert_refused(output: &Output, reason: &str) {
     );
 }
 
+fn start_verdict(root: &Path) -> String {
+    let output = kraftlens(root, &["verify", ".", "-o", "json"]);
+    let answer: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+    answer["clusters"][0]["start"]["verdict"].as_str().unwrap().to_owned()
+}
+
 fn repair_and_check(root: &Path, options: &[&str], mut acknowledged: BTreeSet<String>) {
     NODES.iter().for_each(|id| _ = configure(root, *id));
+    // A plain start would give up the topics that the metadata lacks.
+    assert_ne!(start_verdict(root), "safe");
     let planned = kraftlens(root, &[&["recover", ".", "--out", "plan"], options].concat());
     assert_eq!(planned.status.code(), Some(1), "both drills lose configs: {planned:?}");
     for id in NODES {

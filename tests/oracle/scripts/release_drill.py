@@ -376,10 +376,14 @@ def drill(cluster, binary, disaster):
 
     options = strike(cluster, admin, disaster)
     if disaster != "none":
+        # Without the metadata, a plain start gives up every topic.
+        if disaster == "metadata-lost" and kraftlens.is_safe_to_start(binary, "."):
+            return {"verdict": "wrongly safe"}
         advice = repair(binary, options, cluster.log)
         if advice is None:
             return {"verdict": "refused"}
 
+    is_called_safe = kraftlens.is_safe_to_start(binary, ".")
     if cluster.is_secured and disaster == "metadata-lost":
         if omitted := [term for term in security.EXPECTED_ADVICE if term not in advice]:
             return {"verdict": "advice missing", "omitted": omitted}
@@ -387,7 +391,7 @@ def drill(cluster, binary, disaster):
     else:
         is_up = cluster.start()
     if not is_up:
-        return {"verdict": "down"}
+        return {"verdict": "wrongly safe" if is_called_safe else "down"}
 
     report = judge(cluster, old)
     if cluster.is_secured:

@@ -70,10 +70,14 @@ def rerun(binary, row):
         cluster = Path(scratch, row["drill"])
         unpack(RECORDINGS / "clusters.tar.zst", scratch, row["drill"])
         plan = repair(binary, row, cluster)
+        is_called_safe = kraftlens.is_safe_to_start(binary, cluster)
 
         # The repair must not see the answers.
         unpack(RECORDINGS / "expected.tar.zst", scratch, row["drill"])
-        return row | {"plan": plan} | judge(row, cluster)
+        report = judge(row, cluster)
+        if is_called_safe and (report["verdict"] == "down" or report["problems"]):
+            report["verdict"] = "wrongly safe"
+        return row | {"plan": plan} | report
 
 
 def main(args):

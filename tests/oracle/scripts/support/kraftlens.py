@@ -1,5 +1,6 @@
 """Runs the kraftlens binary under test."""
 
+import json
 import shutil
 import subprocess
 import sys
@@ -30,3 +31,9 @@ def output(binary, *args):
     if result.returncode == 2:
         raise RuntimeError(f"kraftlens {args[0]} failed: {result.stderr}")
     return result.stdout
+
+
+def is_safe_to_start(binary, cluster):
+    """Whether the gate that the guides recommend would let this cluster start."""
+    answer = json.loads(run(binary, "verify", cluster, "-o", "json").stdout or "{}")
+    return [it["start"]["verdict"] for it in answer.get("clusters", [])] == ["safe"]
