@@ -19,9 +19,7 @@ macro_rules! number {
 
 number!(
     /// Offset of a record in the metadata log. Inside a snapshot, offsets restart at 0 and mean
-    /// nothing for the log.
-    #[derive(serde::Serialize, serde::Deserialize)]
-    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    /// nothing for the log. -1 is unknown, and is null in JSON.
     Offset(i64)
 );
 number!(
@@ -60,7 +58,25 @@ impl Timestamp {
     }
 }
 
+impl serde::Serialize for Offset {
+    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if *self == Self::UNKNOWN {
+            serializer.serialize_none()
+        } else {
+            serializer.serialize_i64(self.0)
+        }
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for Offset {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(Option::deserialize(deserializer)?.map_or(Self::UNKNOWN, Self))
+    }
+}
+
 impl Offset {
+    pub(crate) const UNKNOWN: Self = Self(-1);
+
     /// `None` for -1: the offset of an empty state, and of a snapshot that has lost its name.
     pub(crate) fn known(self) -> Option<Self> {
         (self.0 >= 0).then_some(self)
@@ -74,6 +90,13 @@ impl Offset {
     /// Adds `delta`, saturating on overflow.
     pub fn plus(self, delta: i64) -> Self {
         Self(self.0.saturating_add(delta))
+    }
+}
+
+impl Epoch {
+    /// `None` for -1.
+    pub(crate) fn known(self) -> Option<Self> {
+        (self.0 != -1).then_some(self)
     }
 }
 

@@ -123,7 +123,22 @@ impl fmt::Display for OffsetSet {
 
 impl Serialize for OffsetSet {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(self.firsts_and_lasts())
+        serializer.collect_seq(self.firsts_and_lasts().map(OffsetRange::from))
+    }
+}
+
+/// A range of offsets in JSON. Both ends are part of it.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct OffsetRange {
+    first_offset: Offset,
+    last_offset: Offset,
+}
+
+impl From<(Offset, Offset)> for OffsetRange {
+    fn from((first_offset, last_offset): (Offset, Offset)) -> Self {
+        Self { first_offset, last_offset }
     }
 }
 

@@ -4,6 +4,7 @@ use crate::render::formats::json::JSON_OUTPUT_VERSION;
 use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 #[test]
@@ -62,6 +63,7 @@ fn check_document(name: &str, commands: &str, mut schema: Value) {
 
 fn check_file(name: &str, mut schema: Value) {
     simplify_schema(&mut schema);
+    mark_unstable_keys(&mut schema, &promised_keys(name));
     schema["$id"] = format!("{name}.json").into();
     let text = serde_json::to_string_pretty(&schema).unwrap() + "\n";
     let path =
@@ -71,6 +73,64 @@ fn check_file(name: &str, mut schema: Value) {
     }
     let written = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(written == text, "{} is stale: KRAFTLENS_REWRITE=1 writes it again", path.display());
+}
+
+/// The promised keys that docs/json.md says are left out where they do not apply.
+const OPTIONAL_KEYS: [&str; 9] =
+    ["before", "after", "kind", "object", "topic", "partition", "node", "fields", "failures"];
+
+/// The words in backticks in those parts of docs/json.md that apply to a schema.
+fn promised_keys(schema_name: &str) -> BTreeSet<&'static str> {
+    let guide = include_str!("../../docs/json.md");
+    let own_link = format!("(schema/{schema_name}.json)");
+    let is_about_other = |line: &str| line.contains("(schema/") && !line.contains(&own_link);
+
+    let mut keys = BTreeSet::new();
+    for section in guide.split("\n## ").skip(1) {
+        let heading = section.lines().next().unwrap_or_default();
+        if is_about_other(heading) || ["Stability", "Unstable keys", "Recipes"].contains(&heading) {
+            continue;
+        }
+        for line in section.lines().filter(|line| !is_about_other(line)) {
+            let code_spans = line.split('`').skip(1).step_by(2);
+            keys.extend(code_spans.flat_map(|span| span.split('.')));
+        }
+    }
+    keys
+}
+
+/// Marks each key that is not promised. The mark covers all that is below the key.
+fn mark_unstable_keys(root: &mut Value, promised: &BTreeSet<&str>) {
+    let mut pending = vec![String::new()];
+    let mut visited = BTreeSet::new();
+    while let Some(pointer) = pending.pop() {
+        let Some(schema) = root.pointer_mut(&pointer) else { continue };
+        if !visited.insert(pointer.clone()) {
+            continue;
+        }
+
+        if let Some(target) = schema["$ref"].as_str() {
+            pending.push(target.trim_start_matches('#').to_owned());
+        }
+        pending.push(format!("{pointer}/items"));
+        for keyword in ["anyOf", "oneOf"] {
+            let count = schema[keyword].as_array().map_or(0, Vec::len);
+            pending.extend((0..count).map(|index| format!("{pointer}/{keyword}/{index}")));
+        }
+
+        let required = schema["required"].as_array().cloned().unwrap_or_default();
+        let properties = schema.get_mut("properties").and_then(Value::as_object_mut);
+        for (key, property) in properties.into_iter().flatten() {
+            // Elsewhere, the same word may name a key that the page is not about.
+            let is_reliable =
+                required.contains(&key.as_str().into()) || OPTIONAL_KEYS.contains(&key.as_str());
+            if promised.contains(key.as_str()) && is_reliable {
+                pending.push(format!("{pointer}/properties/{key}"));
+            } else {
+                property["x-unstable"] = true.into();
+            }
+        }
+    }
 }
 
 /// Drops the bounds of Rust's integer types. Objects stay open, because later versions add keys.

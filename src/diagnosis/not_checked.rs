@@ -52,7 +52,7 @@ pub(super) fn find_not_checked(
 /// What leads the answer if Kafka would check data on startup that was not read.
 pub(super) fn describe_unchecked_data(cluster: &Cluster) -> Option<[String; 2]> {
     let UncheckedData { nodes, bytes, unreadable_dirs } = cluster.unchecked_data()?;
-    let ids: Vec<_> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
+    let ids = cluster.node_ids(&nodes);
     let brokers = if ids.is_empty() {
         "Kafka".to_owned()
     } else {

@@ -27,6 +27,7 @@ pub struct IdCollision {
     /// How they are related.
     pub relation: ClusterRelation,
     /// The last offset that they have in common.
+    #[serde(rename = "lastCommonOffset")]
     pub last_common: Option<Offset>,
 }
 

@@ -24,6 +24,7 @@ pub(crate) struct IncompleteState {
     /// What they are about, as far as they can be read.
     objects: Vec<String>,
     /// The same for people, a sentence each.
+    #[serde(rename = "notes")]
     pub summary: Vec<String>,
 }
 

@@ -25,6 +25,8 @@ pub use fields::diff::FieldChange;
 pub(crate) use fields::diff::{diff_fields, was_set_again};
 pub(crate) use fields::origin::origin_fields;
 pub(crate) use fields::problems::problem_fields;
+#[cfg(test)]
+pub(crate) use fields::problems::{PROBLEM, REQUIRED_PROBLEM_FIELDS};
 pub(crate) use fields::{Column, UnknownField};
 pub use fields::{Field, FieldType};
 pub use id::Id;

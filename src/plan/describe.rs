@@ -3,7 +3,7 @@
 use super::{
     Action, Assessment, Condition, FileEdit, Plan, Preparation, RecoverArgument, Safety, Step,
 };
-use crate::base::problem::{Code, Command, Fix, FixAction};
+use crate::base::problem::{Code, Command, Fix, FixAction, When};
 use crate::base::text::{
     Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause, shell_quote,
 };
@@ -55,11 +55,7 @@ impl Step {
     }
 
     pub(super) fn describe_condition(&self) -> Option<String> {
-        match &self.action {
-            Action::Fix { fix, .. } if fix.when.is_some() => fix.condition().map(str::to_owned),
-            action if action.undeletes() => Some("if the deletion was a mistake".to_owned()),
-            _ => self.only_if.as_ref().map(Condition::describe),
-        }
+        self.only_if.as_ref().map(Condition::describe)
     }
 }
 
@@ -139,10 +135,16 @@ impl Action {
     }
 
     /// The command that carries out the step, or shows when it is done.
-    pub(crate) fn command(&self) -> Option<&Command> {
+    pub(crate) fn command(&self) -> Option<Command> {
         match self {
-            Self::WaitForLeader { command, .. } => Some(command),
-            Self::Fix { fix, .. } => fix.command_to_run(),
+            Self::WaitForLeader { command, .. } => Some(command.clone()),
+            Self::Fix { fix, .. } => fix.command_to_run().cloned(),
+            Self::Recover { command, options, .. } => {
+                let mut command = command.clone();
+                command.argv.extend(options.iter().map(ToString::to_string));
+                command.argv.extend(["--out", "recovery.plan"].map(String::from));
+                Some(command)
+            }
             _ => None,
         }
     }
@@ -233,6 +235,8 @@ impl Condition {
                 )
             }
             Self::NotCopies => "if these are the nodes' own files and not copies".to_owned(),
+            Self::NoLeader => When::NoLeader.clause().to_owned(),
+            Self::Other { clause } => (*clause).to_owned(),
         }
     }
 }
@@ -474,7 +478,7 @@ impl Plan {
     fn preserved(&self) -> Preserved {
         // What a fix by hand does to a node's messages is not predicted.
         let has_manual_fix = self.steps.iter().any(|step| match &step.action {
-            Action::Fix { nodes, fix, .. } => !nodes.is_empty() && fix.when.is_none(),
+            Action::Fix { nodes, .. } => !nodes.is_empty() && !step.asks_operator(),
             _ => false,
         });
         if has_manual_fix || !self.loss.is_empty() {

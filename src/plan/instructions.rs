@@ -73,8 +73,7 @@ impl Assessment {
             .iter()
             .take_while(|step| matches!(step.action, Action::Recover { .. }));
         let later = steps.split_off(position + variants.count()).into_iter();
-        let (questions, replaced): (Vec<_>, Vec<_>) =
-            later.partition(|step| step.only_if.is_none() && step.is_alternative());
+        let (questions, replaced): (Vec<_>, Vec<_>) = later.partition(|step| step.asks_operator());
         steps.splice(position..position, questions);
 
         let mut all = to_instructions(&steps, &self.cluster, options);
@@ -125,18 +124,11 @@ impl Step {
 
     /// Whether it may not be needed at all. Having to wait for a leader does not make it so.
     fn is_alternative(&self) -> bool {
-        match (&self.action, &self.only_if) {
-            (Action::Fix { fix, .. }, _) if fix.when.is_some() => true,
-            (
-                _,
-                Some(
-                    Condition::VotersLost { .. }
-                    | Condition::LossAccepted
-                    | Condition::KeepsOtherSide { .. },
-                ),
-            ) => true,
-            (action, _) => action.undeletes(),
-        }
+        let Some(condition) = &self.only_if else { return false };
+        !matches!(
+            condition,
+            Condition::HasLeader | Condition::LeaderHasOffset { .. } | Condition::NotCopies
+        )
     }
 
     /// Its edit, and the node on which to make it.
@@ -190,7 +182,7 @@ fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_
     if options.has_shell_lines {
         commands = step.action.preparation_lines(cluster);
     }
-    commands.extend(step.action.tool_line());
+    commands.extend(step.action.command().as_ref().map(ToString::to_string));
 
     let uses_save_dir = options.has_shell_lines && step.action.uses_save_dir(cluster);
     Instruction { alternative: None, text: step.action.describe(cluster), commands, uses_save_dir }

@@ -32,7 +32,7 @@ pub use running::assess_until_confirmed;
 pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
-use crate::base::problem::{Command, Fix};
+use crate::base::problem::{Command, Fix, When};
 use crate::base::text::{join_with_noun, serialize_path, serialize_paths, to_sentence};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Situation, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
@@ -55,24 +55,33 @@ pub struct Plan {
 }
 
 /// One thing to do.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "camelCase")]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     /// What to do.
     pub action: Action,
-    /// Null if the step is always taken.
+    /// `None` if the step is always taken.
     pub only_if: Option<Condition>,
 }
 
 impl Step {
+    /// Follows the advice of a cause. The condition of the fix becomes that of the step.
+    fn for_cause(cause_index: usize, nodes: Vec<NodeIndex>, mut fix: Fix) -> Self {
+        let only_if = fix.when.take().map(Condition::from);
+        Self { action: Action::Fix { cause_index, nodes, fix }, only_if }
+    }
+
     /// Advice that belongs to the whole plan. It is shown with the first problem.
     fn advice(fix: Fix) -> Self {
-        Self { action: Action::Fix { cause_index: 0, nodes: Vec::new(), fix }, only_if: None }
+        Self::for_cause(0, Vec::new(), fix)
+    }
+
+    /// Whether it depends on something that no other step brings about or shows.
+    fn asks_operator(&self) -> bool {
+        matches!(self.only_if, Some(Condition::NoLeader | Condition::Other { .. }))
     }
 }
 
-/// What a step does. Nodes are indexes into the cluster's nodes.
+/// What a step does. A node is given by the index of its copy, since two backups have the same ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(tag = "kind", rename_all = "kebab-case", rename_all_fields = "camelCase")]
@@ -80,6 +89,7 @@ pub enum Action {
     /// Stop these nodes, and keep them from restarting.
     Stop {
         /// Never empty.
+        #[serde(rename = "copies")]
         nodes: Vec<NodeIndex>,
     },
     /// Copy these directories to a safe place.
@@ -109,6 +119,7 @@ pub enum Action {
     /// only a masked copy is here.
     UseOriginal {
         /// The node whose metadata is masked.
+        #[serde(rename = "copy")]
         node: NodeIndex,
     },
     /// Plan a repair with new metadata. It takes the place of the later steps, which lose more or
@@ -117,9 +128,10 @@ pub enum Action {
         /// What to do first, or `recover` refuses.
         preparations: Vec<Preparation>,
         /// The command line, up to its paths.
-        command: String,
+        #[serde(skip)]
+        command: Command,
         /// The options to add. The operator has to fill in a `VERSION`.
-        #[cfg_attr(test, schemars(with = "Vec<String>"))]
+        #[serde(skip)]
         options: Vec<RecoverArgument>,
         /// Whether the repair expects to lose nothing.
         is_lossless: bool,
@@ -127,6 +139,7 @@ pub enum Action {
     /// Change a stopped node's files.
     Edit {
         /// Whose files they are.
+        #[serde(rename = "copy")]
         node: NodeIndex,
         /// The change.
         edit: FileEdit,
@@ -134,6 +147,7 @@ pub enum Action {
     /// Start these nodes, and no others yet.
     Start {
         /// Never empty.
+        #[serde(rename = "copies")]
         nodes: Vec<NodeIndex>,
     },
     /// Wait until a leader has committed this offset, as the command shows.
@@ -141,6 +155,7 @@ pub enum Action {
         /// The last offset of the log to keep.
         offset: Offset,
         /// Shows the replication status of the quorum.
+        #[serde(skip)]
         command: Command,
     },
     /// Give a new machine the identity of a lost voter, and a copy of a node's log.
@@ -150,6 +165,7 @@ pub enum Action {
         /// Its directory id, in a dynamic quorum (KIP-853).
         directory_id: Option<Uuid>,
         /// The node whose log is copied.
+        #[serde(rename = "sourceCopy")]
         source: NodeIndex,
     },
     /// Follow the advice of a problem, which is an index into the causes of the diagnosis.
@@ -158,10 +174,34 @@ pub enum Action {
         #[serde(skip)]
         cause_index: usize,
         /// The nodes whose files it is about. Empty if it is about the cluster.
+        #[serde(rename = "copies")]
         nodes: Vec<NodeIndex>,
-        /// Its advice.
+        /// Its advice, without a condition: the step has that. In JSON, its kind.
+        #[serde(serialize_with = "serialize_kind")]
+        #[cfg_attr(test, schemars(with = "String"))]
         fix: Fix,
     },
+}
+
+impl Action {
+    /// The IDs of the nodes that it stops or starts, or whose files it is about. A copy whose ID
+    /// is unknown is left out.
+    pub fn node_ids(&self, cluster: &Cluster) -> Vec<NodeId> {
+        let copies = match self {
+            Self::Fix { fix, .. } if !fix.nodes_to_start().is_empty() => {
+                return fix.nodes_to_start().to_vec();
+            }
+            Self::ReplaceVoter { voter, .. } => return vec![*voter],
+            Self::Stop { nodes } | Self::Start { nodes } | Self::Fix { nodes, .. } => nodes,
+            Self::UseOriginal { node } | Self::Edit { node, .. } => std::slice::from_ref(node),
+            _ => &[],
+        };
+        cluster.node_ids(copies)
+    }
+}
+
+fn serialize_kind<S: serde::Serializer>(fix: &Fix, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str(fix.action.kind())
 }
 
 /// A change to a node's files that takes no more than `mv`, `cp`, `chown` or an editor.
@@ -269,6 +309,23 @@ pub enum Condition {
     /// Kafka is to be started on these very files. They may be copies of a cluster that is still
     /// running, whose nodes must not be stopped.
     NotCopies,
+    /// The quorum has no leader, so a node that starts takes part in the election.
+    NoLeader,
+    /// Something else that only the operator knows.
+    Other {
+        /// Such as `if the disk is new`.
+        #[serde(skip)]
+        clause: &'static str,
+    },
+}
+
+impl From<When> for Condition {
+    fn from(when: When) -> Self {
+        match when {
+            When::NoLeader => Self::NoLeader,
+            When::Clause(clause) => Self::Other { clause },
+        }
+    }
 }
 
 impl Plan {
@@ -379,10 +436,10 @@ impl Assessment {
     pub(crate) fn fixes_for_cause(
         &self,
         index: usize,
-    ) -> impl Iterator<Item = (&Fix, Option<&Condition>)> {
+    ) -> impl Iterator<Item = (&Fix, Option<Condition>)> {
         let steps = self.plan.steps.iter().filter_map(move |step| match &step.action {
             Action::Fix { cause_index, fix, .. } if *cause_index == index => {
-                Some((fix, step.only_if.as_ref()))
+                Some((fix, step.only_if.clone()))
             }
             _ => None,
         });
@@ -390,17 +447,14 @@ impl Assessment {
         let advice = note.into_iter().flat_map(|cause| &cause.problem.fixes);
         let may_start = self.plan.safety != Safety::DoNotStart;
         let advice = advice.filter(move |fix| may_start || fix.nodes_to_start().is_empty());
-        steps.chain(advice.map(|fix| (fix, None)))
+        steps.chain(advice.map(|fix| (fix, fix.when.map(Condition::from))))
     }
 
     /// What to do first, in a sentence. `None` if there is nothing to do.
     pub fn next_step(&self) -> Option<String> {
-        let first = || {
-            self.plan
-                .steps
-                .iter()
-                .find(|step| !matches!(&step.action, Action::Fix { fix, .. } if fix.when.is_some()))
-        };
+        let is_optional =
+            |step: &&Step| matches!(step.action, Action::Fix { .. }) && step.asks_operator();
+        let first = || self.plan.steps.iter().find(|step| !is_optional(step));
         self.plan_summary().or_else(|| Some(self.describe_next_step(first()?)))
     }
 

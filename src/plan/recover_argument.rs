@@ -1,11 +1,9 @@
 //! The options that a step passes to `kraftlens recover`.
 
-use serde::{Serialize, Serializer};
 use std::fmt;
 use std::path::PathBuf;
 
-/// One option of `kraftlens recover`. It is displayed and serialized as on the command line, without
-/// quotes.
+/// One option of `kraftlens recover`. It is displayed as on the command line, without quotes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RecoverArgument {
     /// Start from this copy of the metadata.
@@ -26,11 +24,5 @@ impl fmt::Display for RecoverArgument {
             Self::Undelete(topic) => write!(f, "--undelete={topic}"),
             Self::Release => f.write_str("--release=VERSION"),
         }
-    }
-}
-
-impl Serialize for RecoverArgument {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
     }
 }

@@ -57,19 +57,6 @@ impl Action {
             _ => false,
         }
     }
-
-    /// The line that runs a tool of Kafka's or of ours.
-    pub(super) fn tool_line(&self) -> Option<String> {
-        let Self::Recover { command, options, .. } = self else {
-            return self.command().map(ToString::to_string);
-        };
-
-        let mut line = command.clone();
-        for option in options {
-            line += &format!(" {}", shell_quote(&option.to_string()));
-        }
-        Some(line + " --out recovery.plan")
-    }
 }
 
 impl FileEdit {

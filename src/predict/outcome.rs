@@ -79,6 +79,7 @@ pub struct Outcome {
 #[serde(rename_all = "camelCase")]
 pub struct QuorumOutcome {
     /// The indexes of the nodes that the voters here can elect, the newest log first.
+    #[serde(rename = "leaderCopies")]
     pub possible_leaders: Vec<NodeIndex>,
     /// Whether a majority of the voters comes up. Null if that depends on voters that are not here.
     pub has_majority: Option<bool>,

@@ -4,7 +4,7 @@
 use crate::base::ids::NodeId;
 use crate::base::text::{join_with_noun, shell_quote};
 use itertools::Itertools as _;
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -109,6 +109,24 @@ pub enum When {
     Clause(&'static str),
 }
 
+impl When {
+    /// A clause such as `if the disk is new`.
+    pub fn clause(self) -> &'static str {
+        match self {
+            Self::NoLeader => "if there is no leader yet",
+            Self::Clause(clause) => clause,
+        }
+    }
+
+    /// The name of the variant in JSON.
+    pub(crate) fn kind(self) -> &'static str {
+        match self {
+            Self::NoLeader => "no-leader",
+            Self::Clause(_) => "other",
+        }
+    }
+}
+
 /// How to carry out a fix without harm to a running cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Timing {
@@ -200,10 +218,7 @@ impl Fix {
 
     /// Its condition, as a clause.
     pub fn condition(&self) -> Option<&'static str> {
-        Some(match self.when? {
-            When::NoLeader => "if there is no leader yet",
-            When::Clause(clause) => clause,
-        })
+        self.when.map(When::clause)
     }
 
     /// The instruction, without its condition and its command.
@@ -290,47 +305,6 @@ impl FixAction {
                 format!("restore {partition} from a backup, since it has no other replica")
             }
         }
-    }
-}
-
-/// A suggested action.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[cfg_attr(test, schemars(rename = "Fix"))]
-struct FixEntry<'a> {
-    /// `manual`, `edit-files`, `run`, `retire`, `start`, `change-static-voters`, `mount`, `format`,
-    /// `recover` or `restore-only-replica`.
-    kind: &'static str,
-    /// The condition under which the fix applies, if the files are not enough to decide.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    when: Option<&'static str>,
-    /// An instruction. It does not repeat the command.
-    action: String,
-    /// The command that carries it out.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    command: Option<&'a Command>,
-}
-
-impl Serialize for Fix {
-    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let entry = FixEntry {
-            kind: self.action.kind(),
-            when: self.condition(),
-            action: self.text(),
-            command: self.command_to_run(),
-        };
-        entry.serialize(to)
-    }
-}
-
-#[cfg(test)]
-impl schemars::JsonSchema for Fix {
-    fn schema_name() -> std::borrow::Cow<'static, str> {
-        FixEntry::schema_name()
-    }
-
-    fn json_schema(generator: &mut schemars::SchemaGenerator) -> schemars::Schema {
-        FixEntry::json_schema(generator)
     }
 }
 

@@ -16,6 +16,7 @@ pub(crate) use explanations::CodeHelp;
 pub use fix::{Command, Fix, FixAction, MissingVolume, Timing, When};
 pub(crate) use list::Problems;
 pub use list::{BoundedProblemList, Defects};
+pub(crate) use subject::SubjectRole;
 pub use subject::{Subject, SubjectId, Subjects};
 
 use crate::base::error::{Location, PermissionDenied};

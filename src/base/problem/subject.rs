@@ -44,12 +44,23 @@ pub struct Subject {
     pub lost_count: Option<u64>,
     /// The display name, such as `broker 2` or `orders-0`.
     pub name: String,
+    /// If it is only one registration of a node, which one.
+    pub(crate) role: Option<SubjectRole>,
+    /// The object as commands accept it, such as `broker:2`, if its identity does not show that.
+    pub(crate) selector: Option<Box<str>>,
     /// Its node in the tree, such as `/image/topics/byName/orders/0`. Empty if it has none.
     pub tree_path: String,
     /// What is wrong with it. Empty if the problem's summary says it all.
     pub description: String,
     /// The record or the file that shows it.
     pub location: Location,
+}
+
+/// The role in which a node is a subject.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SubjectRole {
+    Broker,
+    Controller,
 }
 
 /// The identity of a subject. It consists of names, so it is the same in every copy of a cluster.
@@ -171,9 +182,26 @@ impl Subject {
             event: None,
             lost_count: None,
             name,
+            role: None,
+            selector: None,
             tree_path,
             description: String::new(),
             location,
+        }
+    }
+
+    /// The object as commands accept it, such as `broker:2`. `None` if it is none, like a file.
+    pub fn object(&self) -> Option<String> {
+        if let Some(selector) = &self.selector {
+            return Some(selector.to_string());
+        }
+        match &self.id {
+            SubjectId::Topic(topic) => Some(format!("topic:{topic}")),
+            SubjectId::Partition(topic, partition)
+            | SubjectId::Replicas { topic, partition, .. } => {
+                Some(format!("partition:{topic}-{partition}"))
+            }
+            _ => None,
         }
     }
 

@@ -1,15 +1,12 @@
 //! Fast string building.
 
-use super::Rfc3339;
-use crate::base::ids::{Timestamp, Uuid};
+use crate::base::ids::Uuid;
 
 /// Appends to a string without the overhead of `write!`, which matters over millions of lines.
 pub(crate) trait Append {
     fn add(&mut self, text: &str) -> &mut Self;
     fn add_number(&mut self, number: impl itoa::Integer + TryInto<usize> + Copy) -> &mut Self;
     fn add_uuid(&mut self, id: Uuid) -> &mut Self;
-    /// Formats as [`Rfc3339`].
-    fn add_rfc3339(&mut self, time: Timestamp) -> &mut Self;
 }
 
 /// Looks up a number from 0 to 2047 (most ids and epochs). Returns it padded to four characters,
@@ -61,13 +58,6 @@ impl Append for String {
         id.write_base64(text);
         self.add(str::from_utf8(&padded).unwrap_or_default()).truncate(end);
         self
-    }
-
-    fn add_rfc3339(&mut self, time: Timestamp) -> &mut Self {
-        match Rfc3339(time).write_into(&mut [0; 24]) {
-            Some(text) => self.add(text),
-            None => self.add(&Rfc3339(time).to_string()),
-        }
     }
 }
 

@@ -37,12 +37,28 @@ impl GlobalArgs {
         state: &State,
         selects: &dyn Fn(Kind) -> bool,
     ) -> StateCaveats {
+        let caveats = self.find_caveats(paths, state, selects);
+        self.warn_of_contradictions(&caveats.contradictions);
+        if let Some(gap) = &caveats.gap {
+            self.queue_note(gap.to_string());
+        }
+        caveats
+    }
+
+    /// The same without a warning, and without an effect on the exit status.
+    pub(crate) fn find_caveats(
+        &self,
+        paths: &[PathBuf],
+        state: &State,
+        selects: &dyn Fn(Kind) -> bool,
+    ) -> StateCaveats {
         let log = state.image().log();
         let period = HistoryBounds::of_state(self.at);
-        let contradictions = self.find_contradictions(paths, log, period, selects);
-        self.warn_of_contradictions(&contradictions);
-        let gap = self.note_gap_at_moment(log);
-        StateCaveats { gap, contradictions, damage: Damage::of_state(state) }
+        StateCaveats {
+            gap: Gap::at_moment(log, self.at),
+            contradictions: self.find_contradictions(paths, log, period, selects),
+            damage: Damage::of_state(state),
+        }
     }
 
     /// Notes that the files do not cover the moment of `--at`, for which `log` was opened.

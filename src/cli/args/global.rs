@@ -1,7 +1,8 @@
 //! Flags that every command takes.
 
 use crate::base::error::Result;
-use crate::base::text::{Escaped, Rfc3339, TimeZone, join_and, shell_quote};
+use crate::base::problem::Command;
+use crate::base::text::{Escaped, Rfc3339, TimeZone, join_and};
 use crate::cli::accepts_flag;
 use crate::cli::output::console::ColorWhen;
 use crate::cli::output::messages::MessageQueue;
@@ -305,6 +306,11 @@ impl GlobalArgs {
 
     /// A ready-to-paste command about the same state.
     pub(crate) fn suggested_command(&self, tokens: &[&str]) -> String {
+        self.own_command(tokens).to_string()
+    }
+
+    /// The same, before it is quoted for a shell.
+    pub(crate) fn own_command(&self, tokens: &[&str]) -> Command {
         let mut tokens: Vec<String> = tokens.iter().map(|token| (*token).to_owned()).collect();
         let mut flags = self.inherited_flags(&tokens);
 
@@ -316,8 +322,8 @@ impl GlobalArgs {
             tokens.extend(flags);
         }
 
-        let tokens = tokens.iter().map(|token| shell_quote(token).into_owned());
-        std::iter::once("kraftlens".to_owned()).chain(tokens).collect::<Vec<_>>().join(" ")
+        tokens.insert(0, "kraftlens".to_owned());
+        Command::needing_no_cluster(tokens)
     }
 
     /// The flags that another command needs to see the same state, unless `tokens` has them

@@ -1,7 +1,7 @@
 //! Arguments that several commands share.
 
 pub(crate) mod at_flag;
-mod contradictions;
+pub(super) mod contradictions;
 pub(crate) mod fail_on;
 pub(crate) mod global;
 pub(crate) mod input_path;

@@ -20,7 +20,7 @@ use crate::model::{
     state_with_elections, suggest_names,
 };
 use crate::query::table::{Filter, FilterError, RowIndex, Table, count_by_field, select, sort};
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::Envelope;
 use crate::render::formats::fit::is_name_column;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
@@ -143,7 +143,8 @@ pub(crate) fn run(
     let row_count = rows.len();
     let empty_note =
         if rows.is_empty() { explain_empty_table(&table, name, &request, global)? } else { None };
-    print(&table, rows, &request, caveats.as_caveats(), args, console)?;
+    let envelope = Envelope::new(&state, caveats.as_caveats());
+    print(&table, rows, &request, &envelope, args, console)?;
     console.out.flush()?;
     if table.has_compared_inexact_time() {
         global.queue_note(INEXACT_TIME_NOTE.to_owned());
@@ -319,7 +320,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
         paint: console.paint,
         format: args.format,
         json_kind_and_key: ["kinds", "counts"],
-        caveats: caveats.as_caveats(),
+        envelope: Some(&Envelope::new(&state, caveats.as_caveats())),
         columns: &[
             Column("kind", FieldType::Text),
             Column("count", FieldType::Number),
@@ -457,7 +458,7 @@ fn print(
     table: &Table<'_>,
     mut rows: Vec<RowIndex>,
     request: &ListRequest,
-    caveats: Caveats<'_>,
+    envelope: &Envelope<'_>,
     args: &ListArgs,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
@@ -470,7 +471,7 @@ fn print(
         paint,
         format: args.format,
         json_kind_and_key: [table.kind.plural(), list],
-        caveats,
+        envelope: Some(envelope),
         columns,
         optional_columns: request.optional_columns.as_deref().map(|names| (table.kind, names)),
         reveal: table.reveal_secrets,
@@ -558,7 +559,7 @@ fn help(kind: Kind, console: &mut Console<'_>) -> CommandResult {
         paint: console.paint,
         format: RowFormat::Text,
         json_kind_and_key: ["", ""],
-        caveats: Caveats::default(),
+        envelope: None,
         columns: &columns,
         optional_columns: Some((kind, &["unit"])),
         reveal: false,

@@ -8,7 +8,6 @@ use crate::cli::args::max_age::MaxAgeArg;
 use crate::cli::args::server_properties::{Voters, parse_voters};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::evidence::CopyIdentity;
 use crate::image::Image;
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
@@ -19,6 +18,7 @@ use crate::predict::upgrade::{
     ClusterOverrides, KafkaVariant, Request, RetirementKind, UpgradeType, VoterSource,
 };
 use crate::render;
+use crate::render::formats::caveats::Envelope;
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use clap::{Args, ValueEnum};
@@ -95,7 +95,8 @@ pub(crate) struct PreflightArgs {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document<'a> {
-    copy: CopyIdentity,
+    #[serde(flatten)]
+    envelope: Envelope<'a>,
     #[serde(flatten)]
     preflight: &'a Preflight,
     #[serde(flatten)]
@@ -170,11 +171,7 @@ pub(crate) fn run(
     match args.format {
         RowFormat::Json => {
             json::print(
-                &Document {
-                    copy: CopyIdentity::new(state, &args.path),
-                    preflight: &preflight,
-                    premises,
-                },
+                &Document { envelope: checked.envelope(state), preflight: &preflight, premises },
                 console.out,
             )?;
         }

@@ -7,7 +7,6 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::max_age::MaxAgeArg;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
-use crate::evidence::CopyIdentity;
 use crate::history::PointInTime;
 use crate::image::Image;
 use crate::log::ServerProperties;
@@ -15,6 +14,7 @@ use crate::model::Id;
 use crate::model::effective_configs::ConfigSource;
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Impact, Outage};
+use crate::render::formats::caveats::Envelope;
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::pages::whatif::{describe_shutdown, each_outage_page, outage_page};
@@ -71,9 +71,9 @@ fn parse_components(text: &str) -> Result<Components, String> {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document<'a> {
-    /// The state that is checked. After a shutdown of the cluster, its brokers and partitions are
-    /// as they were before.
-    copy: CopyIdentity,
+    /// After a shutdown of the cluster, the brokers and partitions are as they were before.
+    #[serde(flatten)]
+    envelope: Envelope<'a>,
     /// When the last broker was shut down; null when the log does not end with that.
     shutdown: Option<PointInTime>,
     /// One for each broker and then for each rack, or one for the parts that were named.
@@ -207,11 +207,11 @@ pub(crate) fn run(
             console.show(&checked.finish_page(page))?;
         }
         RowFormat::Json => {
-            let copy = CopyIdentity::new(state, &args.path);
+            let envelope = checked.envelope(state);
             let shutdown = assessment.diagnosis.shutdown;
             let answers =
                 outages.iter().map(|outage| OutageEntry { outage, partitions: outage }).collect();
-            json::print(&Document { copy, shutdown, answers, premises }, console.out)?;
+            json::print(&Document { envelope, shutdown, answers, premises }, console.out)?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
             checked.note_if_unsafe(global);

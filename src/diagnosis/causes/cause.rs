@@ -28,8 +28,7 @@ pub enum Scope {
 }
 
 /// A problem that nothing else explains, with those that it explains.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Cause {
     /// The problem itself.
     pub problem: Problem,
@@ -40,9 +39,7 @@ pub struct Cause {
     /// Problems that follow from it, or repeat it in another place.
     pub symptoms: Vec<Problem>,
     /// How many more problems of its code were counted, but not kept.
-    #[serde(rename = "omitted")]
     pub omitted_count: u64,
-    #[serde(skip)]
     finding: Option<Arc<Finding>>,
 }
 

@@ -15,6 +15,7 @@ use std::sync::Arc;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Disproved {
     /// The index of the node that has it alone.
+    #[serde(rename = "copy")]
     pub node: NodeIndex,
     /// Its code.
     pub code: &'static str,
@@ -32,6 +33,7 @@ pub enum Disproof {
     /// It followed from metadata that is old, damaged or of another history.
     BetterMetadata {
         /// The index of the node with the copy to keep.
+        #[serde(rename = "copy")]
         node: NodeIndex,
     },
     /// The other replicas show that this one lacks nothing, or that it has another fault.

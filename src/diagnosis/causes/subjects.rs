@@ -1,7 +1,7 @@
 //! Finds the subjects of problems: in the state for a rule, and on the nodes for all others.
 
 use crate::base::ids::{NodeId, Offset};
-use crate::base::problem::{Problem, Subject, SubjectId};
+use crate::base::problem::{Problem, Subject, SubjectId, SubjectRole};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::Image;
 use crate::kafka::codes::ConfigResourceType;
@@ -17,7 +17,25 @@ pub(in crate::diagnosis) fn from_object(object: &Id, image: &Image) -> Subject {
         Id::Partition(..) => object.name(topic),
         _ => object.describe(topic),
     };
-    Subject { tree_path: object.path(topic), ..Subject::new(identify(object, image)).named(name) }
+    let subject = Subject::new(identify(object, image)).named(name);
+    let selector = object.kind().appears_in_diffs().then(|| object.selector_text(topic).into());
+    let role = match object {
+        Id::Broker(_) => Some(SubjectRole::Broker),
+        Id::Controller(_) => Some(SubjectRole::Controller),
+        _ => None,
+    };
+    Subject { role, selector, tree_path: object.path(topic), ..subject }
+}
+
+/// A node in all of its roles. The commands know it as a broker, or else as a controller.
+pub(in crate::diagnosis) fn from_node(id: NodeId, image: &Image) -> Subject {
+    let mut selector = None;
+    if image.cluster().brokers().contains_key(&id.0) {
+        selector = Some(Id::Broker(id.0).selector_text(None).into());
+    } else if image.cluster().controllers().contains_key(&id.0) {
+        selector = Some(Id::Controller(id.0).selector_text(None).into());
+    }
+    Subject { selector, ..Subject::new(SubjectId::Node(id)) }
 }
 
 fn identify(object: &Id, image: &Image) -> SubjectId {
@@ -79,7 +97,7 @@ pub(in crate::diagnosis) fn add_nodes_and_file(
     let lost_count =
         problem.lost_offsets().map(|(first, last)| last.0.abs_diff(first.0).saturating_add(1));
 
-    let mut ids: Vec<NodeId> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
+    let mut ids = cluster.node_ids(nodes);
     if let Some(path) = problem.location.file.clone() {
         // The nodes of the problem come first, because one may be inside another's directory.
         let candidates = nodes.iter().copied().chain(cluster.node_indexes());
@@ -94,7 +112,8 @@ pub(in crate::diagnosis) fn add_nodes_and_file(
     }
 
     for id in ids {
-        problem.subjects.add(Subject { event, lost_count, ..Subject::new(SubjectId::Node(id)) });
+        let node = from_node(id, cluster.best_node().state().image());
+        problem.subjects.add(Subject { event, lost_count, ..node });
     }
     if problem.subjects.count == 0 {
         problem.subjects.add(Subject { event, lost_count, ..Subject::new(SubjectId::Cluster) });

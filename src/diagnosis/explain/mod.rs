@@ -20,6 +20,7 @@ use std::borrow::Cow;
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Explanation {
+    #[serde(rename = "code")]
     pub id: &'static str,
     pub severity: Severity,
     pub title: &'static str,

@@ -4,7 +4,6 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::evidence::incomplete_state::IncompleteState;
 use crate::image::State;
 use serde::Serialize;
-use std::path::Path;
 
 /// Whose copy of the metadata it is, and up to where it was read.
 #[derive(Clone, Debug, Serialize)]
@@ -17,9 +16,9 @@ pub(crate) struct CopyIdentity {
     pub cluster_id: Option<String>,
     pub node_id: Option<NodeId>,
     pub directory_id: Option<Uuid>,
-    /// The last record in the state, -1 when there is none.
+    /// The last record in the state, null when there is none.
     pub offset: Offset,
-    pub epoch: Epoch,
+    pub epoch: Option<Epoch>,
     pub time: Timestamp,
     /// Records of a newer Kafka that could not be applied: this is not the state of the cluster.
     /// Absent when there are none.
@@ -28,18 +27,17 @@ pub(crate) struct CopyIdentity {
 }
 
 impl CopyIdentity {
-    /// `path` is what was asked about.
-    pub(crate) fn new(state: &State, path: &Path) -> Self {
+    pub(crate) fn new(state: &State) -> Self {
         let log = state.image().log();
         let provenance = state.image().provenance();
         let meta = log.side_files().meta_properties.as_ref();
         Self {
-            path: log.dir().unwrap_or(path).to_string_lossy().into_owned(),
+            path: log.dir().unwrap_or(log.path()).to_string_lossy().into_owned(),
             cluster_id: meta.and_then(|meta| meta.cluster_id.clone()),
             node_id: meta.and_then(|meta| meta.node_id),
             directory_id: meta.and_then(|meta| meta.directory_id),
             offset: provenance.offset,
-            epoch: provenance.epoch,
+            epoch: provenance.epoch.known(),
             time: provenance.time,
             incomplete: IncompleteState::from_state(state),
         }

@@ -66,6 +66,7 @@ pub struct Cluster {
 #[serde(rename_all = "camelCase")]
 pub struct LogLineage {
     /// Indexes of nodes, the newest log first.
+    #[serde(rename = "copies")]
     pub nodes: Vec<NodeIndex>,
     /// Offsets below this one are known to be committed.
     pub committed_below: Offset,

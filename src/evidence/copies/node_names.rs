@@ -1,5 +1,6 @@
 //! What the nodes of a cluster are called in messages.
 
+use crate::base::ids::NodeId;
 use crate::base::text::{capitalize, join_all, join_all_with_noun, join_and, join_with_noun};
 use crate::evidence::{Cluster, NodeIndex};
 use std::path::Path;
@@ -19,6 +20,11 @@ impl Cluster {
     /// `node 1`, or the label if the id is unknown or several copies have it.
     pub(crate) fn node_name(&self, node: NodeIndex) -> String {
         self.node_names(&[node])
+    }
+
+    /// The IDs of these copies. One whose ID is unknown is left out.
+    pub(crate) fn node_ids(&self, nodes: &[NodeIndex]) -> Vec<NodeId> {
+        nodes.iter().filter_map(|&node| self.nodes[node].id()).collect()
     }
 
     /// `nodes 1 and 2`, or their labels if an id is unknown or several copies have it.

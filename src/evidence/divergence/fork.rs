@@ -19,18 +19,19 @@ pub(in crate::evidence) const MAX_RESIGNATION_MS: i64 = 60_000;
 #[serde(rename_all = "camelCase")]
 pub struct Fork {
     /// The index of the newest node of each history. The first would win an election.
-    #[serde(rename = "nodes")]
+    #[serde(rename = "copies")]
     pub newest_per_side: [NodeIndex; 2],
     /// The first offset at which their records differ.
     pub offset: Offset,
     /// The last offset that they have in common, if any.
+    #[serde(rename = "lastCommonOffset")]
     pub last_common: Option<Offset>,
     /// How the two histories came about.
     pub kind: ForkKind,
     /// Whether both end in the same state, so that either can be given up without loss.
     pub has_equal_states: bool,
-    /// The one of `nodes` whose history has no claim to be kept, if the files show that.
-    #[serde(rename = "rejected")]
+    /// The one of these two whose history has no claim to be kept, if the files show that.
+    #[serde(rename = "rejectedCopy")]
     pub node_to_discard: Option<NodeIndex>,
     /// The evidence for `kind`, for people.
     pub reasons: Vec<String>,

@@ -152,7 +152,6 @@ pub struct Assumed {
     pub path: PathBuf,
     /// The offsets that it accounts for, each range as its first and last offset. Empty if it is
     /// not about particular ones.
-    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub offsets: OffsetSet,
 }
 

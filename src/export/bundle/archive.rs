@@ -2,7 +2,7 @@
 
 use super::gzip::GzipWriter;
 use crate::base::ids::Timestamp;
-use crate::base::text::Rfc3339;
+use crate::base::text::JsonTime;
 use crate::evidence::{Manifest, sha256_hex};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_START_MARKER};
 use crate::source::{BUNDLE_COMMENT, FilePermissions};
@@ -28,7 +28,7 @@ impl<'a> ArchiveWriter<'a> {
         let manifest = Manifest {
             version: Manifest::VERSION,
             kraftlens_version: env!("CARGO_PKG_VERSION").to_owned(),
-            created: Rfc3339(time).to_string(),
+            created: JsonTime(time).to_string(),
             masked,
             ..Manifest::default()
         };

@@ -15,7 +15,7 @@ pub use contents::BundleContents;
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
-use crate::base::text::Rfc3339;
+use crate::base::text::JsonTime;
 use crate::evidence::log_dirs::{
     LogDir, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_APPLY_MARKER,
 };
@@ -222,7 +222,7 @@ impl Packer<'_> {
         let loaded = loaded?;
 
         if let Some(sighting) = self.sighting {
-            let time = Rfc3339(sighting.time).to_string();
+            let time = JsonTime(sighting.time).to_string();
             self.archive.manifest.running.insert(Manifest::file_key(name), time);
         }
         self.archive.add_dir(name, self.storage.permissions(dir))?;

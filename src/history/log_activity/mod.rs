@@ -59,8 +59,10 @@ pub struct LogActivity {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct LogSpan {
     /// The first offset.
+    #[serde(rename = "firstOffset")]
     pub first: Offset,
     /// The last offset.
+    #[serde(rename = "lastOffset")]
     pub last: Offset,
     /// The earliest time of a batch.
     pub from: Timestamp,
@@ -77,6 +79,7 @@ pub struct LogSpan {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ControllerGap {
     /// The last offset before it.
+    #[serde(rename = "afterOffset")]
     pub after: Offset,
     /// The latest batch time before it.
     pub from: Timestamp,
@@ -107,6 +110,7 @@ pub struct LeaderElection {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct SnapshotInfo {
     /// The offset after the last record in it.
+    #[serde(rename = "endOffset")]
     pub end: Offset,
     /// The epoch of that record.
     pub epoch: Epoch,

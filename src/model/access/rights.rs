@@ -49,10 +49,15 @@ named! {
 impl Right<'_> {
     /// `READ, DESCRIBE`, or `ALL`.
     pub(crate) fn describe_operations(&self) -> String {
+        self.join_operations(", ")
+    }
+
+    /// The same with another separator.
+    pub(crate) fn join_operations(&self, separator: &str) -> String {
         if self.operations.len() > 1 && self.operations == self.scope.resources.operations() {
             return "ALL".to_owned();
         }
-        self.operations.iter().join(", ")
+        self.operations.iter().join(separator)
     }
 }
 

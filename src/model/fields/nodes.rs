@@ -184,8 +184,12 @@ pub(super) static CONTROLLER: &[Field] = &[
         "when it was decommissioned; null in JSON if only a snapshot shows it",
     )
     .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d))),
-    Field::number("decommissionedAt", "offset", "the record or snapshot that decommissioned it")
-        .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
+    Field::number(
+        "decommissionedOffset",
+        "offset",
+        "the record or snapshot that decommissioned it",
+    )
+    .derive_from_state(|o, d, to| to.put(decommissioned_at(o, d).map(|since| since.offset))),
     Field::number("decommissionedBy", "controller ID", "the leader that wrote it")
         .derive_from_state(|o, d, to| {
             to.put(

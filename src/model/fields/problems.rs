@@ -11,7 +11,7 @@ use crate::model::{Fields, NamedValue, Object, ObjectData, Value, ValueSink};
 use crate::record::Frame;
 use serde::{Serialize, Serializer};
 
-pub(super) static PROBLEM: &[Field] = &[
+pub(crate) static PROBLEM: &[Field] = &[
     Field::text("severity", "info, warning or error")
         .one_of(|| vec!["info", "warning", "error"])
         .default_column()
@@ -22,7 +22,7 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("summary", "what is wrong")
         .default_column()
         .read_defect(|p, to| to.put(&*p.summary)),
-    Field::flag("damage", "bytes or records are damaged, missing or not understood")
+    Field::flag("isDamage", "bytes or records are damaged, missing or not understood")
         .read_defect(|p, to| to.put(p.code.is_data_damage())),
     Field::text("file", "where")
         .default_column()
@@ -50,9 +50,9 @@ pub(super) static PROBLEM: &[Field] = &[
     }),
     Field::number("lostRecords", "records", "records lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.record_count))),
-    Field::number("lostFrom", "offset", "first offset lost by it")
+    Field::number("firstOffset", "offset", "first offset lost by it")
         .read_defect(|p, to| to.put(p.lost_offsets().map(|(first, _)| first))),
-    Field::number("lostTo", "offset", "last offset lost by it")
+    Field::number("lastOffset", "offset", "last offset lost by it")
         .read_defect(|p, to| to.put(p.lost_offsets().map(|(_, last)| last))),
     Field::new("lostBytes", T::Size, "bytes", "bytes lost by it")
         .read_defect(|p, to| to.put(p.lost.as_ref().and_then(|lost| lost.bytes).map(ByteSize))),
@@ -64,7 +64,7 @@ pub(super) static PROBLEM: &[Field] = &[
     Field::text("effect", "a stable code for what Kafka does, if it affects a node's start")
         .read_defect(|p, to| to.put(p.startup_effect.map(|effect| effect.name()))),
     Field::new("notes", T::Fields, "", "further facts for people").read_problem(|p, to| {
-        to.put_all(p.notes.iter().map(|note| Fields::new().with("text", note.text())))
+        to.put_all(p.notes.iter().map(|note| Fields::new().with("summary", note.text())))
     }),
     Field::flag("restLoads", "whether the rest would load without this record")
         .read_defect(|p, to| to.put(p.loads_if_record_skipped)),
@@ -86,19 +86,31 @@ pub(super) static PROBLEM: &[Field] = &[
     }),
 ];
 
-/// The non-empty fields of a problem that can be computed without the log.
+/// The fields that a problem has in JSON even if they are empty.
+pub(crate) const REQUIRED_PROBLEM_FIELDS: [&str; 8] =
+    ["severity", "code", "summary", "isDamage", "file", "offset", "subjects", "fixes"];
+
+/// The fields of a problem that can be computed without the log. Empty ones are left out, unless
+/// they are required.
 pub(crate) fn problem_fields(defect: &Defect, problem: Option<&Problem>) -> Fields {
     let fields = PROBLEM.iter().map(|field| {
         let value = Value::build(|sink| field.write_problem(defect, problem, sink));
         NamedValue { name: field.name.into(), value }
     });
-    fields.filter(|field| !field.value.is_empty()).collect()
+    let is_required = |name: &str| problem.is_some() && REQUIRED_PROBLEM_FIELDS.contains(&name);
+    fields.filter(|field| !field.value.is_empty() || is_required(&field.name)).collect()
 }
 
 /// Gives problems the same shape in every output.
 impl Serialize for Problem {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         problem_fields(self, Some(self)).serialize(to)
+    }
+}
+
+impl Serialize for Fix {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        fix_fields(self).serialize(to)
     }
 }
 
@@ -116,16 +128,18 @@ fn location_fields(location: &Location) -> Fields {
 }
 
 fn related_fields(location: &Location, what: &str) -> Fields {
-    Fields::new().with("what", what).chain(location_fields(location))
+    Fields::new().with("summary", what).chain(location_fields(location))
 }
 
 fn fix_fields(fix: &Fix) -> Fields {
-    let command = fix.command_to_run().map(ToString::to_string);
+    let condition =
+        fix.when.map(|when| Fields::new().with("kind", when.kind()).with("summary", when.clause()));
+    let command = fix.command_to_run().map(|command| Value::Command(Box::new(command.clone())));
     Fields::new()
         .with("kind", fix.action.kind())
-        .with("when", fix.condition())
-        .with("action", &*fix.text())
-        .with("command", command.as_deref())
+        .with("onlyIf", condition)
+        .with("summary", &*fix.text())
+        .with("command", command.as_ref())
 }
 
 fn subjects_fields(subjects: &Subjects) -> Fields {
@@ -134,32 +148,34 @@ fn subjects_fields(subjects: &Subjects) -> Fields {
     Fields::new().with("count", subjects.count).with("objects", objects)
 }
 
-/// Only those fields that its kind has.
+/// After the first four, only those fields that its kind has.
 fn subject_fields(subject: &Subject) -> Fields {
     let id = &subject.id;
     let principal = if let SubjectId::Principal(name) = id { Some(&**name) } else { None };
-    let mut all = Fields::new().with("kind", id.kind()).with("object", &*subject.name);
-    if !id.nodes().is_empty() {
-        all = all.with("nodes", id.nodes().iter().map(|node| node.0).collect::<Vec<_>>());
-    }
+    let nodes: Vec<i32> = id.nodes().iter().map(|node| node.0).collect();
+    let all = Fields::new()
+        .with("kind", id.kind())
+        .with("name", &*subject.name)
+        .with("object", subject.object())
+        .with("nodes", nodes);
 
     let others = Fields::new()
         .with("topic", id.topic())
         .with("partition", id.partition().map(|(_, number)| number))
         .with("key", id.config_key())
         .with("principal", principal)
-        .with("event", subject.event)
+        .with("eventOffset", subject.event)
         .with("path", Some(&*subject.tree_path).filter(|path| !path.is_empty()))
-        .with("what", Some(&*subject.description).filter(|text| !text.is_empty()));
+        .with("summary", Some(&*subject.description).filter(|text| !text.is_empty()));
     let others: Fields = others.into_iter().filter(|field| !field.value.is_empty()).collect();
     all.chain(others).chain(location_fields(&subject.location))
 }
 
 fn consequence_fields(consequence: &Consequence) -> Fields {
     Fields::new()
-        .with("what", consequence.kind.label())
+        .with("summary", consequence.kind.label())
         .with("partitions", consequence.partition_count)
-        .with("first", consequence.first_partition.as_deref())
+        .with("firstPartition", consequence.first_partition.as_deref())
 }
 
 fn salvageable_batch_fields(batch: &SalvageableBatch) -> Fields {

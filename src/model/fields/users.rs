@@ -76,7 +76,7 @@ fn describe_rights(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<Strin
             right.operations = vec![acl.binding.operation];
         }
         let denial = if acl.is_allow() { "" } else { "not " };
-        let operations = right.describe_operations().replace(", ", "/");
+        let operations = right.join_operations("/");
         texts.push(format!("{denial}{operations} {}", right.scope.describe_resources_and_hosts()));
     }
     texts

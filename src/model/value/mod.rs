@@ -6,7 +6,8 @@
 pub(super) mod writer;
 
 use crate::base::ids::{Epoch, NodeId, Offset, Position, Timestamp, Uuid};
-use crate::base::text::{ByteSize, JavaDouble, Rfc3339};
+use crate::base::problem::Command;
+use crate::base::text::{ByteSize, JavaDouble, JsonTime};
 use crate::kafka::{codes, secrets};
 use crate::model::nodes::EventTime;
 use crate::record::{Array, Text};
@@ -42,6 +43,8 @@ pub enum Value {
     LevelRange(i16, i16),
     /// Host, port and, if known, the security protocol code.
     Endpoint(String, u16, Option<i16>),
+    /// A command line: quoted for a shell in text, and with its arguments in JSON.
+    Command(Box<Command>),
     /// A string from the input, or a name from Kafka.
     Text(String),
     /// A password or key. It is compared by its real value, but `Debug`, `Serialize` and
@@ -149,7 +152,7 @@ impl_write_value! {
     bool => |flag, sink| sink.bool(flag);
     i64 => |number, sink| sink.int(number);
     i32, i16, i8, u16 => |number, sink| sink.int(number.into());
-    Offset => |offset, sink| sink.int(offset.0);
+    Offset => |offset, sink| if offset == Offset::UNKNOWN { sink.null() } else { sink.int(offset.0) };
     Epoch, NodeId => |id, sink| sink.int(id.0.into());
     Position => |position, sink| sink.int(i64::try_from(position.0).unwrap_or(i64::MAX));
     u64 => |count, sink| sink.scalar(&Value::Count(count));
@@ -329,6 +332,7 @@ impl fmt::Debug for Value {
             Self::Uuid(value) => write!(f, "Uuid({value:?})"),
             Self::Directory(value) => write!(f, "Directory({value:?})"),
             Self::LevelRange(min, max) => write!(f, "LevelRange({min:?}, {max:?})"),
+            Self::Command(command) => command.fmt(f),
             Self::Endpoint(host, port, protocol) => {
                 write!(f, "Endpoint({host:?}, {port:?}, {protocol:?})")
             }
@@ -355,6 +359,7 @@ impl PartialEq for Value {
             (Self::TimeAtOrBefore(a, b), Self::TimeAtOrBefore(c, d)) => (a, b) == (c, d),
             (Self::Uuid(a), Self::Uuid(b)) | (Self::Directory(a), Self::Directory(b)) => a == b,
             (Self::LevelRange(a, b), Self::LevelRange(c, d)) => (a, b) == (c, d),
+            (Self::Command(a), Self::Command(b)) => a == b,
             (Self::Endpoint(a, b, c), Self::Endpoint(d, e, f)) => (a, b, c) == (d, e, f),
             (Self::Text(a), Self::Text(b)) | (Self::Secret(a), Self::Secret(b)) => a == b,
             (Self::List(a), Self::List(b)) => a == b,
@@ -477,8 +482,9 @@ impl Serialize for Value {
             Self::Real(value) if value.is_finite() => serializer.serialize_f64(*value),
             // NaN and infinities have no JSON number; Kafka writes their Java text.
             Self::Real(value) => serializer.collect_str(&JavaDouble(*value)),
-            Self::Time(time) if time.0 >= 0 => serializer.collect_str(&Rfc3339(*time)),
-            Self::Null | Self::Time(_) | Self::TimeAtOrBefore(..) => serializer.serialize_unit(),
+            Self::Time(time) => JsonTime(*time).serialize(serializer),
+            Self::Command(command) => command.serialize(serializer),
+            Self::Null | Self::TimeAtOrBefore(..) => serializer.serialize_unit(),
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
             Self::LevelRange(min, max) => serializer.collect_map([("min", min), ("max", max)]),
             Self::Endpoint(host, port, protocol) => {

@@ -1,8 +1,8 @@
 //! Single-line formatting of values.
 
 use super::{Value, ValueSink, WriteValue as _, format_version_range, reserved_directory_name};
-use crate::base::text::HumanTime;
 use crate::base::text::{Append as _, ByteSize, JavaDouble, Thousands, escape, is_plain_ascii};
+use crate::base::text::{HumanTime, JsonTime};
 use crate::kafka::{codes, secrets};
 use crate::record::Array;
 
@@ -131,9 +131,10 @@ impl ValueSink for ValueWriter<'_> {
             Value::Time(time) if time.0 >= 0 && !is_machine_readable => {
                 out.add(&HumanTime(*time).to_string())
             }
-            Value::Time(time) if time.0 >= 0 => {
-                quote_if_json(format, out, |out| out.add_rfc3339(*time))
-            }
+            Value::Time(time) => match JsonTime(*time).write_into(&mut [0; 24]) {
+                Some(text) => quote_if_json(format, out, |out| out.add(text)),
+                None => write_null(format, out),
+            },
             Value::Uuid(id) => quote_if_json(format, out, |out| out.add_uuid(*id)),
             Value::Directory(id) => match reserved_directory_name(*id) {
                 Some(name) if !is_machine_readable => out.add(name),
@@ -145,7 +146,7 @@ impl ValueSink for ValueWriter<'_> {
             Value::TimeAtOrBefore(time, None) if time.0 >= 0 && !is_machine_readable => {
                 out.add("before ").add(&HumanTime(*time).to_string())
             }
-            Value::Null | Value::Time(_) | Value::TimeAtOrBefore(..) => write_null(format, out),
+            Value::Null | Value::TimeAtOrBefore(..) => write_null(format, out),
             _ if format == ValueFormat::Json => {
                 self.push_json(value);
                 &mut *self.out
@@ -167,6 +168,10 @@ impl ValueSink for ValueWriter<'_> {
                     }
                     None => out,
                 }
+            }
+            Value::Command(command) => {
+                self.push_text(&command.to_string());
+                &mut *self.out
             }
             Value::Text(_) | Value::Secret(_) | Value::List(_) | Value::Fields(_) => {
                 write_null(format, out)

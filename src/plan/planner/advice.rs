@@ -121,15 +121,14 @@ impl Planner<'_> {
                 continue;
             }
             for fix in &cause.problem.fixes {
-                let action =
-                    Action::Fix { cause_index, fix: fix.clone(), nodes: cause.nodes.clone() };
-                self.push(action, None);
+                let step = Step::for_cause(cause_index, cause.nodes.clone(), fix.clone());
+                self.plan.steps.push(step);
             }
         }
     }
 
     /// `None` if the numbered steps have the same one already.
-    fn fix_step(&self, cause_index: usize, mut fix: Fix) -> Option<Step> {
+    fn fix_step(&self, cause_index: usize, fix: Fix) -> Option<Step> {
         let cause = &self.diagnosis.causes[cause_index];
         let node_to_format = match fix.action {
             FixAction::Format { node, .. } => node,
@@ -143,24 +142,19 @@ impl Planner<'_> {
             Scope::Quorum if fix.is_mount() => cause.nodes.clone(),
             Scope::Quorum | Scope::State => Vec::new(),
         };
-        let is_repeated = self.plan.steps.iter().any(|step| match &step.action {
-            Action::Fix { fix: earlier, nodes: earlier_nodes, .. } => {
-                *earlier == fix && *earlier_nodes == nodes
-            }
-            _ => false,
-        });
-        if is_repeated && !self.plan.has_only_advice_steps() {
-            return None;
-        }
 
         let must_wait = needs_leader(&fix) && fix.when.is_none() && self.lacks_leader();
-        let mut only_if = must_wait.then_some(Condition::HasLeader);
+        let mut step = Step::for_cause(cause_index, nodes, fix);
+        if must_wait {
+            step.only_if = Some(Condition::HasLeader);
+        }
         // The blank disk may be all that keeps its node from starting.
         if node_to_format.is_some() && self.is_start_forbidden() {
-            only_if = Some(Condition::LossAccepted);
-            fix.when = None;
+            step.only_if = Some(Condition::LossAccepted);
         }
-        Some(Step { action: Action::Fix { cause_index, nodes, fix }, only_if })
+
+        let is_repeated = self.plan.steps.iter().any(|earlier| is_same_advice(earlier, &step));
+        (!is_repeated || self.plan.has_only_advice_steps()).then_some(step)
     }
 
     fn lacks_leader(&self) -> bool {
@@ -297,6 +291,13 @@ impl Planner<'_> {
             _ => None,
         })
     }
+}
+
+/// Whether two steps have the same fix for the same nodes, whichever causes they are for.
+fn is_same_advice(a: &Step, b: &Step) -> bool {
+    let Action::Fix { fix, nodes, .. } = &a.action else { return false };
+    let Action::Fix { fix: other_fix, nodes: other_nodes, .. } = &b.action else { return false };
+    fix == other_fix && nodes == other_nodes && a.only_if == b.only_if
 }
 
 fn needs_leader(fix: &Fix) -> bool {

@@ -277,6 +277,7 @@ pub struct Note {
     /// What it is about.
     pub code: NoteCode,
     /// The same for people.
+    #[serde(rename = "summary")]
     pub message: &'static str,
     /// The first sentence of the message.
     #[serde(skip)]

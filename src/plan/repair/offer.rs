@@ -3,7 +3,7 @@
 use super::{
     NoteSection, Reason, RecoverOptions, Refusal, Repair, choose_repair_after_preparations,
 };
-use crate::base::problem::{Code, FixAction, Severity, SubjectId};
+use crate::base::problem::{Code, Command, FixAction, Severity, SubjectId};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, ForkKind, NodeIndex};
 use crate::kafka::levels;
@@ -104,7 +104,7 @@ fn step_for_other_side(
         *args = to_arguments(&RecoverOptions { source_copy, ..options.clone() });
     }
 
-    let mut ids: Vec<_> = nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect();
+    let mut ids = cluster.node_ids(&nodes);
     ids.sort_unstable();
     Step { action, only_if: Some(Condition::KeepsOtherSide { nodes: ids }) }
 }
@@ -146,10 +146,12 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
         }
     }
 
-    let command = "kraftlens recover PATH...".to_owned();
+    let command = Command::needing_no_cluster(["kraftlens", "recover", "PATH..."]);
     let options = to_arguments(options);
     let action = Action::Recover { preparations, command, options, is_lossless };
-    steps.insert(index, Step { action, only_if: None });
+    let clause = "if the deletion was a mistake";
+    let only_if = action.undeletes().then_some(Condition::Other { clause });
+    steps.insert(index, Step { action, only_if });
     index
 }
 
@@ -182,14 +184,14 @@ impl Assessment {
     }
 
     /// Gives that step the command line that reads the same files.
-    pub(crate) fn set_recover_command(&mut self, line: &str) {
+    pub(crate) fn set_recover_command(&mut self, line: &Command) {
         // It needs other files then.
         if self.cluster.nodes.iter().any(|node| node.log.is_masked()) {
             return;
         }
         for step in &mut self.plan.steps {
             if let Action::Recover { command, .. } = &mut step.action {
-                line.clone_into(command);
+                command.clone_from(line);
             }
         }
     }

@@ -21,6 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) enum RemedyAction {
     /// Run a node on this release or later. It registers again, which clears a decommission.
     RunRelease {
+        #[serde(rename = "blocker")]
         node: BlockingNode,
         /// The oldest suitable release.
         release: Release,

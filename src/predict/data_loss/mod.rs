@@ -6,7 +6,7 @@ mod admin_object;
 pub use admin_object::AdminObject;
 
 use crate::base::ids::Offset;
-use crate::base::offset_set::OffsetSet;
+use crate::base::offset_set::{OffsetRange, OffsetSet};
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
@@ -35,6 +35,8 @@ const MAX_LISTED_OBJECTS: usize = 1000;
 #[serde(rename_all = "camelCase")]
 pub struct Loss {
     /// Ranges of the metadata log, each as first and last offset. Idle records alone are no loss.
+    #[serde(serialize_with = "serialize_ranges")]
+    #[cfg_attr(test, schemars(with = "OffsetSet"))]
     pub offsets: Vec<(Offset, Offset)>,
     /// The topics, configs, ACLs, users and quotas that the readable ones of those records set, as
     /// `topic:orders`.
@@ -57,13 +59,13 @@ pub struct Loss {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct MessageLoss {
+    /// The name of its topic.
+    pub topic: String,
     /// Its name, such as `orders-0`.
     pub partition: String,
     /// The offsets that are on none of the disks.
-    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub gone: OffsetSet,
     /// The offsets that a disk has now. Whether they are lost depends on which replica leads.
-    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub at_risk: OffsetSet,
     /// False if further messages may be gone, and no file shows how many.
     pub is_end_known: bool,
@@ -76,6 +78,7 @@ pub struct MessageLoss {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct ReplicaLoss {
     /// The index of the node that has it.
+    #[serde(rename = "copy")]
     pub node: NodeIndex,
     /// The topic, as the directory's name gives it.
     pub topic: String,
@@ -99,6 +102,13 @@ pub enum ReplicaFate {
     RenamedToStray,
     /// It finishes deleting it: the topic was deleted, but its `-delete` directory is still there.
     Deleted,
+}
+
+fn serialize_ranges<S: serde::Serializer>(
+    ranges: &[(Offset, Offset)],
+    to: S,
+) -> Result<S::Ok, S::Error> {
+    to.collect_seq(ranges.iter().copied().map(OffsetRange::from))
 }
 
 impl Loss {

@@ -19,14 +19,13 @@ pub struct IncompleteReplica {
     /// The id of its broker.
     pub broker: i32,
     /// The index of that node.
+    #[serde(rename = "copy")]
     pub node: NodeIndex,
     /// What happened to it.
     pub fault: ReplicaFault,
     /// The committed offsets that it is known to lack once it is opened.
-    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub lacks: OffsetSet,
     /// The offsets that a disk has now, and that a start can lose because of it.
-    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub endangers: OffsetSet,
     /// Whether it keeps invalid bytes at which consumers stop, so that they miss new messages too.
     pub blocks_consumers: bool,

@@ -40,10 +40,8 @@ pub struct PartitionOutcome {
     pub possible_leaders: Vec<i32>,
     /// The committed offsets that no disk has, each range as its first and last offset. Empty if a
     /// replica that is not here may have them.
-    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub gone: OffsetSet,
     /// The committed offsets that a disk has now, and that are lost if the worst replica leads.
-    #[cfg_attr(test, schemars(with = "Vec<(i64, i64)>"))]
     pub at_risk: OffsetSet,
     /// False if further messages may be gone, and no file shows how many.
     pub is_end_known: bool,
@@ -69,6 +67,7 @@ impl PartitionOutcome {
             return None;
         }
         Some(MessageLoss {
+            topic: self.topic.clone(),
             partition: self.name(),
             gone: self.gone.clone(),
             at_risk: self.at_risk.clone(),

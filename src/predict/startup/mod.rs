@@ -37,6 +37,7 @@ pub struct StartupEvent {
     #[serde(skip)]
     pub location: Location,
     /// What Kafka would do, in one or more complete sentences.
+    #[serde(rename = "summary")]
     pub description: String,
     /// A shorter description without the location and the lost offsets, for a problem that shows
     /// those itself.

@@ -24,6 +24,7 @@ pub(crate) struct DowngradeLoss {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct LostObjects {
     /// A plural noun phrase.
+    #[serde(rename = "summary")]
     pub description: &'static str,
     pub count: usize,
 }

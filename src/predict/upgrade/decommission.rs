@@ -43,6 +43,7 @@ pub(crate) struct Retirement {
     #[serde(rename = "voter")]
     pub is_voter: Option<bool>,
     /// Why it is refused or unsafe, or else what is written, as a clause.
+    #[serde(rename = "summary")]
     pub message: String,
 }
 

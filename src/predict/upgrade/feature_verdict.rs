@@ -35,6 +35,7 @@ pub enum Refusal {
     /// The level is outside a node's supported range.
     Unsupported {
         /// The node that does not support it.
+        #[serde(rename = "blocker")]
         node: BlockingNode,
         /// The range; 0 to 0 when the feature is not listed.
         #[cfg_attr(test, schemars(with = "[i16; 2]"))]

@@ -18,8 +18,10 @@ use serde::Serialize;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Note {
     /// The identifier used in JSON output.
+    #[serde(rename = "code")]
     pub name: &'static str,
     /// The message, as one sentence.
+    #[serde(rename = "summary")]
     pub message: String,
 }
 

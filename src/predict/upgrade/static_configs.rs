@@ -35,6 +35,7 @@ pub(crate) struct StaticConfigCheck {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct ConfigProblem {
     /// Null for a file whose `node.id` is not registered.
+    #[serde(rename = "foundOn")]
     pub node: Option<BlockingNode>,
     /// Null if the broker reported the value in its registration.
     pub file: Option<String>,

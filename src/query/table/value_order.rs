@@ -47,7 +47,9 @@ pub(super) fn to_comparable(value: Value, reveal: bool) -> Value {
             };
             Value::List(all.into_iter().map(part).collect())
         }
-        Value::LevelRange(..) | Value::Endpoint(..) => Value::Text(value.to_line()),
+        Value::LevelRange(..) | Value::Endpoint(..) | Value::Command(_) => {
+            Value::Text(value.to_line())
+        }
         value => value,
     }
 }
@@ -162,7 +164,11 @@ fn type_rank(value: &Value) -> u8 {
         Value::Int(_) | Value::Count(_) | Value::Size(_) | Value::Real(_) => 1,
         Value::Time(_) | Value::TimeAtOrBefore(..) => 2,
         Value::Uuid(_) | Value::Directory(_) => 3,
-        Value::Text(_) | Value::Secret(_) | Value::LevelRange(..) | Value::Endpoint(..) => 4,
+        Value::Text(_)
+        | Value::Secret(_)
+        | Value::LevelRange(..)
+        | Value::Endpoint(..)
+        | Value::Command(_) => 4,
         Value::List(_) | Value::Fields(_) => 5,
         Value::Null => 6,
     }

@@ -4,11 +4,28 @@ use super::csv::CsvWriter;
 use super::rows::RowWriter;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::Defect;
+use crate::evidence::CopyIdentity;
 use crate::history::{Contradiction, Gap};
 use crate::image::State;
 use serde::Serialize;
 use serde_json::json;
 use std::io::{self, Write};
+
+/// How every JSON document that answers from a state begins, after its `version`.
+#[derive(Debug, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub(crate) struct Envelope<'a> {
+    /// The copy of the metadata that was read, and up to where.
+    source: CopyIdentity,
+    #[serde(flatten)]
+    caveats: Caveats<'a>,
+}
+
+impl<'a> Envelope<'a> {
+    pub(crate) fn new(state: &State, caveats: Caveats<'a>) -> Self {
+        Self { source: CopyIdentity::new(state), caveats }
+    }
+}
 
 /// What could make an answer wrong.
 #[derive(Clone, Copy, Debug, Default, Serialize)]

@@ -36,7 +36,7 @@ pub(crate) struct OriginJson {
     origin_position: Position,
     /// For a snapshot, the last offset that it contains.
     origin_offset: Offset,
-    origin_epoch: Epoch,
+    origin_epoch: Option<Epoch>,
     origin_time: Timestamp,
     /// If true, the time is that of the snapshot, and the change was made then or earlier.
     origin_in_snapshot: bool,
@@ -50,7 +50,7 @@ impl OriginJson {
             origin_file: origin.file.to_string_lossy().into_owned(),
             origin_position: origin.position,
             origin_offset: origin.offset,
-            origin_epoch: origin.epoch,
+            origin_epoch: origin.epoch.known(),
             origin_time: origin.time,
             origin_in_snapshot: origin.in_snapshot,
             origin_leader,

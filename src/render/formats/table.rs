@@ -1,12 +1,11 @@
 //! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
 
-use super::caveats::Caveats;
+use super::caveats::Envelope;
 use super::color::Colorizer;
 use super::csv::quote_csv_cell;
 use super::fit::{COLUMN_GAP, Content, FittedColumn, choose_columns, dropped_columns, set_widths};
-use super::json::JSON_OUTPUT_VERSION;
 use super::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
-use super::rows::RowFormat;
+use super::rows::{RowFormat, RowWriter};
 use crate::base::text::{Append as _, display_width};
 use crate::export::tables::CellWriter;
 use crate::model::{Column, FieldType, Kind, ValueFormat, ValueSink, ValueWriter};
@@ -27,13 +26,20 @@ pub(crate) struct TableWriter<'s> {
     pub(crate) format: RowFormat,
     /// For a JSON document, the value of `kind` and the key of the row array.
     pub(crate) json_kind_and_key: [&'static str; 2],
-    /// Only a JSON document has a place for them.
-    pub(crate) caveats: Caveats<'s>,
+    /// Only a JSON document has a place for it.
+    pub(crate) envelope: Option<&'s Envelope<'s>>,
     pub(crate) columns: &'s [Column],
     /// For the default columns of a kind: that kind, and the columns that a narrow terminal may
     /// drop, the least important first.
     pub(crate) optional_columns: Option<(Kind, &'s [&'static str])>,
     pub(crate) reveal: bool,
+}
+
+#[derive(serde::Serialize)]
+struct DocumentHeader<'s> {
+    kind: &'static str,
+    #[serde(flatten)]
+    envelope: Option<&'s Envelope<'s>>,
 }
 
 /// A buffer of consecutive formatted rows.
@@ -154,14 +160,8 @@ impl TableWriter<'_> {
             RowFormat::Csv => writeln!(out, "{}", names.join(","))?,
             RowFormat::Json => {
                 let [kind, list] = self.json_kind_and_key;
-                let gaps = serde_json::to_string(self.caveats.gaps)?;
-                let contradictions = serde_json::to_string(self.caveats.contradictions)?;
-                let damage = serde_json::to_string(self.caveats.damage)?;
-                write!(
-                    out,
-                    "{{\"version\":{JSON_OUTPUT_VERSION},\"kind\":\"{kind}\",\"gaps\":{gaps},\
-                     \"contradictions\":{contradictions},\"damage\":{damage},\"{list}\":["
-                )?;
+                let head = DocumentHeader { kind, envelope: self.envelope };
+                RowWriter::begin(RowFormat::Json, (&head, list), "", out)?;
                 writeln!(out, "{}", if row_count == 0 { "]}" } else { "" })?;
             }
         }

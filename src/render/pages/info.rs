@@ -301,7 +301,7 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
 
     let mut sentences = Vec::new();
     for (fix, condition) in assessment.fixes_for_cause(0) {
-        if fix.when.is_some() || fix.command_to_run().is_some() || condition.is_some() {
+        if fix.command_to_run().is_some() || condition.is_some() {
             break;
         }
         sentences.push(to_sentence(&fix.text()));

@@ -72,10 +72,9 @@ pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: us
         if fix.as_note().is_some() {
             continue;
         }
-        let text = match (fix.condition(), condition) {
-            (Some(when), _) => with_condition(when, &fix.text()),
-            (None, Some(condition)) => with_condition(&condition.describe(), &fix.text()),
-            (None, None) => match fix.action {
+        let text = match condition {
+            Some(condition) => with_condition(&condition.describe(), &fix.text()),
+            None => match fix.action {
                 // The heading has just named it.
                 FixAction::Retire { verb, .. } if has_one_subject => format!("{verb} it"),
                 _ => fix.text(),

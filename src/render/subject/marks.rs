@@ -1,7 +1,7 @@
 //! Which objects the problems of a diagnosis are about, for their rows and their pages.
 
 use super::Subject;
-use crate::base::problem::{self, Code, Severity, SubjectId};
+use crate::base::problem::{self, Code, Severity, SubjectId, SubjectRole};
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::{Cause, Situation};
 use crate::evidence::Cluster;
@@ -124,9 +124,7 @@ impl ProblemMarks {
             losses.entry(&replica.topic).or_default().insert("replicas");
         }
         for messages in &loss.messages {
-            if let Some((topic, _)) = messages.partition.rsplit_once('-') {
-                losses.entry(topic).or_default().insert("messages");
-            }
+            losses.entry(&messages.topic).or_default().insert("messages");
         }
 
         for (topic, kinds) in losses {
@@ -209,8 +207,8 @@ fn marked_objects(subject: &problem::Subject) -> Vec<MarkedObject> {
     let mut subjects = Vec::new();
 
     // A problem of one registration says nothing about the node's other role.
-    let is_broker = path.starts_with("/image/cluster/brokers/");
-    let is_controller = path.starts_with("/image/cluster/controllers/");
+    let is_broker = subject.role == Some(SubjectRole::Broker);
+    let is_controller = subject.role == Some(SubjectRole::Controller);
     for node in id.nodes() {
         if !is_controller {
             subjects.push(Subject::Broker(node.0));

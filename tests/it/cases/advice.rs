@@ -13,8 +13,8 @@ fn steps(case: &str, properties: Option<&str>) -> String {
     let mut args = vec!["audit", arg(&path)];
     args.extend(file.iter().flat_map(|file| ["--server-properties", arg(file)]));
     let line = |step: &Value| {
-        let argv = step["action"]["fix"]["command"]["argv"].as_array().into_iter().flatten();
-        [&step["text"]]
+        let argv = step["command"]["argv"].as_array().into_iter().flatten();
+        [&step["summary"]]
             .into_iter()
             .chain(argv)
             .map(|word| word.as_str().unwrap())

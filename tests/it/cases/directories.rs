@@ -365,7 +365,7 @@ fn log_start_above_zero_needs_covering_snapshot() {
         d.context("where Kafka restarts the log")
     );
     assert_eq!(
-        only_cluster(&["verify", arg(&input(&d.name))])["nodes"][0]["atStart"][0]["effect"],
+        only_cluster(&["verify", arg(&input(&d.name))])["copies"][0]["atStart"][0]["effect"],
         "drops-log"
     );
     let p = d.state.image().provenance();

@@ -44,7 +44,12 @@ fn finished_migration_shows_remaining_zk_broker() {
     assert_eq!(migration["state"], "POST_MIGRATION", "{}", case.context("state"));
     assert_eq!(migration["code"], 3, "{}", case.context("its number"));
     assert_eq!(migration["originOffset"], 12, "{}", case.context("since"));
-    assert_eq!(migration["originTime"], "2026-01-01T00:00:02Z", "{}", case.context("since when"));
+    assert_eq!(
+        migration["originTime"],
+        "2026-01-01T00:00:02.000Z",
+        "{}",
+        case.context("since when")
+    );
     for (broker, zk) in [(1, false), (2, true), (3, false)] {
         let path = format!("/image/cluster/brokers/{broker}");
         assert_eq!(case.field(&path, "isMigratingZkBroker"), zk, "{}", case.context(&path));

@@ -154,7 +154,7 @@ impl Case {
     fn assert_info_codes(&self, codes: &[&str]) {
         let cluster = only_cluster(&["info", arg(&input(&self.name))]);
         assert_eq!(crate::cli::codes(&cluster), codes, "{}", self.name);
-        assert!(cluster["nodes"][0]["incomplete"].is_null(), "{}", self.name);
+        assert!(cluster["copies"][0]["incomplete"].is_null(), "{}", self.name);
     }
 
     /// Asserts that `info -v` succeeds and prints these facts.

@@ -21,7 +21,7 @@ fn change_with_wrong_broker_epoch_is_not_applied() {
     assert_eq!(offsets, [9_915_570, 9_914_910], "{}", case.context("both offsets"));
     assert_eq!(case.batch_position(conflict), 8329, "{}", case.context("position of the batch"));
     let facts = case.fields("/problems/0");
-    assert_eq!(facts["time"], "2026-01-01T00:00:07Z", "{}", case.context("its time"));
+    assert_eq!(facts["time"], "2026-01-01T00:00:07.000Z", "{}", case.context("its time"));
     assert_eq!(conflict.loads_if_record_skipped, Some(true), "{}", case.context("the rest loads"));
     assert!(
         conflict.kafka_behavior.as_deref().unwrap().contains("controller would stop"),

@@ -49,9 +49,9 @@ fn tokens_expire_by_log_time() {
         "tok-d is removed",
     );
     for (token, state, expires) in [
-        ("tok-a", "valid", "2026-01-05T00:00:00Z"),
-        ("tok-b", "expired", "2026-01-01T00:00:00Z"),
-        ("tok-c", "expired", "2026-01-02T00:00:00Z"),
+        ("tok-a", "valid", "2026-01-05T00:00:00.000Z"),
+        ("tok-b", "expired", "2026-01-01T00:00:00.000Z"),
+        ("tok-c", "expired", "2026-01-02T00:00:00.000Z"),
         ("tok-e", "valid", ""),
     ] {
         let facts = case.fields(&format!("/image/delegationToken/{token}"));
@@ -61,7 +61,12 @@ fn tokens_expire_by_log_time() {
         }
     }
     let b = case.fields("/image/delegationToken/tok-b");
-    assert_eq!(b["issued"], "2026-01-01T01:00:00Z", "{}", case.context("tok-b is issued later"));
+    assert_eq!(
+        b["issued"],
+        "2026-01-01T01:00:00.000Z",
+        "{}",
+        case.context("tok-b is issued later")
+    );
     let renewers = case.field("/image/delegationToken/tok-a", "renewers");
     assert_eq!(renewers, json!(["User:carol"]), "{}", case.context("renewer of tok-a"));
     let e = case.fields("/image/delegationToken/tok-e");

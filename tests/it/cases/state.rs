@@ -237,7 +237,7 @@ fn static_default_and_override_keep_their_origins() {
     let default = case.fields("/image/configs/BROKER/num.io.threads");
     assert_eq!(default["value"], "4", "{}", case.context("cluster default"));
     assert_eq!(default["originOffset"], 70, "{}", case.context("set after the checkpoint"));
-    assert_eq!(default["originTime"], "2026-01-01T00:00:04Z", "{}", case.context("set when"));
+    assert_eq!(default["originTime"], "2026-01-01T00:00:04.000Z", "{}", case.context("set when"));
     let set = case.log.file_batches(&case.log.segments()[0]);
     let set = set.rev().find(|b| b.header.base_offset.0 <= 70).unwrap();
     assert_eq!(set.position().0, 2317, "{}", case.context("position of its batch"));

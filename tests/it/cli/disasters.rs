@@ -100,3 +100,19 @@ fn codes_about_quorums_and_log_directories_read_as_reviewed() {
         assert_reviewed(code, &audit_showing(code, &dir));
     }
 }
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn saved_disasters_fit_the_schema() {
+    let mut dirs = Vec::from_iter(CASES.map(|(_, name)| case(name)));
+    let temp = tempfile::tempdir().unwrap();
+    for archive in ["drills/clusters", "chaos/misleading", "running/moments"] {
+        let into = temp.path().join(archive);
+        std::fs::create_dir_all(&into).unwrap();
+        let archive = project().join(format!("tests/{archive}.tar.zst"));
+        dirs.extend(subdirs(&unpack(&archive, "", &into)));
+    }
+    for dir in dirs {
+        super::json_schemas::assert_valid_check("audit", &dir);
+    }
+}

@@ -183,7 +183,7 @@ fn dir_without_records_is_not_healthy() {
 #[test]
 fn newest_copy_counts_control_records() {
     let cluster = only_cluster(&["info", arg(&samples().join("kafka-3.9.2-static"))]);
-    let best = &cluster["nodes"][cluster["best"].as_u64().unwrap() as usize];
+    let best = &cluster["copies"][cluster["bestCopy"].as_u64().unwrap() as usize];
     assert!(best["nodeId"] == 3001 && best["logEnd"] == 280, "{best}");
 }
 

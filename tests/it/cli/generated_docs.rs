@@ -120,13 +120,14 @@ fn table_schema_is_current() {
 "properties": {{
   "version": {{"const": 1}},
   "kind": {{"type": "string"}},
+  "source": {{"$ref": "history.json#/$defs/CopyIdentity"}},
   "gaps": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Gap"}}}},
   "contradictions": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Contradiction"}}}},
   "damage": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Damage"}}}},
   "rows": {{"type": "array"}},
   "counts": {counts}
 }},
-"required": ["version", "kind", "gaps", "contradictions", "damage"],
+"required": ["version", "kind", "source", "gaps", "contradictions", "damage"],
 "anyOf": [
   {{"properties": {{"kind": {{"const": "kinds"}}}}, "required": ["counts"]}},
 "#
@@ -141,7 +142,13 @@ fn table_schema_is_current() {
     page.push_str("\n],\n\"$defs\": {\n");
     let definition = |kind: &Kind| {
         let property = |field: &Field| {
-            let mut schema = json_type(field.value_type);
+            let mut schema = match (kind, field.name) {
+                (Kind::Problem, "subjects") => nullable_reference("ProblemSubjects"),
+                (Kind::Problem, "fixes") => {
+                    json!({"type": ["array", "null"], "items": {"$ref": "audit.json#/$defs/Fix"}})
+                }
+                _ => json_type(field.value_type),
+            };
             schema["description"] = field.description.into();
             format!("    {:?}: {schema}", field.name)
         };
@@ -161,6 +168,10 @@ fn table_schema_is_current() {
 }
 
 /// The JSON schema of a field type.
+fn nullable_reference(name: &str) -> Value {
+    json!({"anyOf": [{"$ref": format!("audit.json#/$defs/{name}")}, {"type": "null"}]})
+}
+
 fn json_type(kind: FieldType) -> Value {
     let levels = json!({
         "type": "object",

@@ -1,12 +1,14 @@
 //! JSON output conforms to the schemas in `docs/schema`.
 
-use super::{arg, kraftlens};
+use super::{arg, items, kraftlens};
 use crate::support::{all_cases, project, samples, small_trees, sweep, walk};
-use serde_json::Value;
+use regex::Regex;
+use serde_json::{Value, json};
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::sync::Mutex;
+use std::path::Path;
+use std::sync::{LazyLock, Mutex};
 
 /// A compiled schema. Supports only the JSON Schema keywords that our schemas use, and panics on
 /// any other.
@@ -65,7 +67,7 @@ impl Schema {
             let list = rule.as_array().map_or(std::slice::from_ref(rule), Vec::as_slice);
             let names = || list.iter().map(|name| name.as_str().unwrap().to_owned()).collect();
             rules.push(match key.as_str() {
-                "$schema" | "$id" | "$defs" | "title" | "description" => continue,
+                "$schema" | "$id" | "$defs" | "title" | "description" | "x-unstable" => continue,
                 "$ref" => {
                     let (other, pointer) = rule.as_str().unwrap().split_once('#').unwrap();
                     Rule::Ref(
@@ -103,7 +105,13 @@ impl Schema {
         Self(rules)
     }
 
-    fn check(&self, value: &Value) -> Result<(), Violation> {
+    /// Checks a document against the schema, and against the conventions of docs/json.md.
+    fn check(&self, document: &Value) -> Result<(), Violation> {
+        self.validate(document)?;
+        check_conventions("", document)
+    }
+
+    fn validate(&self, value: &Value) -> Result<(), Violation> {
         let require =
             |fits: bool, keyword| if fits { Ok(()) } else { Err((String::new(), keyword)) };
         let prefix_location = |name: &dyn Display, checked: Result<(), Violation>| {
@@ -112,22 +120,22 @@ impl Schema {
         for rule in &self.0 {
             match rule {
                 Rule::Ref(file, pointer, schema) => {
-                    schema.get_or_init(|| Self::from_pointer(file, pointer)).check(value)?
+                    schema.get_or_init(|| Self::from_pointer(file, pointer)).validate(value)?
                 }
                 Rule::Const(constant) => require(constant == value, "const")?,
                 Rule::Enum(values) => require(values.contains(value), "enum")?,
                 Rule::Type(types) => {
                     require(types.iter().any(|name| name == type_of(value)), "type")?
                 }
-                Rule::AllOf(all) => all.iter().try_for_each(|one| one.check(value))?,
+                Rule::AllOf(all) => all.iter().try_for_each(|one| one.validate(value))?,
                 Rule::AnyOf(all) => {
-                    require(all.iter().any(|one| one.check(value).is_ok()), "anyOf")?
+                    require(all.iter().any(|one| one.validate(value).is_ok()), "anyOf")?
                 }
                 Rule::Properties(listed, others) => {
                     for (name, value) in value.as_object().into_iter().flatten() {
                         match (listed.get(name), others) {
                             (Some(schema), _) | (None, ExtraKeys::Fit(schema)) => {
-                                prefix_location(name, schema.check(value))?
+                                prefix_location(name, schema.validate(value))?
                             }
                             (None, ExtraKeys::Forbidden) => {
                                 return Err((format!("/{name}"), "additionalProperties"));
@@ -145,18 +153,39 @@ impl Schema {
                     for (n, (schema, item)) in
                         schemas.iter().zip(value.as_array().into_iter().flatten()).enumerate()
                     {
-                        prefix_location(&n, schema.check(item))?;
+                        prefix_location(&n, schema.validate(item))?;
                     }
                 }
                 Rule::Items(schema) => {
                     for (n, item) in value.as_array().into_iter().flatten().enumerate() {
-                        prefix_location(&n, schema.check(item))?;
+                        prefix_location(&n, schema.validate(item))?;
                     }
                 }
             }
         }
         Ok(())
     }
+}
+
+/// The rules that hold for a key wherever it is. Returns the key that breaks one.
+fn check_conventions(key: &str, value: &Value) -> Result<(), Violation> {
+    static TIME: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^\d{4}-\d\d-\d\dT\S+Z$").unwrap());
+    let is_offset = key.to_lowercase().contains("offset");
+    let broken_rule = match value {
+        Value::Number(number) if is_offset && number.as_i64() == Some(-1) => "-1 as an offset",
+        Value::String(text) if TIME.is_match(text) && text.len() != 24 => "no milliseconds",
+        Value::String(_) if key == "command" => "a command as text",
+        Value::Object(_) | Value::Array(_) if key == "node" => "not an ID",
+        Value::Object(_) if key == "nodes" => "not an ID",
+        Value::Array(items) => return items.iter().try_for_each(|it| check_conventions(key, it)),
+        // These are Kafka's own records and files.
+        Value::Object(_) if key == "data" || key == "content" => return Ok(()),
+        Value::Object(fields) => {
+            return fields.iter().try_for_each(|(key, value)| check_conventions(key, value));
+        }
+        _ => return Ok(()),
+    };
+    Err((key.to_owned(), broken_rule))
 }
 
 fn type_of(value: &Value) -> &'static str {
@@ -203,7 +232,7 @@ fn histories_fit_their_schema() {
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn answers_fit_their_schemas() {
-    let nodes = Schema::read("nodes.json");
+    let nodes = Schema::read("tree.json");
     let audit = Schema::read("audit.json");
     let access = Schema::read("access.json");
     let growth = Schema::read("growth.json");
@@ -240,15 +269,113 @@ fn diagnoses_of_all_cases_fit_their_schema() {
         .map(|name| samples().join(name));
     let paths = sweep::one_in(10, all_cases().into_iter().chain(clusters));
     for (path, command) in paths.into_iter().zip(["audit", "info", "verify"].iter().cycle()) {
-        assert_eq!(
-            schema.check(&super::run_json(&[command, arg(&path)])),
-            Ok(()),
-            "{command} {}",
-            path.display()
-        );
+        assert_valid_check(command, &path);
     }
     let compared = super::run_json(&["verify", "tests/cases/segments/log-starts-above-zero"]);
     assert_eq!(schema.check(&compared), Ok(()));
+}
+
+/// Runs `info`, `audit` or `verify`, and checks its document.
+#[track_caller]
+pub(super) fn assert_valid_check(command: &str, path: &Path) {
+    thread_local!(static SCHEMA: Schema = Schema::read("audit.json"));
+    let answer = super::run_json(&[command, arg(path)]);
+    let checked = SCHEMA.with(|schema| schema.check(&answer));
+    assert_eq!(checked, Ok(()), "{command} {}", path.display());
+    items(&answer["clusters"]).iter().for_each(check_steps);
+}
+
+/// A step has `onlyIf` exactly if people read a condition in it, and its `nodes` are IDs.
+#[track_caller]
+fn check_steps(cluster: &Value) {
+    for step in items(&cluster["plan"]["steps"]) {
+        let summary = step["summary"].as_str().unwrap();
+        let action = &step["action"];
+        if let Some(condition) = step["onlyIf"]["summary"].as_str() {
+            assert!(summary.starts_with(condition), "{step}");
+        } else if action["kind"] != "find-copy" {
+            // That step is to look for a copy, whether or not there is one.
+            let first_word = summary.split(' ').next().unwrap();
+            assert!(!["if", "once", "unless", "when"].contains(&first_word), "{step}");
+        }
+
+        if action["kind"] == "stop" || action["kind"] == "start" {
+            let indexes = items(&action["copies"]).iter().map(|it| it.as_u64().unwrap() as usize);
+            let ids = indexes.filter_map(|index| cluster["copies"][index]["nodeId"].as_i64());
+            assert_eq!(action["nodes"], json!(Vec::from_iter(ids)), "{step}");
+        }
+    }
+}
+
+#[test]
+fn an_unclean_election_has_a_condition() {
+    let cluster = super::only_cluster(&["audit", "tests/cases/partitions/offline"]);
+    let mut steps = items(&cluster["plan"]["steps"]).iter();
+    let election = steps.find(|step| step["command"].to_string().contains("unclean")).unwrap();
+    assert_eq!(election["onlyIf"]["kind"], "other");
+}
+
+#[test]
+fn the_commands_accept_the_objects_of_problems() {
+    let cluster = super::only_cluster(&["audit", "sample-snapshots/demo"]);
+    let problem = &cluster["problems"][0];
+    assert_eq!(problem["code"], "broker-down");
+    assert_eq!(problem["subjects"]["objects"][0]["object"], "broker:2");
+
+    for problem in items(&cluster["problems"]) {
+        let Some(object) = problem["subjects"]["objects"][0]["object"].as_str() else { continue };
+        let ran = kraftlens(["history", "sample-snapshots/demo/controller-3001", object]);
+        assert_eq!(ran.status, 0, "{object}: {}", ran.err);
+    }
+}
+
+#[test]
+fn every_answer_from_a_state_has_the_envelope() {
+    let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
+    let expected = super::only_cluster(&["info", path]);
+    assert_eq!(expected["source"]["nodeId"], 3001);
+    for command in [
+        "list topics",
+        "ls",
+        "access",
+        "history",
+        "history broker:1",
+        "growth",
+        "whatif",
+        "preflight 4.4",
+    ] {
+        let mut args: Vec<&str> = command.split(' ').collect();
+        args.insert(1, path);
+        let answer = super::run_json(&args);
+        for key in ["source", "damage", "gaps", "contradictions"] {
+            assert_eq!(answer[key], expected[key], "{command}: {key}");
+        }
+    }
+}
+
+#[test]
+fn a_problem_needs_its_promised_keys() {
+    let schema = Schema::from_pointer("audit.json", "/$defs/ProblemEntry");
+    let problem = &super::only_cluster(&["audit", "sample-snapshots/demo"])["problems"][0];
+    assert_eq!(schema.check(problem), Ok(()));
+    for key in ["severity", "code", "summary", "subjects", "fixes", "nodes", "symptoms"] {
+        let mut incomplete = problem.clone();
+        incomplete.as_object_mut().unwrap().remove(key);
+        assert_eq!(schema.check(&incomplete), Err((format!("/{key}"), "required")));
+    }
+}
+
+#[test]
+fn broken_conventions_are_detected() {
+    for document in [
+        json!({"rows": [{"originOffset": -1}]}),
+        json!({"time": "2026-01-01T00:00:00Z"}),
+        json!({"command": "kraftlens recover"}),
+        json!({"nodes": [{"path": "/"}]}),
+    ] {
+        assert!(check_conventions("", &document).is_err(), "{document}");
+    }
+    assert_eq!(check_conventions("", &json!({"leader": -1, "data": {"offset": -1}})), Ok(()));
 }
 
 #[test]
@@ -377,25 +504,31 @@ fn jsonl_lines_equal_json_nodes() {
     let lines = kraftlens(["tree", arg(&sample), "/", "--format", "jsonl"]).out;
     let lines: Vec<Value> = lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert!(lines.len() > 900);
-    assert_eq!(document["nodes"].as_array().unwrap(), &lines);
+    assert_eq!(document["entries"].as_array().unwrap(), &lines);
 }
 
 /// Tests the validator itself.
 #[test]
 fn schema_violations_are_detected() {
-    let schema = Schema::read("nodes.json");
+    let schema = Schema::read("tree.json");
+    let source = &super::run_json(&["ls", arg(&samples().join("static-configs"))])["source"];
     for (answer, location, keyword) in [
-        (r#""version":2,"nodes":[]"#, "/version", "const"),
-        (r#""version":1"#, "/nodes", "required"),
-        (r#""version":1,"nodes":[],"more":0"#, "/more", "additionalProperties"),
+        (r#""version":2,"entries":[]"#, "/version", "const"),
+        (r#""version":1"#, "/entries", "required"),
+        (r#""version":1,"entries":[],"more":0"#, "/more", "additionalProperties"),
         (
-            r#""version":1,"nodes":[{"path":1,"kind":"root","directory":true}]"#,
-            "/nodes/0/path",
+            r#""version":1,"entries":[{"path":1,"kind":"root","directory":true}]"#,
+            "/entries/0/path",
             "type",
         ),
-        (r#""version":1,"nodes":[{"path":"/","kind":"topic"}]"#, "/nodes/0/directory", "required"),
+        (
+            r#""version":1,"entries":[{"path":"/","kind":"topic"}]"#,
+            "/entries/0/directory",
+            "required",
+        ),
     ] {
-        let answer = format!(r#"{{"gaps":[],"contradictions":[],"damage":[],{answer}}}"#);
+        let answer =
+            format!(r#"{{"source":{source},"gaps":[],"contradictions":[],"damage":[],{answer}}}"#);
         let checked = schema.check(&serde_json::from_str(&answer).unwrap());
         assert_eq!(checked, Err((location.to_owned(), keyword)), "{answer}");
     }

@@ -158,7 +158,10 @@ fn emptied_replicas_lack_messages_and_not_a_topic_id() {
     let (_temp, dir) = misleading("all-replicas-emptied");
     let cluster = audit(&dir);
     assert_eq!(codes(&cluster), ["missing-replica"]);
-    assert_eq!(cluster["start"]["loss"]["messages"][0]["gone"], serde_json::json!([[0, 103]]));
+    assert_eq!(
+        cluster["start"]["loss"]["messages"][0]["gone"],
+        serde_json::json!([{"firstOffset": 0, "lastOffset": 103}])
+    );
 }
 
 #[test]

@@ -86,7 +86,7 @@ pub(super) fn items(array: &Value) -> &[Value] {
 
 /// The warnings and errors of a cluster, without their symptoms.
 pub(super) fn problems(cluster: &Value) -> Vec<&Value> {
-    let all = items(&cluster["problems"]).iter().map(|cause| &cause["problem"]);
+    let all = items(&cluster["problems"]).iter();
     all.filter(|problem| problem["severity"] != "info").collect()
 }
 
@@ -108,13 +108,8 @@ pub(super) fn steps<'a>(cluster: &'a Value, kind: &str) -> Vec<&'a Value> {
 
 /// The IDs of the nodes that each start step of a plan names.
 pub(super) fn start_order(cluster: &Value) -> Vec<Vec<i64>> {
-    let id = |index: &Value| {
-        cluster["nodes"][index.as_u64().unwrap() as usize]["nodeId"].as_i64().unwrap()
-    };
-    steps(cluster, "start")
-        .into_iter()
-        .map(|step| items(&step["action"]["nodes"]).iter().map(id).collect())
-        .collect()
+    let ids = |step: &Value| serde_json::from_value(step["action"]["nodes"].clone()).unwrap();
+    steps(cluster, "start").into_iter().map(ids).collect()
 }
 
 /// Whether a text shows a string of a JSON answer, however it is wrapped or capitalized.

@@ -72,7 +72,7 @@ fn every_sample_file_opens_alone() {
     for golden in sweep::one_in(6, crate::support::files("records.jsonl")) {
         let cluster = super::only_cluster(&["info", arg(&golden.sample)]);
         let is_damage = |problem: &&serde_json::Value| {
-            problem["damage"] == true && problem["severity"] == "error"
+            problem["isDamage"] == true && problem["severity"] == "error"
         };
         let is_damaged = super::problems(&cluster).iter().any(is_damage);
         // A segment that does not start at offset 0 has no complete state on its own.

@@ -485,9 +485,9 @@ fn single_controller_advice_does_not_rely_on_others() {
 fn relies_on_others(answer: &Assessment) -> bool {
     answer.plan.steps.iter().any(|step| match &step.action {
         Action::AuditWithVoters { .. } => true,
-        Action::Fix { fix, .. } => {
-            fix.when == Some(kraftlens::internal::base::problem::When::NoLeader)
-                || fix.condition() == Some(Fix::WHEN_QUORUM_HAS_LEADER)
+        Action::Fix { .. } => {
+            let has_leader = Condition::Other { clause: Fix::WHEN_QUORUM_HAS_LEADER };
+            step.only_if == Some(Condition::NoLeader) || step.only_if == Some(has_leader)
         }
         _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
     })

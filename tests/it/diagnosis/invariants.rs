@@ -78,7 +78,7 @@ fn partial_checks_point_to_audit() {
 fn no_step_needs_leader_without_quorum() {
     let needs_leader = |answer: &Assessment| {
         answer.plan.steps.iter().any(|step| match &step.action {
-            Action::Fix { fix, .. } if step.only_if.is_none() && fix.when.is_none() => {
+            Action::Fix { fix, .. } if step.only_if.is_none() => {
                 fix.command_to_run().is_some_and(|command| command.needs_leader)
             }
             _ => false,

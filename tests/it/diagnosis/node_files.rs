@@ -182,11 +182,8 @@ fn each_duplicate_is_a_problem_also_if_root_owns_it() {
     dirs.iter().zip(&copies).for_each(|(dir, copy)| copy_dir(dir, &broker.join(copy)));
     pack_with_owners(&broker, &tar_file, arg(&copies[0]), (0, 0o755));
     let answer = audit(&tar_file);
-    let owner = answer["problems"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .find(|cause| cause["problem"]["code"] == "wrong-owner");
+    let owner =
+        answer["problems"].as_array().unwrap().iter().find(|cause| cause["code"] == "wrong-owner");
     assert!(!owner.unwrap().to_string().contains("duplicate-directory"), "{answer}");
     assert_eq!(
         codes(&answer).iter().filter(|code| **code == "duplicate-directory").count(),
@@ -296,12 +293,9 @@ fn steps_name_each_node_and_info_leaves_none_out() {
         text + "\nadvertised.listeners=PLAINTEXT://0.0.0.0:1\n"
     });
     let answer = audit(drill.root());
-    let fixes = steps(&answer, "fix").into_iter().map(|step| &step["action"]);
-    let nodes = fixes
-        .filter(|action| action.to_string().contains("listeners"))
-        .map(|action| &action["nodes"][0]);
-    let ids: Vec<_> =
-        nodes.map(|index| &answer["nodes"][index.as_u64().unwrap() as usize]["nodeId"]).collect();
+    let mut fixes = steps(&answer, "fix");
+    fixes.retain(|step| step.to_string().contains("listeners"));
+    let ids: Vec<_> = fixes.iter().map(|step| &step["action"]["nodes"][0]).collect();
     assert_eq!(ids, [4, 5]);
     let info = kraftlens(["info", arg(drill.root())]).out;
     assert!(

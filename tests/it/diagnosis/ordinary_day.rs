@@ -37,7 +37,7 @@ impl Unpacked {
 /// A problem of any severity.
 #[track_caller]
 fn problem<'a>(cluster: &'a Value, code: &str) -> &'a Value {
-    let mut all = items(&cluster["problems"]).iter().map(|cause| &cause["problem"]);
+    let mut all = items(&cluster["problems"]).iter();
     all.find(|problem| problem["code"] == code).unwrap_or_else(|| panic!("no {code}: {cluster}"))
 }
 
@@ -48,16 +48,17 @@ fn operations(cluster: &Value) -> Vec<Value> {
 }
 
 fn fixes(problem: &Value) -> Vec<&str> {
-    items(&problem["fixes"]).iter().map(|fix| fix["action"].as_str().unwrap()).collect()
+    items(&problem["fixes"]).iter().map(|fix| fix["summary"].as_str().unwrap()).collect()
 }
 
-fn commands(problem: &Value) -> Vec<&str> {
-    items(&problem["fixes"]).iter().filter_map(|fix| fix["command"].as_str()).collect()
+fn commands(problem: &Value) -> Vec<String> {
+    let all = items(&problem["fixes"]).iter().filter_map(|fix| fix["command"]["argv"].as_array());
+    all.map(|argv| argv.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ")).collect()
 }
 
 fn explains_server_log(paths: &[&str], log: &str) -> Value {
     let answer = run_json(&[&["audit", "--server-log", log], paths].concat());
-    answer["serverLog"]["cause"]["problem"]["code"].clone()
+    answer["serverLog"]["cause"]["code"].clone()
 }
 
 #[test]
@@ -110,7 +111,7 @@ fn preflight_says_to_raise_the_level_for_several_log_directories_first() {
     for (name, expected) in [("level-3.6", true), ("level-3.7", false)] {
         let answer = run_json(&["preflight", &files.path(name), "3.9"]);
         assert_eq!(
-            items(&answer["notes"]).iter().any(|it| it["name"] == "several-log-dirs"),
+            items(&answer["notes"]).iter().any(|it| it["code"] == "several-log-dirs"),
             expected
         );
     }
@@ -168,7 +169,7 @@ fn a_confirmed_error_comes_before_one_that_the_node_got_past() {
         let answer = run_json(args);
         let failures = items(&answer.get("serverLog").unwrap_or(&answer)["failures"]);
         let order: Vec<_> =
-            failures.iter().map(|it| json!([it["message"]["id"], it["timing"]])).collect();
+            failures.iter().map(|it| json!([it["known"]["code"], it["timing"]])).collect();
         assert_eq!(
             order,
             [json!(["slow-controller", "latest"]), json!(["duplicate-registration", "earlier"])]
@@ -183,7 +184,7 @@ fn controllers_that_only_observe_are_added_and_not_retired() {
     assert_eq!(items(&cluster["problems"]).len(), 1, "{cluster}");
     assert_eq!(codes(&cluster), ["joining-controller"]);
     assert_eq!(operations(&cluster), [2, 3].map(|id| json!(["controller-joining", [id], true])));
-    let [command] = commands(problem(&cluster, "joining-controller"))[..] else { panic!() };
+    let [command] = &commands(problem(&cluster, "joining-controller"))[..] else { panic!() };
     assert!(command.ends_with(" add-controller"), "{command}");
 
     assert_eq!(files.audit("added")["problems"], json!([]));
@@ -238,7 +239,7 @@ fn a_controller_that_may_be_new_or_retired_gets_both_ways() {
     let path = arg(temp.path());
     let has_note = || {
         let answer = run_json(&["preflight", path, "4.4"]);
-        items(&answer["notes"]).iter().any(|note| note["name"] == "new-or-retired")
+        items(&answer["notes"]).iter().any(|note| note["code"] == "new-or-retired")
     };
 
     // A first registration is that of a new controller.
@@ -253,7 +254,7 @@ fn a_controller_that_may_be_new_or_retired_gets_both_ways() {
     let cluster = only_cluster(&["audit", "-v", path]);
     assert_eq!(operations(&cluster), [] as [Value; 0]);
     let stale = problem(&cluster, "stale-controller");
-    assert!(items(&stale["fixes"]).iter().all(|fix| fix["when"].is_string()), "{stale}");
+    assert!(items(&stale["fixes"]).iter().all(|fix| fix["onlyIf"].is_object()), "{stale}");
     for wanted in ["decommission-controller", "add-controller"] {
         assert!(commands(stale).iter().any(|it| it.contains(wanted)), "{stale}");
     }

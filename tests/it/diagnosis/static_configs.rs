@@ -196,14 +196,14 @@ fn an_unknown_rejection_is_explained_by_a_mistake_in_the_setting_that_it_names()
     ] {
         let log = write(temp.path(), "server.log", &format!("java.lang.{message}\n"));
         let answer = run_json(&["audit", arg(&file), "--server-log", arg(&log)]);
-        assert_eq!(answer["serverLog"]["cause"]["problem"]["code"].as_str(), expected, "{message}");
+        assert_eq!(answer["serverLog"]["cause"]["code"].as_str(), expected, "{message}");
     }
 }
 
 #[test]
 fn all_mistakes_are_listed_with_their_lines_and_the_log_names_one() {
     let answer = audit_with_log("no-controller-listener", "two-listeners");
-    let problem = &answer["serverLog"]["cause"]["problem"];
+    let problem = &answer["serverLog"]["cause"];
     let objects = items(&problem["subjects"]["objects"]);
     let expected = [
         ("line 7", "/listeners"),
@@ -216,7 +216,7 @@ fn all_mistakes_are_listed_with_their_lines_and_the_log_names_one() {
         assert!(text.contains(line) && text.contains(key), "{text}");
     }
     let headline = answer["serverLog"]["headline"].as_str().unwrap();
-    assert!(headline.starts_with(objects[0]["what"].as_str().unwrap()), "{headline}");
+    assert!(headline.starts_with(objects[0]["summary"].as_str().unwrap()), "{headline}");
 
     let corrected = audit_with_log("no-controller-listener", "three-listeners");
     assert_eq!(corrected["serverLog"]["answers"], json!(["not-found"]));
@@ -243,7 +243,7 @@ fn a_cause_is_not_checked_without_its_file_and_not_shown_by_another_setting() {
 fn the_earliest_error_of_a_failed_start_comes_first() {
     let answer = audit_with_log("kerberos-by-default", "without-it");
     assert_eq!(answer["serverLog"]["answers"][0], "confirmed");
-    assert_eq!(answer["serverLog"]["cause"]["problem"]["severity"], "error");
+    assert_eq!(answer["serverLog"]["cause"]["severity"], "error");
     assert!(codes_with_file("kerberos-by-default", "with-it").is_empty());
 
     let log = fs::read_to_string(path("kerberos-by-default/server.log")).unwrap();
@@ -294,7 +294,7 @@ fn the_log_shows_that_an_empty_volume_has_the_wrong_owner() {
             "--server-log",
             arg(&log),
         ]);
-        assert_eq!(answer["serverLog"]["cause"]["problem"]["code"].as_str(), expected);
+        assert_eq!(answer["serverLog"]["cause"]["code"].as_str(), expected);
     }
 }
 
@@ -313,7 +313,7 @@ fn no_consumer_group_can_form_with_too_few_brokers() {
 fn a_quorum_of_two_is_noted() {
     for (name, expected) in [("two", true), ("three", false)] {
         let cluster = only_cluster(&["audit", &path(&format!("quorum-size/{name}"))]);
-        let mut all = items(&cluster["problems"]).iter().map(|cause| &cause["problem"]);
+        let mut all = items(&cluster["problems"]).iter();
         let is_noted = all.any(|it| it["code"] == "two-voters" && it["severity"] == "info");
         assert_eq!(is_noted, expected);
     }
@@ -353,7 +353,7 @@ fn the_authorizer_of_zookeeper_stops_a_kraft_node_on_3_9() {
     assert_eq!(codes_with_file(CASE, "acl-authorizer"), ["server-properties"]);
     assert_eq!(codes_with_file(CASE, "standard-authorizer"), [] as [&str; 0]);
     let answer = audit_with_log(CASE, "acl-authorizer");
-    assert_eq!(answer["serverLog"]["cause"]["problem"]["code"], "server-properties");
+    assert_eq!(answer["serverLog"]["cause"]["code"], "server-properties");
 
     for (name, status) in [("acl-authorizer", 1), ("standard-authorizer", 0)] {
         let file = path(&format!("{CASE}/{name}.properties"));
@@ -385,7 +385,7 @@ fn codes_with_lines(lines: [&str; 3]) -> [BTreeSet<String>; 2] {
     let code = |problem: &Value| problem["code"].as_str().unwrap().to_owned();
     let cluster = only_cluster(&with_log);
     [
-        items(&cluster["problems"]).iter().map(|cause| code(&cause["problem"])).collect(),
+        items(&cluster["problems"]).iter().map(code).collect(),
         items(&run_json(&alone)["configFiles"]["problems"]).iter().map(code).collect(),
     ]
 }

@@ -25,8 +25,8 @@ fn fixes_by_key(text: &str) -> BTreeMap<String, String> {
     assert_eq!(problem["severity"], "warning");
 
     let text_of = |value: &Value| value.as_str().unwrap().to_owned();
-    let keys = items(&problem["subjects"]["objects"]).iter().map(|it| text_of(&it["object"]));
-    keys.zip(items(&problem["fixes"]).iter().map(|fix| text_of(&fix["action"]))).collect()
+    let keys = items(&problem["subjects"]["objects"]).iter().map(|it| text_of(&it["name"]));
+    keys.zip(items(&problem["fixes"]).iter().map(|fix| text_of(&fix["summary"]))).collect()
 }
 
 /// Each wrong key must get the warning, with a fix that names the right one.

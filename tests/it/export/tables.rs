@@ -6,7 +6,6 @@ use crate::support::tree_diff::parse_kafka_tree;
 use crate::support::{case, copy_dir, large, samples, subdirs, sweep, trees, walk};
 use itertools::Itertools as _;
 use kraftlens::internal::base::ids::Timestamp;
-use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::model::Kind;
 use parquet::basic::ConvertedType;
 use parquet::file::reader::{FileReader as _, SerializedFileReader};
@@ -40,7 +39,7 @@ fn to_json(field: &Field) -> Value {
         Field::Long(number) => json!(number),
         Field::Double(number) => json!(number),
         Field::Str(text) => json!(text),
-        Field::TimestampMillis(ms) => json!(Rfc3339(Timestamp(*ms)).to_string()),
+        Field::TimestampMillis(ms) => json!(Timestamp(*ms)),
         Field::ListInternal(list) => list.elements().iter().map(to_json).collect(),
         Field::MapInternal(map) => {
             map.entries().iter().map(|(key, value)| (text(&to_json(key)), to_json(value))).collect()
@@ -289,7 +288,7 @@ fn events_and_intervals_are_those_of_history() {
         assert_eq!(exported, event);
     }
     let mut intervals = rows(&parquet, "intervals");
-    assert_eq!(intervals.remove(0)["endOffset"], history["gaps"][0]["lastOffset"]);
+    assert_eq!(intervals.remove(0)["lastOffset"], history["gaps"][0]["lastOffset"]);
     assert_eq!(intervals, items(&history["intervals"]));
 }
 

@@ -626,11 +626,12 @@ fn the_same_value_is_no_change_and_a_deletion_ends_a_lifetime() {
         .batch_at(50, &set(Some("2")))
         .write();
 
-    for (kind, created) in [("configs", "2026-01-01T00:00:30Z"), ("topics", "2026-01-01T00:00:00Z")]
+    for (kind, created) in
+        [("configs", "2026-01-01T00:00:30.000Z"), ("topics", "2026-01-01T00:00:00.000Z")]
     {
         let table = run_json(&["list", kind, arg(directory.path())]);
         assert_eq!(table["rows"][0]["created"], created);
-        assert_eq!(table["rows"][0]["changed"], "2026-01-01T00:00:40Z");
+        assert_eq!(table["rows"][0]["changed"], "2026-01-01T00:00:40.000Z");
     }
 }
 

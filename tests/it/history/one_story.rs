@@ -158,14 +158,14 @@ fn the_broker_that_all_troubled_partitions_share_is_named() {
     for (case, broker) in [("one-leader", "broker 24"), ("one-follower", "broker 22")] {
         let cluster = only_cluster(&["audit", &lagging.path(case)]);
         assert_has(text(&cluster["headline"]), broker);
-        assert_has(text(&problems(&cluster)[0]["fixes"][0]["action"]), broker);
+        assert_has(text(&problems(&cluster)[0]["fixes"][0]["summary"]), broker);
     }
 
     // The server log is about broker 24, so only one of the two explains it.
     let log = lagging.path("server.log");
     let cause = |case| {
         let answer = run_json(&["audit", &lagging.path(case), "--server-log", &log]);
-        answer["serverLog"]["cause"]["problem"]["code"].clone()
+        answer["serverLog"]["cause"]["code"].clone()
     };
     assert_eq!(cause("one-leader"), "under-min-isr");
     assert_eq!(cause("one-follower"), Value::Null);
@@ -177,8 +177,8 @@ fn an_election_for_one_of_several_partitions_says_so() {
     let gone = Unpacked::story("gone-broker");
     let cluster = only_cluster(&["audit", &gone.path("offline")]);
     let mut fixes = items(&problems(&cluster)[0]["fixes"]).iter();
-    let election = fixes.find(|fix| fix["command"].is_string()).unwrap();
-    assert_has(text(&election["action"]), "one of the 3 partitions");
+    let election = fixes.find(|fix| fix["command"].is_object()).unwrap();
+    assert_has(text(&election["summary"]), "one of the 3 partitions");
 }
 
 #[test]
@@ -208,11 +208,7 @@ fn planned_disk_changes_are_only_notes() {
     for (moment, code) in [("formatted", "unregistered-directory"), ("removed", "absent-directory")]
     {
         let cluster = only_cluster(&["audit", "-v", &disks.path(moment)]);
-        let found = items(&cluster["problems"])
-            .iter()
-            .map(|cause| &cause["problem"])
-            .find(|it| it["code"] == code)
-            .unwrap();
+        let found = items(&cluster["problems"]).iter().find(|it| it["code"] == code).unwrap();
         assert_eq!(found["severity"], "info");
         assert_eq!(alarms(&disks.path(moment)), [""; 0]);
     }

@@ -85,7 +85,7 @@ fn check_change(object: &str, first: &Value, event: &Value, browser: &mut Headle
 
     let cat = run_json(&["cat", DEMO, object, "--at", &at]);
     let list = run_json(&["list", DEMO, object, "--at", &at]);
-    let node = &cat["nodes"][0];
+    let node = &cat["entries"][0];
     for fields in [&node["fields"], &list["rows"][0]] {
         assert_eq!(fields["created"], first["time"], "{event}");
         assert_eq!(fields["changed"], event["time"], "{event}");
@@ -114,7 +114,7 @@ fn check_partition_changes(events: &[Value]) {
         let is_same =
             |it: &&Value| it["topic"] == event["topic"] && it["partition"] == event["partition"];
         let row = items(&list["rows"]).iter().find(is_same).unwrap();
-        let node = items(&cat["nodes"]).iter().map(|node| &node["fields"]).find(is_same).unwrap();
+        let node = items(&cat["entries"]).iter().map(|node| &node["fields"]).find(is_same).unwrap();
         assert_eq!([&row["changed"], &node["changed"]], [&event["time"]; 2], "{event}");
         assert_eq!(row["offlineReason"], node["offlineReason"], "{event}");
 
@@ -125,9 +125,9 @@ fn check_partition_changes(events: &[Value]) {
     let audit = only_cluster(&["audit", DEMO, "--at", &at]);
     let mut audited_offline_count = 0;
     for cause in items(&audit["problems"]) {
-        let is_about_offline = cause["problem"]["code"] == "offline-partition";
-        for consequence in cause["problem"]["consequences"].as_array().into_iter().flatten() {
-            if is_about_offline || consequence["what"] == "offline" {
+        let is_about_offline = cause["code"] == "offline-partition";
+        for consequence in cause["consequences"].as_array().into_iter().flatten() {
+            if is_about_offline || consequence["summary"] == "offline" {
                 audited_offline_count += consequence["partitions"].as_u64().unwrap();
             }
         }
@@ -140,7 +140,7 @@ fn check_partition_changes(events: &[Value]) {
 fn check_wording(event: &Value, story: &[Value]) {
     for other in story.iter().filter(|other| other["object"] == event["object"]) {
         let is_same_record =
-            other["offset"] == event["offset"] || other["endOffset"] == event["offset"];
+            other["offset"] == event["offset"] || other["lastOffset"] == event["offset"];
         if !is_same_record || other["event"] == "restart" || other["event"] == "broker-reconfigured"
         {
             continue;
@@ -202,10 +202,10 @@ fn an_outage_has_one_cause_and_one_severity() {
         assert!(diff.out.contains(reason), "{}", diff.out);
 
         let audit = only_cluster(&["audit", DEMO, "--at", at]);
-        let problem = &audit["problems"][0]["problem"];
+        let problem = &audit["problems"][0];
         assert_eq!(problem["severity"], "error", "{at}");
         assert_eq!(problem["subjects"]["objects"][0]["object"], "broker 2");
-        assert_eq!(problem["consequences"][0]["first"], "audit-0");
+        assert_eq!(problem["consequences"][0]["firstPartition"], "audit-0");
         // While it is starting again, the summary still says when it went down.
         let while_down = if at == "12:51:31" { "12:50" } else { at };
         let broker = run_json(&["list", "broker:2", DEMO, "--at", while_down]);

@@ -103,8 +103,7 @@ fn metadata_disk_shows_an_orderly_stop_without_the_data_disk() {
 
         let (answer, _) = ask(&disaster);
         for code in ["lost-majority", "broker-down"] {
-            let is_reported =
-                answer.list("/problems").any(|cause| cause["problem"]["code"] == code);
+            let is_reported = answer.list("/problems").any(|cause| cause["code"] == code);
             assert_eq!(is_reported, was_started_again, "{code}");
         }
     }
@@ -192,7 +191,7 @@ fn leader_that_has_forgotten_its_election_starts_after_the_others() {
         dir(&mut disaster, node, METADATA).remove("quorum-state");
         let (answer, _) = ask(&disaster);
         let causes = answer.causes_on(node);
-        let warns = causes.iter().any(|cause| cause["problem"]["code"] == "forgotten-election");
+        let warns = causes.iter().any(|cause| cause["code"] == "forgotten-election");
         assert_eq!(warns, was_leader);
         assert_eq!(answer.has_step("wait-for-leader"), was_leader);
         assert!(answer.is_safe());
@@ -211,7 +210,7 @@ fn damaged_epoch_of_a_batch_is_an_error_if_a_follower_must_fetch_it() {
     // Broker 4 is out of sync, so that this alone would be harmless.
     disk(&mut disaster, "broker-4").dirs.remove("orders-1");
     let (answer, _) = ask(&disaster);
-    assert_eq!(answer.causes_on("broker-5")[0]["problem"]["code"], "corrupt-replica");
+    assert_eq!(answer.causes_on("broker-5")[0]["code"], "corrupt-replica");
     assert!(answer.has_error() && answer.is_safe() && answer.has_step("edit"));
 }
 
@@ -295,7 +294,7 @@ fn damaged_epoch_in_the_metadata_costs_no_replica() {
     let mut disaster = Disaster::undamaged("static-combined", "stopped");
     dir(&mut disaster, "node-2", METADATA).get_mut("00000000000000000000.log").unwrap()[2779] ^= 16;
     let (answer, repair) = ask(&disaster);
-    assert_eq!(answer.causes_on("node-2")[0]["problem"]["code"], "damaged-header");
+    assert_eq!(answer.causes_on("node-2")[0]["code"], "damaged-header");
     assert_eq!(repair.losses().count(), 0);
 }
 
@@ -356,7 +355,7 @@ fn audit_warns_of_the_unexpected_epoch_for_which_recover_sets_a_replica_aside() 
         dir(&mut disaster, "node-3", "orders-1").insert(SEGMENT.into(), segment);
         let (answer, repair) = ask(&disaster);
         let causes = answer.causes_on("node-3");
-        let warns = causes.iter().any(|cause| cause["problem"]["code"] == "corrupt-replica");
+        let warns = causes.iter().any(|cause| cause["code"] == "corrupt-replica");
         assert_eq!(warns, is_foreign);
         assert_eq!(repair.has_note("incomplete-replica"), is_foreign);
     }

@@ -21,7 +21,7 @@ fn site(disaster: &Disaster) -> (TempDir, Site) {
 }
 
 fn codes(answer: &Answer) -> Vec<&str> {
-    let problems = answer.list("/problems").map(|cause| &cause["problem"]);
+    let problems = answer.list("/problems");
     problems.filter(|it| it["severity"] != "info").map(|it| text(&it["code"])).collect()
 }
 
@@ -212,7 +212,7 @@ fn data_disk_alone_stops_no_node_before_its_other_disks_are_seen() {
     copy_dir(&site.root.join("broker-4/data2"), &site.root.join("../mounted/disk"));
     let answer = site.check("audit", &["../mounted/disk"]).unwrap();
     let first = answer.list("/plan/steps").next().unwrap();
-    assert!(text(&first["text"]).contains(METADATA), "{first}");
+    assert!(text(&first["summary"]).contains(METADATA), "{first}");
 
     let lock = fs::File::create(site.root.join("../mounted/disk/.lock")).unwrap();
     fcntl_lock(&lock, FlockOperation::NonBlockingLockExclusive).unwrap();
@@ -318,11 +318,9 @@ fn restored_config_counts_although_it_has_fewer_disks() {
 }
 
 fn stopped_nodes(answer: &Answer) -> Vec<i64> {
-    let nodes: Vec<&Value> = answer.list("/nodes").collect();
     let first = &answer.list("/plan/steps").next().unwrap()["action"];
     assert_eq!(first["kind"], "stop");
-    let indexes = items(&first["nodes"]).iter().map(|index| index.as_u64().unwrap() as usize);
-    indexes.map(|index| nodes[index]["nodeId"].as_i64().unwrap()).collect()
+    items(&first["nodes"]).iter().map(|id| id.as_i64().unwrap()).collect()
 }
 
 /// clicks-0 was moved from broker 4 to broker 6. Broker 4 has yet to delete offsets 0-29.

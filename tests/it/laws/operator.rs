@@ -171,7 +171,7 @@ impl Answer {
 
     /// Whether it says of a node that it comes up.
     pub(super) fn comes_up(&self, name: &str) -> bool {
-        self.list("/nodes")
+        self.list("/copies")
             .any(|node| text(&node["path"]).contains(name) && node["comesUp"] == true)
     }
 
@@ -179,7 +179,7 @@ impl Answer {
     pub(super) fn disproof(&self, name: &str, code: &Value) -> Option<&Value> {
         for cluster in &self.0 {
             for entry in items(&cluster["disproved"]) {
-                let node = &cluster["nodes"][entry["node"].as_u64().unwrap() as usize];
+                let node = &cluster["copies"][entry["copy"].as_u64().unwrap() as usize];
                 if entry["code"] == *code && text(&node["path"]).contains(name) {
                     return Some(&entry["by"]);
                 }
@@ -193,8 +193,8 @@ impl Answer {
         let mut causes = Vec::new();
         for cluster in &self.0 {
             for cause in items(&cluster["problems"]) {
-                let mut indexes = items(&cause["nodes"]).iter().filter_map(Value::as_u64);
-                let nodes = items(&cluster["nodes"]);
+                let mut indexes = items(&cause["copies"]).iter().filter_map(Value::as_u64);
+                let nodes = items(&cluster["copies"]);
                 if indexes.any(|index| text(&nodes[index as usize]["path"]).contains(name)) {
                     causes.push(cause);
                 }
@@ -227,10 +227,15 @@ impl Answer {
     }
 }
 
-/// Reads `[[first, last], ...]`.
-fn offsets(ranges: &Value) -> Offsets {
-    let ranges: Vec<(i64, i64)> = serde_json::from_value(ranges.clone()).unwrap();
-    ranges.into_iter().flat_map(|(first, last)| first.max(0)..=last.min(MAX_OFFSET - 1)).collect()
+/// The offsets in a list of ranges.
+pub(super) fn offsets(ranges: &Value) -> Offsets {
+    let mut offsets = Offsets::new();
+    for range in items(ranges) {
+        let first = range["firstOffset"].as_i64().unwrap_or(0);
+        let last = range["lastOffset"].as_i64().unwrap();
+        offsets.extend(first..=last.min(MAX_OFFSET - 1));
+    }
+    offsets
 }
 
 /// What `recover` says.

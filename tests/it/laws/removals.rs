@@ -39,7 +39,7 @@ fn audit(cluster: &Cluster) -> Answer {
 
 /// The severity and code of each warning and error.
 fn problems(answer: &Answer) -> BTreeSet<String> {
-    let all = answer.list("/problems").map(|cause| &cause["problem"]);
+    let all = answer.list("/problems");
     let alarms = all.filter(|problem| problem["severity"] != "info");
     alarms.map(|it| format!("{} {}", text(&it["severity"]), text(&it["code"]))).collect()
 }
@@ -133,9 +133,7 @@ impl Removal<'_> {
         for assumed in answer.list("/start/assumptions") {
             let is_compaction = text(&assumed["assumption"]).ends_with("compaction");
             if is_compaction && self.dir != "orders-1" && text(&assumed["path"]).ends_with(&path) {
-                let ranges: Vec<(i64, i64)> =
-                    serde_json::from_value(assumed["offsets"].clone()).unwrap();
-                offsets.extend(ranges.into_iter().flat_map(|(first, last)| first..=last));
+                offsets.extend(super::operator::offsets(&assumed["offsets"]));
             }
         }
         offsets

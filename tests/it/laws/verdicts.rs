@@ -106,7 +106,7 @@ fn two_clusters_with_one_id_must_not_be_started_as_one() {
     let answer = &serde_json::from_str::<Value>(&output.out).unwrap()["clusters"][0];
     assert_eq!(answer["start"]["verdict"], "do-not-start");
     assert_eq!(answer["start"]["reason"], "loses-metadata");
-    assert_eq!(answer["problems"][0]["problem"]["code"], "unsafe-start");
+    assert_eq!(answer["problems"][0]["code"], "unsafe-start");
     assert_eq!(output.status, 1);
 }
 
@@ -118,7 +118,7 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
         let start = &answer["start"];
         require!(start["reason"].is_null() == (start["verdict"] == "safe"), "the reason: {start}");
         for cause in items(&answer["problems"]) {
-            for problem in items(&cause["symptoms"]).iter().chain([&cause["problem"]]) {
+            for problem in items(&cause["symptoms"]).iter().chain([cause]) {
                 require!(problem["subjects"]["count"].as_u64() > Some(0), "no subject: {problem}");
             }
         }
@@ -140,7 +140,7 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
         if start["verdict"] == "do-not-start" {
             require!(answer["severity"] == "error", "no error: {headline}");
             require!(output.status != 0, "the status is 0: {headline}");
-            let is_running = items(&answer["nodes"]).iter().any(|it| it["runState"] == "running");
+            let is_running = items(&answer["copies"]).iter().any(|it| it["runState"] == "running");
             require!(is_running || headline.starts_with("Do not start"), "no warning: {headline}");
         } else {
             require!(answer["plan"]["safety"] != "do-not-start", "only the plan forbids it");
@@ -161,8 +161,8 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
 /// Whether a step stops a node that is not running, which the text gives as "Do not start".
 fn keeps_nodes_down(answer: &Value) -> bool {
     let stops = crate::cli::steps(answer, "stop");
-    let mut indexes = stops.iter().flat_map(|step| items(&step["action"]["nodes"]));
-    indexes.any(|index| answer["nodes"][index.as_u64().unwrap() as usize]["runState"] != "running")
+    let mut indexes = stops.iter().flat_map(|step| items(&step["action"]["copies"]));
+    indexes.any(|index| answer["copies"][index.as_u64().unwrap() as usize]["runState"] != "running")
 }
 
 /// Quiet: a start that loses nothing, whoever is elected, is not forbidden.
@@ -224,19 +224,19 @@ fn check_nothing_hidden(
     // The disks of its machine then belong to other nodes, and their problems have other codes.
     if disaster.has_disk_in_wrong_machine() && !alone.comes_up(name) {
         let mut causes = together.causes_on(name).into_iter();
-        require!(causes.any(|it| it["problem"]["severity"] == "error"), "{name} has no error");
+        require!(causes.any(|it| it["severity"] == "error"), "{name} has no error");
         return Ok(());
     }
 
-    let of_cluster = together.list("/problems").filter(|cause| items(&cause["nodes"]).is_empty());
+    let of_cluster = together.list("/problems").filter(|cause| items(&cause["copies"]).is_empty());
     let mut codes = Vec::new();
     for cause in of_cluster.chain(together.causes_on(name)) {
-        codes.push(&cause["problem"]["code"]);
+        codes.push(&cause["code"]);
         codes.extend(items(&cause["symptoms"]).iter().map(|symptom| &symptom["code"]));
     }
 
-    for cause in alone.list("/problems").filter(|cause| cause["problem"]["severity"] != "info") {
-        let code = &cause["problem"]["code"];
+    for cause in alone.list("/problems").filter(|cause| cause["severity"] != "info") {
+        let code = &cause["code"];
         if codes.contains(&code) {
             continue;
         }
@@ -257,7 +257,7 @@ fn essence(answer: &Answer) -> Value {
         "hasError": answer.has_error(),
         "safety": Vec::from_iter(answer.values("/plan/safety")),
         "hasMajority": Vec::from_iter(answer.values("/start/quorum/hasMajority")),
-        "nodesUp": answer.list("/nodes").filter(|node| node["comesUp"] == true).count(),
+        "nodesUp": answer.list("/copies").filter(|node| node["comesUp"] == true).count(),
         "objects": Vec::from_iter(answer.list("/start/loss/objects")),
         "messages": Vec::from_iter(answer.list("/start/loss/messages")),
     })

@@ -29,7 +29,7 @@ fn demo_lists_differing_config_with_its_time() {
     assert_eq!(
         rows(&["config-differences", DEMO], "name,differs,brokers,since"),
         json!([
-            ["num.io.threads", true, [3], "2026-12-07T13:08:56Z"],
+            ["num.io.threads", true, [3], "2026-12-07T13:08:56.000Z"],
             ["min.insync.replicas", false, [2], null]
         ])
     );
@@ -39,7 +39,7 @@ fn demo_lists_differing_config_with_its_time() {
             &["config-differences", DEMO, "--at", "12:40", "--where", "differs"],
             "name,brokers,since"
         ),
-        json!([["num.replica.fetchers", [1], "2026-12-07T12:28:41Z"]])
+        json!([["num.replica.fetchers", [1], "2026-12-07T12:28:41.000Z"]])
     );
 }
 
@@ -130,10 +130,10 @@ fn demo_lists_decommission_time() {
     assert_eq!(
         rows(&["controllers", DEMO], "id,state,since,decommissionedBy"),
         json!([
-            [3000, "decommissioned", "2026-12-07T10:52:40Z", 3001],
+            [3000, "decommissioned", "2026-12-07T10:52:40.000Z", 3001],
             [3001, "voter", null, null],
-            [3002, "leader", "2026-12-07T11:55:12Z", null],
-            [3003, "voter", "2026-12-07T10:26:44Z", null],
+            [3002, "leader", "2026-12-07T11:55:12.000Z", null],
+            [3003, "voter", "2026-12-07T10:26:44.000Z", null],
         ])
     );
     // Kafka 4.0 supports levels up to 4.0-IV3, and the cluster is already beyond that.

@@ -160,7 +160,7 @@ fn file_of_a_broker_that_was_not_passed_is_checked() {
     let cluster = sample("after");
     let has_mistake = |file: &Path| {
         let answer = only_cluster(&["audit", arg(&cluster), "--server-properties", arg(file)]);
-        items(&answer["problems"]).iter().any(|it| it["problem"]["code"] == "server-properties")
+        items(&answer["problems"]).iter().any(|it| it["code"] == "server-properties")
     };
     assert!(!has_mistake(&properties(1)));
 

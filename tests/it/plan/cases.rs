@@ -300,7 +300,11 @@ fn batch_after_the_damage_counts_as_lost() {
     let drill = Drill::new("corrupt-batch-single");
     for flags in [&[][..], &["--as-kafka"]] {
         let answer = only_cluster(&[&["audit", arg(&drill.path("node-1"))], flags].concat());
-        assert_eq!(answer["plan"]["loss"]["offsets"], serde_json::json!([[148, 268]]), "{flags:?}");
+        assert_eq!(
+            answer["plan"]["loss"]["offsets"],
+            serde_json::json!([{"firstOffset": 148, "lastOffset": 268}]),
+            "{flags:?}"
+        );
     }
 }
 

@@ -31,15 +31,14 @@ fn items(value: &Value) -> impl Iterator<Item = &Value> {
 /// spelled.
 fn conclusions(document: &Value) -> Vec<(Vec<Value>, Value)> {
     let conclude = |cluster: &Value| {
-        let problems = items(&cluster["problems"]).map(|cause| {
-            json!([cause["problem"]["code"], cause["problem"]["severity"], cause["nodes"]])
-        });
+        let problems = items(&cluster["problems"])
+            .map(|cause| json!([cause["code"], cause["severity"], cause["copies"]]));
         let steps = items(&cluster["plan"]["steps"]).map(|step| {
             let action = &step["action"];
             json!([
                 action["kind"],
-                action["nodes"],
-                action["node"],
+                action["copies"],
+                action["copy"],
                 action["edit"]["kind"],
                 step["onlyIf"]
             ])

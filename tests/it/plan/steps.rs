@@ -55,11 +55,11 @@ fn fix_that_starts_nodes_names_them_to_the_planner() {
 #[test]
 fn voters_that_were_not_checked_are_not_started_outright() {
     let steps = assess_path(&case("elections/majority-stopped/left-running")).plan.steps;
-    let start = steps.iter().find_map(|step| match &step.action {
-        Action::Fix { fix, .. } if !fix.nodes_to_start().is_empty() => Some(fix),
-        _ => None,
+    let start = steps.iter().find(|step| match &step.action {
+        Action::Fix { fix, .. } => !fix.nodes_to_start().is_empty(),
+        _ => false,
     });
-    assert!(start.unwrap().when.is_some(), "{steps:?}");
+    assert!(start.unwrap().only_if.is_some(), "{steps:?}");
 }
 
 #[test]

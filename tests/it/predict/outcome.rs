@@ -198,7 +198,7 @@ fn running_replica_makes_a_missing_one_harmless() {
     let output = command().args(["audit", "-o", "json", arg(drill.root())]).output().unwrap();
     let document: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
     let answer = &document["clusters"][0];
-    assert_eq!(answer["nodes"][3]["runState"], "running");
+    assert_eq!(answer["copies"][3]["runState"], "running");
     assert_eq!(answer["start"]["partitions"][0]["replicas"][0]["recovery"], "copied");
 }
 

@@ -199,7 +199,7 @@ fn lists_show_the_release_before_the_mark_and_disabled_features() {
 fn upgrade_with_a_decommissioned_voter_is_unsafe_until_it_restarts() {
     let marked = ask("dynamic-live-voter", "4.3");
     assert_eq!((&marked["accepted"], &marked["safe"]), (&json!(true), &json!(false)));
-    assert!(marked["steps"][0]["action"].as_str().unwrap().contains("3001"));
+    assert!(marked["steps"][0]["summary"].as_str().unwrap().contains("3001"));
 
     // Only the retired controller is marked at this offset.
     assert_eq!(ask("dynamic-live-voter", "4.3 --at 17")["safe"], true);
@@ -217,7 +217,7 @@ fn upgrade_that_allows_it_ends_with_unregistering() {
 fn retirement_that_leaves_two_voters_is_noted() {
     let is_noted = |state| {
         let answer = ask(state, "--decommission 3000");
-        items(&answer["notes"]).iter().any(|note| note["name"] == "few-voters")
+        items(&answer["notes"]).iter().any(|note| note["code"] == "few-voters")
     };
 
     assert!(is_noted("still-listed"));

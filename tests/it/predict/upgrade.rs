@@ -34,7 +34,7 @@ fn accepted_by_variant(answer: &Value) -> (bool, bool) {
 fn blockers(answer: &Value, variant: usize) -> Vec<(String, i64, i64)> {
     let refusals = &answer["variants"][variant]["changes"][0]["refusals"];
     let extract = |refusal: &Value| {
-        let node = &refusal["node"];
+        let node = &refusal["blocker"];
         // A voter without a registration is named by its id alone.
         let (role, id) = if node.is_null() {
             ("controller", &refusal["id"])
@@ -79,7 +79,7 @@ fn stock_and_patched_match_sample_readme() {
             .as_array()
             .unwrap()
             .iter()
-            .map(|r| r["name"].as_str().unwrap())
+            .map(|r| r["code"].as_str().unwrap())
             .collect();
         let expected: &[&str] = match sample {
             "option-g" => &["open-ranges"],
@@ -170,12 +170,12 @@ fn fenced_old_brokers_block() {
     let answer = answer(&case, &["3.7"]);
     let expected: Vec<_> = [1002, 1003].map(|id| ("broker".to_owned(), id, 14)).into();
     assert_eq!(blockers(&answer, 0), expected);
-    assert_eq!(answer["notes"][0]["name"], "controllers-not-checked");
+    assert_eq!(answer["notes"][0]["code"], "controllers-not-checked");
     assert_eq!(
         commands(&answer, 0),
         ["kafka-cluster.sh unregister --id 1002", "kafka-cluster.sh unregister --id 1003"]
     );
-    let action = |n: usize| answer["variants"][0]["fixes"][n]["action"].as_str().unwrap();
+    let action = |n: usize| answer["variants"][0]["fixes"][n]["summary"].as_str().unwrap();
     assert!(action(0).contains("no replica"), "{}", action(0));
     assert!(action(1).contains("2 replicas"), "{}", action(1));
 }
@@ -239,7 +239,7 @@ fn level_without_metadata_change_can_be_downgraded() {
         // No downgrade command before the operator has seen the losses.
         assert_eq!(upgrade["variants"][0]["commands"], json!([]));
         assert!(
-            upgrade["variants"][0]["fixes"][0]["action"].as_str().unwrap().contains("--downgrade")
+            upgrade["variants"][0]["fixes"][0]["summary"].as_str().unwrap().contains("--downgrade")
         );
         let downgrade = answer(&case, &["metadata.version=19", "--downgrade"]);
         assert_eq!(accepted_by_variant(&downgrade), (true, true));
@@ -263,7 +263,7 @@ fn migration_state_does_not_block_3x_levels() {
     assert_eq!(waits["notes"], json!([]));
     let left = answer(&case("migration/broker-left-in-zookeeper-mode"), &["metadata.version=14"]);
     assert_eq!(accepted_by_variant(&left), (true, true));
-    assert_eq!(left["notes"][0]["name"], "controllers-not-checked");
+    assert_eq!(left["notes"][0]["code"], "controllers-not-checked");
 }
 
 /// The case waits for its migration to begin, and Kafka 4 cannot finish one. The sample never had
@@ -301,7 +301,7 @@ fn answer_names_source_of_active_controller_release() {
     let given = answer(&four, &["4.4", "--release", "4.3"]);
     assert_eq!(given["cluster"]["activeController"]["source"], "given");
     let blocker = &given["variants"][0]["changes"][0]["refusals"][0];
-    assert_eq!(blocker["node"]["role"], "active-controller");
+    assert_eq!(blocker["blocker"]["role"], "active-controller");
     let lone = samples().join("marked-controllers/option-a");
     let newest = answer(&lone, &["metadata.version=25"]);
     assert_eq!(newest["cluster"]["activeController"]["source"], "controllers");
@@ -409,7 +409,7 @@ fn upgrade_to_4_notes_refused_topic_configs() {
         write(dir.path(), &records);
         let answer = answer(dir.path(), &[level]);
         let notes = answer["notes"].as_array().unwrap();
-        let names = notes.iter().map(|note| note["name"].to_string());
+        let names = notes.iter().map(|note| note["code"].to_string());
         names.collect::<Vec<_>>().join(" ")
     };
     let has_note = |names: String| names.contains("refused-topic-config");
@@ -424,10 +424,10 @@ fn unreleased_version_notes_other_levels() {
     let open = |args: &[&str]| {
         let answer = answer(&path, args);
         let notes = answer["notes"].as_array().unwrap().clone();
-        let open = notes.into_iter().find(|note| note["name"] == "level-open");
+        let open = notes.into_iter().find(|note| note["code"] == "level-open");
         (
             answer["variants"][0]["changes"][0]["level"].clone(),
-            open.map(|note| note["message"].as_str().unwrap().to_owned()),
+            open.map(|note| note["summary"].as_str().unwrap().to_owned()),
         )
     };
     let (to, others) = open(&["4.5", "--release", "4.5"]);
@@ -491,7 +491,7 @@ fn dynamic_quorum_needs_4_1_on_every_voter() {
         let actions =
             &answer(&case.join(input), &["kraft.version=1"])["variants"][0]["remedy"]["actions"];
         let upgrade = json!({
-            "action": "run-release", "node": {"role": "controller", "id": 9}, "release": "4.1"
+            "action": "run-release", "blocker": {"role": "controller", "id": 9}, "release": "4.1"
         });
         assert_eq!(*actions, json!([upgrade]), "{input}");
     }
@@ -507,7 +507,7 @@ fn dynamic_quorum_needs_4_1_on_every_voter() {
 fn config_problems(answer: &Value, kind: &str) -> Value {
     let problems = answer["configs"][kind].as_array().unwrap().iter();
     problems
-        .map(|problem| json!([problem["node"]["id"], problem["key"], problem["value"]]))
+        .map(|problem| json!([problem["foundOn"]["id"], problem["key"], problem["value"]]))
         .collect()
 }
 

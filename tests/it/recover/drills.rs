@@ -201,20 +201,25 @@ fn recover_is_a_step_before_any_that_loses_and_its_command_works() {
             }
         }
         let answer = crate::cli::only_cluster(&["audit", arg(drill.root())]);
-        let mut actions = items(&answer["plan"]["steps"]).iter().map(|step| &step["action"]);
+        let mut steps = items(&answer["plan"]["steps"]).iter();
         let mut preparations = vec!["stop", "backup", "find-copy"];
         // Whatever removed the metadata would remove the repair too.
         if name == "metadata-lost-started-once" {
             preparations.push("fix");
         }
-        let first = actions.find(|action| preparations.iter().all(|kind| action["kind"] != *kind));
+        let first =
+            steps.find(|step| preparations.iter().all(|kind| step["action"]["kind"] != *kind));
         let first = first.unwrap();
-        assert_eq!(first["kind"], "recover", "{name}");
+        assert_eq!(first["action"]["kind"], "recover", "{name}");
 
-        let options = items(&first["options"]).iter().map(|option| option.as_str().unwrap());
-        let options: Vec<_> = options.map(|option| option.replace("VERSION", "4.4")).collect();
-        let command = first["command"].as_str().unwrap().split(' ').skip(1);
-        let ran = kraftlens(command.chain(options.iter().map(String::as_str)));
+        let plan_dir = tempfile::tempdir().unwrap();
+        let plan = plan_dir.path().join("plan");
+        let mut args = Vec::new();
+        for word in &items(&first["command"]["argv"])[1..] {
+            let word = word.as_str().unwrap();
+            args.push(word.replace("VERSION", "4.4").replace("recovery.plan", arg(&plan)));
+        }
+        let ran = kraftlens(&args);
         assert!(ran.status < 2, "{name}: {}", ran.err);
     }
 }

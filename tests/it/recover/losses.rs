@@ -394,7 +394,7 @@ fn log_that_ends_before_its_checkpoint_is_a_missing_replica() {
     let drill = Drill::healthy();
     let severities = || {
         let answer = crate::cli::only_cluster(&["verify", crate::cli::arg(drill.root())]);
-        let problems = crate::cli::items(&answer["problems"]).iter().map(|cause| &cause["problem"]);
+        let problems = crate::cli::items(&answer["problems"]).iter();
         let missing = problems.filter(|problem| problem["code"] == "missing-replica");
         missing.map(|problem| problem["severity"].as_str().unwrap().to_owned()).min()
     };

@@ -46,7 +46,7 @@ fn plan_among_nodes_changes_no_answer() {
     assert_eq!(run_json(&["recover", arg(&node), arg(&file)]), run_json(&["recover", arg(&node)]));
     let together = only_cluster(&["verify", arg(&file), arg(&node)]);
     let alone = only_cluster(&["verify", arg(&node)]);
-    assert_eq!(together["nodes"], alone["nodes"]);
+    assert_eq!(together["copies"], alone["copies"]);
     assert_eq!(together["problems"], alone["problems"]);
     assert_eq!(kraftlens(["recover", arg(&node), "--backup", arg(&file)]).status, 2);
 }

@@ -92,9 +92,9 @@ fn only_node_is_repaired_without_its_server_properties() {
     copy_dir(&case("disks/only-node-without-log-files/only-the-metadata-log"), &node);
 
     let answer = only_cluster(&["audit", arg(&node)]);
-    let last = &items(&answer["plan"]["steps"]).last().unwrap()["action"];
-    assert_eq!(last["kind"], "recover");
-    assert_eq!(last["options"][0], "--release=VERSION");
+    let last = items(&answer["plan"]["steps"]).last().unwrap();
+    assert_eq!(last["action"]["kind"], "recover");
+    assert!(items(&last["command"]["argv"]).contains(&"--release=VERSION".into()), "{last}");
 
     let planned = kraftlens(["recover", arg(&node), "--release=4.0", "--out", arg(&plan)]);
     assert_eq!(planned.status, 1, "{}", planned.err);

@@ -90,7 +90,7 @@ def ask_kraftlens(binary, release, text):
     findings = {"error": "", "warning": "", "not checked": " ".join(answer["notSeen"])}
     for problem in answer["problems"]:
         for subject in problem["subjects"]["objects"]:
-            findings[problem["severity"]] += subject.get("what", problem["summary"]) + "; "
+            findings[problem["severity"]] += subject.get("summary", problem["summary"]) + "; "
     return findings
 
 

@@ -240,12 +240,16 @@ def delete_old_log(cluster):
     time.sleep(15)
 
 
+def condition(fix):
+    return fix["onlyIf"]["summary"] if fix["onlyIf"] else ""
+
+
 def carry_out(programs, steps):
     """Does what the steps say, and replaces only their placeholders."""
     server = None
     for step in steps:
-        print("-", step["action"], flush=True)
-        argv = step.get("command", {}).get("argv")
+        print("-", step["summary"], flush=True)
+        argv = step["command"] and step["command"]["argv"]
         if "steps" in step:
             carry_out(programs, step["steps"])
         elif "file" in step:
@@ -257,7 +261,7 @@ def carry_out(programs, steps):
         elif argv:
             programs.run(*argv)
         else:
-            awaited = re.fullmatch('stop it when it logs "(.*)"', step["action"])
+            awaited = re.fullmatch('stop it when it logs "(.*)"', step["summary"])
             check(awaited and server, "the drill does not know how to do this")
             wait_for(server, awaited[1])
             programs.stop(server)
@@ -280,7 +284,7 @@ def upgrade(binary, cluster, target):
     quorum = cluster.quorum()
     check(quorum[1] == list(VOTERS), f"the voters are {quorum[1]}")
 
-    steps = [step for step in answer["steps"] if step.get("when") in (None, "with stock Kafka")]
+    steps = [step for step in answer["steps"] if condition(step) in ("", "with stock Kafka")]
     carry_out(cluster.programs, steps)
 
     expected = {it["feature"]: str(it["level"]) for it in answer["variants"][0]["changes"]}
@@ -302,10 +306,9 @@ def problems_of_retired(binary):
     check("controller-joining" not in operations, "audit says that the controller is joining")
 
     problems = []
-    for cause in answer["problems"]:
-        problem = cause["problem"]
+    for problem in answer["problems"]:
         check(problem["severity"] != "error", f"audit has the error {problem['code']}")
-        if any(RETIRED in subject.get("nodes", ()) for subject in problem["subjects"]["objects"]):
+        if any(RETIRED in subject["nodes"] for subject in problem["subjects"]["objects"]):
             problems.append(problem)
     return problems
 
@@ -316,8 +319,8 @@ def check_stays_retired(binary):
     found = [(problem["code"], problem["severity"]) for problem in problems]
     check(found == [("stale-controller", "info")], f"audit reports {found}")
     for fix in problems[0]["fixes"]:
-        if "add-controller" in (fix["command"] or ""):
-            check("retired" in (fix.get("when") or ""), "audit advises making the controller a voter")
+        if fix["command"] and "add-controller" in fix["command"]["argv"]:
+            check("retired" in condition(fix), "audit advises making the controller a voter")
 
     answer = ask(binary, "preflight", "live", TARGET)
     check(answer["accepted"] is True, "the new registration blocks the next upgrade")

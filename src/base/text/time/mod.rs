@@ -52,11 +52,40 @@ impl CivilTime {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rfc3339(pub Timestamp);
 
+/// The one form of times in JSON and CSV: RFC 3339 in UTC, always with milliseconds. It is null
+/// before 1970, and after the year 9999.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct JsonTime(pub Timestamp);
+
+impl JsonTime {
+    /// Formats into `text`; `None` where it is null.
+    pub(crate) fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
+        if self.0.0 < 0 {
+            return None;
+        }
+        write_with_millis(self.0, text)?;
+        std::str::from_utf8(text).ok()
+    }
+}
+
+/// Empty where it is null.
+impl fmt::Display for JsonTime {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.write_into(&mut [0; 24]).unwrap_or_default())
+    }
+}
+
+impl Serialize for JsonTime {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.write_into(&mut [0; 24]).serialize(serializer)
+    }
+}
+
 /// Serializes as RFC 3339, or as null for Kafka's "no timestamp" values (zero or negative).
 impl Serialize for Timestamp {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.0 {
-            1.. => serializer.collect_str(&Rfc3339(*self)),
+            1.. => JsonTime(*self).serialize(serializer),
             _ => serializer.serialize_none(),
         }
     }
@@ -92,35 +121,42 @@ impl fmt::Display for ZonedRfc3339 {
     }
 }
 
+/// Formats as `2026-01-01T00:00:03.000Z`; `None` outside the years 0 to 9999. Tables have millions
+/// of times, and write! is ten times slower.
+fn write_with_millis(time: Timestamp, text: &mut [u8; 24]) -> Option<()> {
+    let CivilTime { year, month, day, millis_of_day } = CivilTime::from_timestamp(time);
+    if !(0..=9999).contains(&year) {
+        return None;
+    }
+    *text = *b"0000-00-00T00:00:00.000Z";
+    let ms = millis_of_day % 1000;
+    let second = millis_of_day / 1000;
+    for (index, number) in [
+        (0, year / 100),
+        (2, year % 100),
+        (5, month),
+        (8, day),
+        (11, second / 3600),
+        (14, second / 60 % 60),
+        (17, second % 60),
+        (20, ms / 10),
+    ] {
+        text[index] += number as u8 / 10;
+        text[index + 1] += number as u8 % 10;
+    }
+    text[22] += (ms % 10) as u8;
+    Some(())
+}
+
 impl Rfc3339 {
-    /// Formats into `text`; `None` outside the years 0 to 9999. Tables have millions of times, and
-    /// write! is ten times slower.
-    pub(super) fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
-        let CivilTime { year, month, day, millis_of_day } = CivilTime::from_timestamp(self.0);
-        if !(0..=9999).contains(&year) {
-            return None;
+    /// Formats into `text`; `None` outside the years 0 to 9999.
+    fn write_into(self, text: &mut [u8; 24]) -> Option<&str> {
+        write_with_millis(self.0, text)?;
+        if self.0.0 % 1000 != 0 {
+            return std::str::from_utf8(text).ok();
         }
-        *text = *b"0000-00-00T00:00:00.000Z";
-        let ms = millis_of_day % 1000;
-        let second = millis_of_day / 1000;
-        for (index, number) in [
-            (0, year / 100),
-            (2, year % 100),
-            (5, month),
-            (8, day),
-            (11, second / 3600),
-            (14, second / 60 % 60),
-            (17, second % 60),
-            (20, ms / 10),
-        ] {
-            text[index] += number as u8 / 10;
-            text[index + 1] += number as u8 % 10;
-        }
-        text[22] += (ms % 10) as u8;
-        if ms == 0 {
-            text[19] = b'Z';
-        }
-        std::str::from_utf8(text).ok()?.get(..if ms == 0 { 20 } else { 24 })
+        text[19] = b'Z';
+        std::str::from_utf8(&text[..20]).ok()
     }
 }
 

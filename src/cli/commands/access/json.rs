@@ -2,20 +2,20 @@
 
 use super::AccessReview;
 use crate::base::ids::{Offset, Timestamp};
-use crate::evidence::CopyIdentity;
 use crate::image::State;
 use crate::model::access::{AccessHistory, Answer, Authorizer, AuthorizerSettings, Reason, Right};
-use crate::render::formats::caveats::{CaveatColumns, Caveats};
+use crate::render::formats::caveats::{CaveatColumns, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::borrow::Cow;
 use std::io::{self, Write};
-use std::path::Path;
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct DocumentHeader<'a> {
-    state: CopyIdentity,
+    /// Rights that came and went in a gap are not listed.
+    #[serde(flatten)]
+    envelope: Envelope<'a>,
     summary: &'a str,
     /// `yes`, `no`, or `partly` if it depends on the address or the resource. Null without
     /// `--operation`, and if it is unknown.
@@ -25,9 +25,6 @@ pub(super) struct DocumentHeader<'a> {
     /// `probably-not` if there are neither.
     #[cfg_attr(test, schemars(extend("enum" = ["yes", "no", "assumed", "probably-not"])))]
     enforced: &'static str,
-    /// Rights that came and went in a gap are not listed.
-    #[serde(flatten)]
-    caveats: Caveats<'a>,
 }
 
 #[derive(Serialize)]
@@ -42,15 +39,13 @@ impl<'a> DocumentHeader<'a> {
         review: &'a AccessReview<'_>,
         history: &'a AccessHistory,
         state: &State,
-        path: &Path,
     ) -> Self {
         Self {
-            state: CopyIdentity::new(state, path),
+            envelope: Envelope::new(state, review.caveats()),
             summary: &review.summary,
             answer: review.answer.map(Answer::name),
             settings: &history.authorizer.settings,
             enforced: describe_enforcement(&history.authorizer),
-            caveats: review.caveats(),
         }
     }
 }

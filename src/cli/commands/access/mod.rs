@@ -150,7 +150,7 @@ pub(crate) fn run(
     if args.format != AccessFormat::Text {
         global.print_queued_messages(console.err);
     }
-    let header = json::DocumentHeader::new(&review, &history, &state, &args.path);
+    let header = json::DocumentHeader::new(&review, &history, &state);
     match args.format {
         AccessFormat::Text => console.show(&review.to_page(&state, &filter))?,
         AccessFormat::Markdown => {

@@ -2,17 +2,19 @@
 
 use super::{CheckReport, ServerLogAnswer};
 use crate::base::ids::{NodeId, Offset, Uuid};
-use crate::base::problem::{Problem, Severity};
+use crate::base::problem::{Command, Problem, Severity};
+use crate::cli::args::global::GlobalArgs;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::rule_runner::operations::{Operation, OperationEntry};
-use crate::diagnosis::{BackupStatus, Cause, Disproved, Situation};
+use crate::diagnosis::{BackupStatus, Cause, Disproved, Scope, Situation};
 use crate::evidence::RunState;
 use crate::evidence::inventory::Presence;
 use crate::evidence::series::Receipt;
-use crate::evidence::{Assumed, CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
-use crate::plan::{Assessment, Safety, Step};
+use crate::evidence::{Assumed, Cluster, CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
+use crate::plan::{Action, Assessment, Condition, Safety, Step};
 use crate::predict::{Loss, MissingInput, StartupEvent};
 use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition, Verdict};
+use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::roles;
@@ -30,10 +32,10 @@ struct Document<'a> {
     /// From `verify`, for each cluster that is here in bundles or in copies from different times.
     receipts: &'a [Receipt],
     /// From `audit --server-log`.
-    #[serde(rename = "serverLog", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "serverLog")]
     server_log: Option<&'a ServerLogAnswer>,
     /// From `audit` of nothing but server.properties files.
-    #[serde(rename = "configFiles", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "configFiles")]
     config_files: Option<&'a ConfigFilesAudit>,
 }
 
@@ -42,6 +44,8 @@ struct Document<'a> {
 #[serde(rename_all = "camelCase")]
 struct ClusterEntry<'a> {
     id: Option<&'a str>,
+    #[serde(flatten)]
+    envelope: Envelope<'a>,
     /// The first line of `info`. An error in the server log takes the place of an all-clear.
     headline: String,
     /// That of the worst selected problem; null if there is no warning or error.
@@ -51,7 +55,7 @@ struct ClusterEntry<'a> {
     /// The changes that have begun and not ended.
     operations: Vec<OperationEntry<'a>>,
     /// What the command selects, worst first, including info-level notes.
-    problems: Vec<&'a Cause>,
+    problems: Vec<ProblemEntry<'a>>,
     /// From `audit -v` and `verify -v`: what a node only seems to have when it is checked alone.
     disproved: &'a [Disproved],
     /// How many warnings and errors the command or its filters leave out.
@@ -65,7 +69,7 @@ struct ClusterEntry<'a> {
     #[serde(rename = "notSeen")]
     not_checked: &'a [String],
     /// The index of the copy to keep. The state of the cluster is read from it.
-    best: NodeIndex,
+    best_copy: NodeIndex,
     /// How many older copies were given too, and were not judged.
     superseded_copies: usize,
     /// Empty if they are unknown.
@@ -74,8 +78,38 @@ struct ClusterEntry<'a> {
     absent_voters: Vec<NodeId>,
     histories: &'a [LogLineage],
     forks: &'a [Fork],
-    /// Other fields refer to these by index.
-    nodes: Vec<NodeEntry<'a>>,
+    /// One for each node, or for each backup of a node. `copy` and `copies` are indexes into it.
+    copies: Vec<CopyEntry<'a>>,
+}
+
+/// A problem that nothing else explains, with those that it explains.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct ProblemEntry<'a> {
+    #[serde(flatten)]
+    problem: &'a Problem,
+    /// The IDs of the nodes on which it was found. Empty for a problem of the cluster's state.
+    nodes: Vec<NodeId>,
+    /// The copies in which it was found.
+    copies: &'a [NodeIndex],
+    scope: Scope,
+    /// Problems that follow from it, or repeat it in another place.
+    symptoms: &'a [Problem],
+    /// How many more problems of its code were counted, but not kept.
+    omitted: u64,
+}
+
+impl<'a> ProblemEntry<'a> {
+    fn new(cause: &'a Cause, cluster: &Cluster) -> Self {
+        Self {
+            problem: &cause.problem,
+            nodes: cluster.node_ids(&cause.nodes),
+            copies: &cause.nodes,
+            scope: cause.scope,
+            symptoms: &cause.symptoms,
+            omitted: cause.omitted_count,
+        }
+    }
 }
 
 #[derive(Serialize)]
@@ -139,17 +173,51 @@ struct PlanEntry<'a> {
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 struct StepEntry<'a> {
-    /// For people.
-    text: String,
+    /// For people, with the condition.
+    summary: String,
+    /// Null exactly if the step is always taken.
+    only_if: Option<ConditionEntry<'a>>,
+    action: ActionEntry<'a>,
+    /// The command that carries it out, or shows when it is done.
+    command: Option<Command>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct ConditionEntry<'a> {
     #[serde(flatten)]
-    step: &'a Step,
+    condition: &'a Condition,
+    /// For people.
+    summary: String,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct ActionEntry<'a> {
+    #[serde(flatten)]
+    action: &'a Action,
+    /// The IDs of the nodes that it stops or starts, or whose files it is about.
+    nodes: Vec<NodeId>,
+}
+
+impl<'a> StepEntry<'a> {
+    fn new(step: &'a Step, cluster: &Cluster) -> Self {
+        let only_if = step.only_if.as_ref();
+        Self {
+            summary: step.describe(cluster),
+            only_if: only_if.map(|it| ConditionEntry { condition: it, summary: it.describe() }),
+            action: ActionEntry { action: &step.action, nodes: step.action.node_ids(cluster) },
+            command: step.action.command(),
+        }
+    }
 }
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
-struct NodeEntry<'a> {
+struct CopyEntry<'a> {
     #[serde(flatten)]
     subject: CopyIdentity,
     /// `controller`, `broker` or both, from registrations and voters.
@@ -198,16 +266,13 @@ struct PartitionDirEntry<'a> {
 }
 
 impl<'a> ClusterEntry<'a> {
-    fn new(report: &'a CheckReport<'_>, assessment: &'a Assessment) -> Self {
+    fn new(report: &'a CheckReport<'_>, assessment: &'a Assessment, caveats: Caveats<'a>) -> Self {
         let Assessment { cluster, diagnosis, plan } = assessment;
         let causes = report.selected_causes(assessment).map(|(_, cause)| cause);
-        let steps = plan
-            .steps
-            .iter()
-            .map(|step| StepEntry { text: step.describe(cluster), step })
-            .collect();
+        let steps = plan.steps.iter().map(|step| StepEntry::new(step, cluster)).collect();
         Self {
             id: cluster.id(),
+            envelope: Envelope::new(cluster.best_node().state(), caveats),
             headline: match report.failed_server_log() {
                 Some(answer) if diagnosis.worst_severity().is_none() => answer.headline.clone(),
                 _ => assessment.headline(),
@@ -222,7 +287,7 @@ impl<'a> ClusterEntry<'a> {
             hidden: diagnosis.actionable_causes().count()
                 - causes.clone().filter(|cause| cause.needs_action()).count(),
             accepted: report.baseline_accepted_count(assessment),
-            problems: causes.collect(),
+            problems: causes.map(|cause| ProblemEntry::new(cause, cluster)).collect(),
             disproved: &diagnosis.disproved,
             start: StartEntry {
                 verdict: StartVerdict::from(&diagnosis.verdict),
@@ -239,18 +304,18 @@ impl<'a> ClusterEntry<'a> {
                 steps,
             },
             not_checked: &diagnosis.not_checked,
-            best: cluster.best_node_index,
+            best_copy: cluster.best_node_index,
             superseded_copies: cluster.superseded_copy_count,
             voters: cluster.voters().ids,
             absent_voters: cluster.absent_voters(),
             histories: &cluster.lineages,
             forks: &cluster.forks,
-            nodes: cluster.node_indexes().map(|index| NodeEntry::new(assessment, index)).collect(),
+            copies: cluster.node_indexes().map(|index| CopyEntry::new(assessment, index)).collect(),
         }
     }
 }
 
-impl<'a> NodeEntry<'a> {
+impl<'a> CopyEntry<'a> {
     fn new(Assessment { cluster, diagnosis, .. }: &'a Assessment, index: NodeIndex) -> Self {
         let node = &cluster.nodes[index];
         let start = &diagnosis.outcome.nodes[index];
@@ -276,10 +341,7 @@ impl<'a> NodeEntry<'a> {
         let conditions =
             StartCondition::ALL.iter().map(|&each| (each.name(), start.status(each).name()));
         Self {
-            subject: CopyIdentity {
-                node_id: node.id(),
-                ..CopyIdentity::new(node.state(), node.path())
-            },
+            subject: CopyIdentity { node_id: node.id(), ..CopyIdentity::new(node.state()) },
             roles: roles(cluster.profile(index)),
             log_end: startup.recovered_log_end.1,
             at_start: &startup.events,
@@ -295,9 +357,21 @@ impl<'a> NodeEntry<'a> {
     }
 }
 
-pub(super) fn print(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
-    let clusters =
-        report.clusters.iter().map(|assessment| ClusterEntry::new(report, assessment)).collect();
+pub(super) fn print(
+    report: &CheckReport<'_>,
+    global: &GlobalArgs,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    let find_caveats = |assessment: &Assessment| {
+        let state = assessment.cluster.best_node().state();
+        global.find_caveats(&report.request.check_args.paths, state, &|_| true)
+    };
+    let caveats: Vec<_> = report.clusters.iter().map(find_caveats).collect();
+    let mut clusters = Vec::new();
+    for (assessment, caveats) in report.clusters.iter().zip(&caveats) {
+        clusters.push(ClusterEntry::new(report, assessment, caveats.as_caveats()));
+    }
+
     let unreadable = report.read_errors.iter().map(ToString::to_string).collect();
     json::print(
         &Document {
@@ -328,7 +402,7 @@ fn rows<'a>(report: &'a CheckReport<'_>) -> impl Iterator<Item = ProblemRow<'a>>
     let in_clusters = report.all_selected_causes().flat_map(|(cluster, cause)| {
         cause.problems().enumerate().map(move |(index, problem)| ProblemRow {
             cluster: cluster.id(),
-            nodes: cause.nodes.iter().filter_map(|&node| cluster.nodes[node].id()).collect(),
+            nodes: cluster.node_ids(&cause.nodes),
             cause: (index > 0).then_some(cause.problem.code.as_str()),
             problem,
         })
@@ -357,6 +431,6 @@ pub(super) fn print_rows(
 fn schema_matches_types() {
     crate::cli::json_schemas::check_shared_schema::<Document<'static>>(
         "audit",
-        "info|audit|verify|compare",
+        "info|audit|verify",
     );
 }

@@ -252,7 +252,7 @@ fn assess_paths_once(
     // Stdin cannot be read again, and a piped copy usually lacks the partitions.
     if !args.contains(&"-") {
         for assessment in &mut clusters {
-            assessment.set_recover_command(&global.suggested_command(&args));
+            assessment.set_recover_command(&global.own_command(&args));
         }
     }
     Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
@@ -425,7 +425,7 @@ impl CheckReport<'_> {
         match self.request.check_args.format {
             CheckFormat::Text if self.clusters.is_empty() && self.config_files.is_none() => {}
             CheckFormat::Text => console.show(&text::page(self, global))?,
-            CheckFormat::Json => json::print(self, console.out)?,
+            CheckFormat::Json => json::print(self, global, console.out)?,
             CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console.out)?,
             CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console.out)?,
             CheckFormat::Junit => junit::write(self, console.out)?,

@@ -3,10 +3,13 @@
 use super::assess_newest_copies;
 use crate::base::problem::Code;
 use crate::base::text::Escaped;
+use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis};
+use crate::image::State;
 use crate::plan::{Assessment, Premises};
+use crate::render::formats::caveats::Envelope;
 use crate::render::{Page, Tone, describe_not_checked};
 use std::path::Path;
 
@@ -14,6 +17,7 @@ use std::path::Path;
 pub(crate) struct CheckedCluster {
     pub(crate) assessment: Assessment,
     pub(crate) premises: Premises,
+    caveats: StateCaveats,
     audit_command: String,
 }
 
@@ -71,7 +75,14 @@ impl CheckedCluster {
         {
             global.warnings.push_unique(format!("`{audit}` reports an error: {error}"));
         }
-        Ok(Self { assessment, premises, audit_command: audit })
+        let state = assessment.cluster.best_node().state();
+        let caveats = global.check_state(&[path.to_owned()], state, &|_| true);
+        Ok(Self { assessment, premises, caveats, audit_command: audit })
+    }
+
+    /// The beginning of a JSON document that answers from `state`.
+    pub(crate) fn envelope(&self, state: &State) -> Envelope<'_> {
+        Envelope::new(state, self.caveats.as_caveats())
     }
 
     /// The page with an answer and what it could not see, or the refusal if no step is safe.

@@ -12,7 +12,7 @@ use crate::kafka::releases::Release;
 use crate::log::ServerProperties;
 use crate::plan::Assessment;
 use crate::render::{Page, Row, Tone};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 use std::path::Path;
 
 /// A server log, compared with the files.
@@ -22,6 +22,8 @@ pub(super) struct ServerLogAnswer {
     /// The first line of the text.
     pub headline: String,
     /// The cause that both the first failure and the files show; null if there is none.
+    #[serde(serialize_with = "serialize_problem")]
+    #[cfg_attr(test, schemars(with = "Option<Problem>"))]
     pub cause: Option<Cause>,
     /// The index of the cluster that has this cause; null if it takes the log to find it.
     cluster: Option<usize>,
@@ -32,6 +34,10 @@ pub(super) struct ServerLogAnswer {
     /// Whether the log ends with a failure, explained or not. A text that is no log counts as one.
     #[serde(rename = "failed")]
     pub has_open_failure: bool,
+}
+
+fn serialize_problem<S: Serializer>(cause: &Option<Cause>, to: S) -> Result<S::Ok, S::Error> {
+    cause.as_ref().map(|cause| &cause.problem).serialize(to)
 }
 
 impl ServerLogAnswer {

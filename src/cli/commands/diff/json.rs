@@ -32,8 +32,7 @@ pub(super) struct DocumentHeader<'a> {
 impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
         let DiffInputs { before, after, compares_by_name, .. } = inputs;
-        let [before, after] =
-            [before, after].map(|input| CopyIdentity::new(&input.state, input.path));
+        let [before, after] = [before, after].map(|input| CopyIdentity::new(&input.state));
         Self {
             before,
             after,

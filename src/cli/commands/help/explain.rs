@@ -63,6 +63,7 @@ impl Explanation {
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct RiskExplanation {
+    #[serde(rename = "code")]
     id: &'static str,
     /// high, medium or low.
     level: &'static str,

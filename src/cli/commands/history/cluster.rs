@@ -16,6 +16,7 @@ use crate::history::{
     ClusterEvent, ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, HistoryRecorder,
     Interval, Presence, is_mentioned_in_log,
 };
+use crate::image::State;
 use crate::image::{LiveUpdate, ReplayPass};
 use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::{Kind, Selector};
@@ -57,7 +58,7 @@ pub(super) fn run(
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);
     let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
-    print(args, &log, &history, bounds, caveats, console)?;
+    print(args, &state, &history, bounds, caveats, console)?;
 
     let is_covered = history.coverage.covers_any(bounds);
     if !is_covered {
@@ -84,7 +85,7 @@ pub(super) fn run(
 
 fn print(
     args: &HistoryArgs,
-    log: &Log,
+    state: &State,
     history: &ClusterHistory,
     bounds: HistoryBounds,
     caveats: Caveats<'_>,
@@ -97,7 +98,7 @@ fn print(
 
     match args.format.row_format() {
         None if args.format == HistoryFormat::Text => {
-            console.show(&build_page(args, log, history, bounds, caveats.gaps))
+            console.show(&build_page(args, state.image().log(), history, bounds, caveats.gaps))
         }
         None => {
             markdown::begin(args, bounds, caveats, console.out)?;
@@ -109,13 +110,13 @@ fn print(
             }
         }
         Some(RowFormat::Jsonl) if args.intervals => {
-            let mut writer = begin_rows(RowFormat::Jsonl, log, caveats, "", console.out)?;
+            let mut writer = begin_rows(RowFormat::Jsonl, None, caveats, "", console.out)?;
             intervals.try_for_each(|row| writer.write(&row, console.out))
         }
         Some(RowFormat::Csv) if args.intervals => {
             let header = IntervalRow::CSV_HEADER;
             let mut writer =
-                begin_rows(RowFormat::Csv, log, Caveats::default(), header, console.out)?;
+                begin_rows(RowFormat::Csv, None, Caveats::default(), header, console.out)?;
             let only_contradictions = Caveats { gaps: &[], ..caveats };
             writer.write_caveats(only_contradictions, IntervalRow::CAVEAT_COLUMNS, console.out)?;
             for gap in caveats.gaps {
@@ -124,7 +125,8 @@ fn print(
             intervals.try_for_each(|row| writer.write(&row, console.out))
         }
         Some(format) => {
-            let mut writer = begin_rows(format, log, caveats, EventRow::CSV_HEADER, console.out)?;
+            let mut writer =
+                begin_rows(format, Some(state), caveats, EventRow::CSV_HEADER, console.out)?;
             for row in event_rows(&history.events, &mut 0) {
                 writer.write(&row, console.out)?;
             }
@@ -147,7 +149,7 @@ pub(super) fn follow(
     match args.format.row_format() {
         Some(format) => {
             let caveats = Caveats { gaps: &gaps, ..Caveats::default() };
-            writer = Some(begin_rows(format, log, caveats, EventRow::CSV_HEADER, console.out)?)
+            writer = Some(begin_rows(format, None, caveats, EventRow::CSV_HEADER, console.out)?)
         }
         None => console.show(&gaps_page(&gaps))?,
     }

@@ -48,12 +48,11 @@ pub(super) fn run(
     let contradictions = check_contradictions(args, options, &log, global);
     let gaps = coverage.gaps(options.bounds);
     // Events are printed as they are read, but a JSON document has the damage in its head.
-    let mut damage = Vec::new();
-    if args.format == HistoryFormat::Json {
-        damage = Damage::of_state(&State::read(Arc::clone(&log)));
-    }
+    let state = (args.format == HistoryFormat::Json).then(|| State::read(Arc::clone(&log)));
+    let damage = state.as_ref().map(Damage::of_state).unwrap_or_default();
     let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
-    printer.begin(&log, caveats, &mut out)?;
+    printer.begin(state.as_ref(), caveats, &mut out)?;
+    drop(state);
     if is_text {
         let problems = super::cluster::problems_at_start_page(object, options, &log);
         printer.paint.write_page(&problems, printer.width, &mut out)?;
@@ -119,11 +118,7 @@ pub(super) fn follow(
     let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let mut printer = EventPrinter::new(args, object, options, console);
     let gaps = gaps_before_following(following.live_state.log(), options.bounds);
-    printer.begin(
-        following.live_state.log(),
-        Caveats { gaps: &gaps, ..Caveats::default() },
-        console.out,
-    )?;
+    printer.begin(None, Caveats { gaps: &gaps, ..Caveats::default() }, console.out)?;
     let mut update = None;
     let mut event_count = 0;
     loop {
@@ -258,9 +253,15 @@ impl<'a> EventPrinter<'a> {
         }
     }
 
-    fn begin(&mut self, log: &Log, caveats: Caveats<'_>, out: &mut dyn Write) -> io::Result<()> {
+    fn begin(
+        &mut self,
+        final_state: Option<&State>,
+        caveats: Caveats<'_>,
+        out: &mut dyn Write,
+    ) -> io::Result<()> {
         if let Some(format) = self.args.format.row_format() {
-            self.row_writer = Some(begin_rows(format, log, caveats, ChangeRow::CSV_HEADER, out)?);
+            self.row_writer =
+                Some(begin_rows(format, final_state, caveats, ChangeRow::CSV_HEADER, out)?);
             Ok(())
         } else if self.args.format == HistoryFormat::Markdown {
             markdown::begin(self.args, self.options.bounds, caveats, out)

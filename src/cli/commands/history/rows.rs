@@ -8,9 +8,9 @@ use crate::history::{
     ClusterEvent, ClusterEventKind, EventSubject, Gap, Interval, IntervalKind, ObjectEvent,
     ObjectEventKind,
 };
-use crate::log::Log;
+use crate::image::State;
 use crate::model::{FieldType as T, Value};
-use crate::render::formats::caveats::{CaveatColumns, Caveats};
+use crate::render::formats::caveats::{CaveatColumns, Caveats, Envelope};
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
@@ -18,14 +18,28 @@ use std::io::{self, Write};
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 struct DocumentHeader<'a> {
-    path: String,
+    #[serde(flatten)]
+    envelope: Envelope<'a>,
     /// The snapshot that the history starts from; null if it starts with the log.
     snapshot: Option<Snapshot>,
     /// The first offset that is replayed.
-    from: Offset,
-    #[serde(flatten)]
-    caveats: Caveats<'a>,
+    first_offset: Offset,
+}
+
+impl<'a> DocumentHeader<'a> {
+    fn new(state: &State, caveats: Caveats<'a>) -> Self {
+        let log = state.image().log();
+        let snapshot = log.snapshot().map(|file| Snapshot {
+            path: file.path.to_string_lossy().into_owned(),
+            offset: file.kind.snapshot_end().map(|end| end.plus(-1)),
+            epoch: file.kind.epoch(),
+            time: file.last_contained_time,
+        });
+        let first_offset = log.first_applied_offset();
+        Self { envelope: Envelope::new(state, caveats), snapshot, first_offset }
+    }
 }
 
 #[derive(Serialize)]
@@ -58,7 +72,7 @@ pub(crate) struct EventRow<'a> {
     /// Set if it happened in a gap between two copies, at some point from this time to `time`.
     not_before: Option<Timestamp>,
     /// Of its last record.
-    end_offset: Offset,
+    last_offset: Offset,
     #[serde(flatten)]
     object: Option<EventSubject>,
     /// For people; the wording may change.
@@ -106,7 +120,7 @@ impl<'a> EventRow<'a> {
     pub(crate) const FIELDS: &'a [ColumnSpec<Self>] = &[
         ("time", T::Time, |row, to| to.put(row.time)),
         ("offset", T::Number, |row, to| to.put(row.offset)),
-        ("endOffset", T::Number, |row, to| to.put(row.end_offset)),
+        ("lastOffset", T::Number, |row, to| to.put(row.last_offset)),
         ("event", T::Text, |row, to| to.put(&*row.event)),
         ("kind", T::Text, |row, to| to.put(row.object.as_ref().map(|it| it.key.kind))),
         ("object", T::Text, |row, to| to.put(row.object.as_ref().map(|it| &*it.key.object))),
@@ -198,7 +212,7 @@ fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 offset: event.start.offset,
                 time: event.start.time,
                 not_before: event.not_before,
-                end_offset: event.end.offset,
+                last_offset: event.end.offset,
                 object: event.subject(),
                 summary: event.summary(),
                 severity: event.severity(),
@@ -253,9 +267,9 @@ pub(crate) struct IntervalRow {
     removing_replicas: Vec<i32>,
     /// Times, offsets and the duration are null only for the open side of a gap.
     start: Option<Timestamp>,
-    start_offset: Option<Offset>,
+    first_offset: Option<Offset>,
     end: Option<Timestamp>,
-    end_offset: Option<Offset>,
+    last_offset: Option<Offset>,
     duration_ms: Option<i64>,
     /// Set if it began in a gap between two copies, at some point from this time to `start`. It may
     /// then have lasted longer than `durationMs`.
@@ -287,9 +301,9 @@ impl IntervalRow {
             to.put_all(row.removing_replicas.iter().copied())
         }),
         ("start", T::Time, |row, to| to.put(row.start)),
-        ("startOffset", T::Number, |row, to| to.put(row.start_offset)),
+        ("firstOffset", T::Number, |row, to| to.put(row.first_offset)),
         ("end", T::Time, |row, to| to.put(row.end)),
-        ("endOffset", T::Number, |row, to| to.put(row.end_offset)),
+        ("lastOffset", T::Number, |row, to| to.put(row.last_offset)),
         ("durationMs", T::Number, |row, to| to.put(row.duration_ms)),
         ("notBefore", T::Time, |row, to| to.put(row.not_before)),
         ("beganEarlier", T::Bool, |row, to| to.put(row.began_earlier)),
@@ -300,7 +314,7 @@ impl IntervalRow {
     ];
 
     pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,\
-        beganEarlier,ongoing,cause,causeObject,summary,startOffset,endOffset,topics,notBefore";
+        beganEarlier,ongoing,cause,causeObject,summary,firstOffset,lastOffset,topics,notBefore";
 
     pub(super) const CAVEAT_COLUMNS: CaveatColumns =
         CaveatColumns { mark: "interval", summary: "summary", period: Some(["start", "end"]) };
@@ -309,9 +323,9 @@ impl IntervalRow {
         Self {
             interval: "gap",
             start: gap.from,
-            start_offset: gap.first_offset,
+            first_offset: gap.first_offset,
             end: gap.to,
-            end_offset: gap.last_offset,
+            last_offset: gap.last_offset,
             duration_ms: gap.from.zip(gap.to).map(|(from, to)| to.millis_since(from).max(0)),
             summary: gap.to_string(),
             ..Self::default()
@@ -346,9 +360,9 @@ impl IntervalRow {
         Self {
             interval: interval.kind_name(),
             start: Some(interval.start.time),
-            start_offset: Some(interval.start.offset),
+            first_offset: Some(interval.start.offset),
             end: Some(interval.end.time),
-            end_offset: Some(interval.end.offset),
+            last_offset: Some(interval.end.offset),
             duration_ms: Some(interval.duration().ms),
             not_before: interval.not_before,
             began_earlier: interval.began_before_log,
@@ -419,26 +433,16 @@ impl<'a> ChangeRow<'a> {
     }
 }
 
-/// Writes the head of a JSON document, or the header of a CSV file, and the caveats.
+/// Writes the head of a JSON document, or the header of a CSV file, and the caveats. Only a
+/// document needs `final_state`.
 pub(super) fn begin_rows(
     format: RowFormat,
-    log: &Log,
+    final_state: Option<&State>,
     caveats: Caveats<'_>,
     csv_header: &'static str,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
-    let snapshot = log.snapshot().map(|file| Snapshot {
-        path: file.path.to_string_lossy().into_owned(),
-        offset: file.kind.snapshot_end().map(|end| end.plus(-1)),
-        epoch: file.kind.epoch(),
-        time: file.last_contained_time,
-    });
-    let head = DocumentHeader {
-        path: log.path().to_string_lossy().into_owned(),
-        snapshot,
-        from: log.first_applied_offset(),
-        caveats,
-    };
+    let head = final_state.map(|state| DocumentHeader::new(state, caveats));
     let mut writer = RowWriter::begin(format, (&head, "events"), csv_header, out)?;
 
     let columns = CaveatColumns { mark: "event", summary: "summary", period: None };

@@ -10,16 +10,18 @@ use crate::history::log_activity::{
     ControllerGap, Flapping, LeaderElection, LogActivity, LogSpan, NodeProcess, RecordType,
     SnapshotInfo, TimeBucket,
 };
-use crate::image::TypeTally;
+use crate::image::{State, TypeTally};
 use crate::log::Log;
 use crate::record::NoOpRecord;
+use crate::render::formats::caveats::Envelope;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::{Page, Row};
 use clap::Args;
 use serde::Serialize;
-use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::io::{self, Write};
 use std::path::PathBuf;
+use std::sync::Arc;
 
 /// Show how fast the log grows, and why
 ///
@@ -42,9 +44,17 @@ pub(crate) struct GrowthArgs {
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+struct DocumentHeader<'a> {
+    #[serde(flatten)]
+    envelope: Envelope<'a>,
+    #[serde(flatten)]
+    summary: &'a GrowthSummary<'a>,
+}
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 struct GrowthSummary<'a> {
-    path: Cow<'a, str>,
     /// Null without a log.
     span: Option<LogSpan>,
     /// The time of the span without its silences.
@@ -92,7 +102,6 @@ pub(crate) fn run(
     let activity = LogActivity::from_log(&log);
     let flapping = activity.flapping_nodes();
     let summary = GrowthSummary {
-        path: args.path.to_string_lossy(),
         span: activity.span,
         active_ms: activity.total_uptime_ms(),
         batches: activity.batch_count,
@@ -116,8 +125,7 @@ pub(crate) fn run(
         console.show(&page(&log, &activity, &summary))?;
         return Ok(Outcome::new(log.defects()));
     }
-    let mut rows =
-        RowWriter::begin(args.format, (&summary, "rows"), "from,type,records,bytes", console.out)?;
+    let mut rows = begin_rows(args, &log, &summary, global, console.out)?;
     for bucket in &activity.buckets {
         for (r#type, _, TypeTally { records, bytes }) in
             types_by_size(&log, &bucket.tallies_by_type)
@@ -127,6 +135,25 @@ pub(crate) fn run(
     }
     rows.end(&(), console.out)?;
     Ok(Outcome::new(log.defects()))
+}
+
+fn begin_rows(
+    args: &GrowthArgs,
+    log: &Arc<Log>,
+    summary: &GrowthSummary<'_>,
+    global: &GlobalArgs,
+    out: &mut dyn Write,
+) -> io::Result<RowWriter> {
+    const CSV_HEADER: &str = "from,type,records,bytes";
+    if args.format != RowFormat::Json {
+        return RowWriter::begin(args.format, (&(), ""), CSV_HEADER, out);
+    }
+
+    // Only the envelope needs the records to be replayed.
+    let state = State::read(Arc::clone(log));
+    let caveats = global.find_caveats(std::slice::from_ref(&args.path), &state, &|_| true);
+    let header = DocumentHeader { envelope: Envelope::new(&state, caveats.as_caveats()), summary };
+    RowWriter::begin(args.format, (&header, "rows"), CSV_HEADER, out)
 }
 
 /// The types with their names, sorted by bytes.
@@ -310,7 +337,7 @@ fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
 #[cfg(test)]
 #[test]
 fn schema_matches_types() {
-    crate::cli::json_schemas::check_streamed_schema::<GrowthSummary<'static>, PeriodRow, ()>(
+    crate::cli::json_schemas::check_streamed_schema::<DocumentHeader<'static>, PeriodRow, ()>(
         "growth", "rows",
     );
 }

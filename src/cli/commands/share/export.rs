@@ -19,7 +19,6 @@ use crate::history::{ClusterHistory, HistoryOptions};
 use crate::image::Progress;
 use crate::model::{DerivedState, Kind, state_with_elections};
 use crate::plan::Assessment;
-use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::TableWriter;
 use crate::source::Storage;
@@ -254,7 +253,7 @@ fn write_table(
         paint,
         format,
         json_kind_and_key: ["", ""],
-        caveats: Caveats::default(),
+        envelope: None,
         columns: &table.columns,
         optional_columns: None,
         reveal,

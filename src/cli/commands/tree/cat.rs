@@ -87,7 +87,7 @@ pub(super) fn show(
 
     let (nodes, mut has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-    let mut rows = begin_tree_entry_rows(format, cwd.caveats, console.out)?;
+    let mut rows = begin_tree_entry_rows(format, &cwd, console.out)?;
 
     for node in &nodes {
         let path = tree.path(node);

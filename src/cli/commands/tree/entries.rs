@@ -6,7 +6,7 @@ use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
 use crate::model::{Fields, Id, Selector, selected_paths};
 use crate::query::tree::{Node, StatusMark, Tree, push_component};
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -75,10 +75,11 @@ impl<'a> TreeEntryJson<'a> {
 /// Starts the output of [`TreeEntryJson`] rows.
 pub(super) fn begin_tree_entry_rows(
     format: RowFormat,
-    caveats: Caveats<'_>,
+    cwd: &WorkingDir<'_>,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
-    RowWriter::begin(format, (&caveats, "nodes"), "path,kind,directory,note", out)
+    let envelope = Envelope::new(cwd.tree.state(), cwd.caveats);
+    RowWriter::begin(format, (&envelope, "entries"), "path,kind,directory,note", out)
 }
 
 /// Visits a node and all below it with their paths, parents first. Paths are built on the way down:
@@ -222,13 +223,12 @@ pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String
 #[cfg(test)]
 #[test]
 fn schema_matches_types() {
-    /// With --format jsonl each line is one of the nodes.
+    /// With --format jsonl each line is one of the entries.
     #[derive(Serialize, schemars::JsonSchema)]
     struct Document {
-        gaps: Vec<crate::history::Gap>,
-        contradictions: Vec<crate::history::Contradiction>,
-        damage: Vec<crate::render::formats::caveats::Damage>,
-        nodes: Vec<TreeEntryJson<'static>>,
+        #[serde(flatten)]
+        envelope: Envelope<'static>,
+        entries: Vec<TreeEntryJson<'static>>,
     }
-    crate::cli::json_schemas::check_shared_schema::<Document>("nodes", "ls, cat, find, tree");
+    crate::cli::json_schemas::check_shared_schema::<Document>("tree", "ls, cat, find, tree");
 }

@@ -12,7 +12,7 @@ pub(super) fn show(
 ) -> CommandResult {
     let tree = &cwd.tree;
     let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
-    let mut rows = begin_tree_entry_rows(args.format, cwd.caveats, console.out)?;
+    let mut rows = begin_tree_entry_rows(args.format, &cwd, console.out)?;
     for node in &nodes {
         walk(tree, node, &mut tree.path(node), &mut |node, path| match args.format {
             RowFormat::Text => writeln!(console.out, "{path}"),

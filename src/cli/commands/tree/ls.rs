@@ -37,7 +37,7 @@ pub(super) fn show(
         )?;
         return Ok(Outcome::failed_if(has_failed));
     }
-    let mut rows = begin_tree_entry_rows(args.format, cwd.caveats, console.out)?;
+    let mut rows = begin_tree_entry_rows(args.format, &cwd, console.out)?;
     for node in &nodes {
         let path = tree.path(node);
         if !node.is_directory() {

@@ -326,7 +326,7 @@ fn write_rows(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let tree = &cwd.tree;
-    let mut rows = entries::begin_tree_entry_rows(format, cwd.caveats, out)?;
+    let mut rows = entries::begin_tree_entry_rows(format, &cwd, out)?;
     let derived = DerivedState::new(tree.state()).with_full_replay();
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {

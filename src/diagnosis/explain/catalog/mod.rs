@@ -34,6 +34,7 @@ pub fn known_messages() -> &'static [KnownMessage] {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct KnownMessage {
     /// Its name. This is not a problem code.
+    #[serde(rename = "code")]
     pub id: &'static str,
     /// What part it plays in a log.
     pub kind: MessageKind,
@@ -86,6 +87,7 @@ pub struct PossibleCause {
     /// The problem that `audit` reports for it; null if `audit` does not check this.
     pub code: Option<Code>,
     /// For people.
+    #[serde(rename = "summary")]
     pub text: String,
 }
 

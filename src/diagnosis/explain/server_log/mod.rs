@@ -44,8 +44,10 @@ pub struct ServerLog {
 #[serde(rename_all = "camelCase")]
 pub struct LoggedFailure {
     /// What it means; null if it is not known.
+    #[serde(rename = "known")]
     pub message: Option<&'static KnownMessage>,
     /// Its innermost cause.
+    #[serde(rename = "summary")]
     pub text: String,
     /// The message around that, which says what Kafka was doing.
     pub context: Option<String>,

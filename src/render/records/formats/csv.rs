@@ -1,7 +1,7 @@
 //! `--format csv`: one row per record. Damage is reported on stderr.
 
 use super::formatter::{LineCache, RecordFormatter, describe_divergence};
-use crate::base::text::{Rfc3339, escape};
+use crate::base::text::{JsonTime, escape};
 use crate::log::Divergence;
 use crate::render::formats::csv::add_csv_row;
 use crate::render::records::{RecordContext, describe_value, record_type_label};
@@ -24,7 +24,7 @@ impl RecordFormatter for CsvFormatter {
             if context.origin_time().0 < 0 {
                 String::new()
             } else {
-                Rfc3339(context.origin_time()).to_string()
+                JsonTime(context.origin_time()).to_string()
             },
             context.batch.may_be_applied().to_string(),
             record_type_label(context),

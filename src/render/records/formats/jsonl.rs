@@ -1,9 +1,10 @@
 //! `--format jsonl`: one line per batch, record and defect. See docs/json.md.
 
 use super::formatter::{CONTROL_TYPE_NAMES, LineCache, RecordFormatter};
-use crate::base::ids::Timestamp;
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::Defect;
 use crate::base::text::Append as _;
+use crate::base::text::JsonTime;
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Divergence, LogFile, RecordError};
 use crate::model::{Fields, problem_fields};
@@ -124,9 +125,9 @@ fn or_null(value: Option<impl Display>) -> String {
 }
 
 fn add_time(out: &mut String, time: Timestamp) {
-    match time.0 {
-        ..0 => out.add("null"),
-        _ => out.add("\"").add_rfc3339(time).add("\""),
+    match JsonTime(time).write_into(&mut [0; 24]) {
+        Some(text) => out.add("\"").add(text).add("\""),
+        None => out.add("null"),
     };
 }
 
@@ -167,10 +168,11 @@ impl RecordJson<'_, '_, '_> {
             .add(file)
             .add(",\"position\":")
             .add_number(position.0);
-        out.add(",\"offset\":")
-            .add_number(batch.origin_offset(record).0)
-            .add(",\"offsetInFile\":")
-            .add_number(record.offset.0);
+        match batch.origin_offset(record) {
+            Offset::UNKNOWN => out.add(",\"offset\":null"),
+            offset => out.add(",\"offset\":").add_number(offset.0),
+        };
+        out.add(",\"offsetInFile\":").add_number(record.offset.0);
         let cache_key = match frame {
             Some(frame) if !is_control => Some((record.timestamp, frame.api_key, frame.version)),
             _ => None,

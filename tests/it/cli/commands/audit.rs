@@ -98,7 +98,7 @@ fn baseline_suppresses_accepted_problems() {
         .into_iter()
         .find(|problem| problem["code"] == "offline-partition")
         .unwrap();
-    assert_eq!(offline["subjects"]["objects"][0]["object"], "orders-1");
+    assert_eq!(offline["subjects"]["objects"][0]["object"], "partition:orders-1");
 
     std::fs::write(file, "{}").unwrap();
     let ran = audit(&["--baseline", file]);
@@ -266,7 +266,7 @@ fn empty_log_is_info_without_time() {
         assert!(!ran.out.contains("1969"), "{}", ran.out);
     }
     assert_eq!(
-        only_cluster(&["audit", arg(dir.path())])["nodes"][0].get("time"),
+        only_cluster(&["audit", arg(dir.path())])["copies"][0].get("time"),
         Some(&Value::Null)
     );
 }

@@ -34,8 +34,8 @@ fn audit_with_log(path: &Path, log: &str) -> Value {
 
 fn confirmed_code(path: &Path, log: &str) -> Option<String> {
     let answer = audit_with_log(path, log);
-    assert!(answer["serverLog"]["failures"][0]["message"].is_object(), "{log}");
-    answer["serverLog"]["cause"]["problem"]["code"].as_str().map(str::to_owned)
+    assert!(answer["serverLog"]["failures"][0]["known"].is_object(), "{log}");
+    answer["serverLog"]["cause"]["code"].as_str().map(str::to_owned)
 }
 
 #[test]
@@ -55,7 +55,9 @@ fn the_files_of_each_failed_start_explain_its_message() {
             continue;
         };
         let first = &answer["clusters"][cluster as usize]["problems"][0];
-        assert_eq!(first, &answer["serverLog"]["cause"], "{}", start.name);
+        for (key, value) in answer["serverLog"]["cause"].as_object().unwrap() {
+            assert_eq!(&first[key], value, "{}", start.name);
+        }
     }
     assert!(wrong.is_empty() && seen.len() > sweep::quick_or_full(0, 30), "{}", wrong.join("\n"));
 }
@@ -150,7 +152,7 @@ fn pasted_text_may_be_folded_and_unknown_text_fails() {
     let folded = "Tried to change broker 3, but the given epoch, 5, did not\n   match the current \
          broker epoch, 4";
     let failure = &run_json(&["explain", folded])["failures"][0];
-    assert_eq!(failure["message"]["causes"][0]["code"], "broker-epoch-mismatch");
+    assert_eq!(failure["known"]["causes"][0]["code"], "broker-epoch-mismatch");
     assert_eq!(failure["subjects"]["node"], 3);
 
     for unknown in ["Something new", "java.io.IOException: new", "Error starting LogManager"] {
@@ -169,7 +171,7 @@ fn no_advice_orders_a_start() {
         for explanation in crate::cli::items(&all[group]) {
             let advice = explanation["advice"].as_str().unwrap();
             for order in imperative.captures_iter(advice) {
-                assert_eq!(&order["object"], "no", "{}: {advice}", explanation["id"]);
+                assert_eq!(&order["object"], "no", "{}: {advice}", explanation["code"]);
             }
         }
     }

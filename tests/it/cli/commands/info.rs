@@ -63,19 +63,16 @@ fn copies_are_grouped_by_their_records() {
         let text = kraftlens(["info", arg(&case(name))]).out;
         let mut found = Vec::new();
         for cluster in items(&answer["clusters"]) {
-            let best = cluster["nodes"][cluster["best"].as_u64().unwrap() as usize]["path"]
+            let best = cluster["copies"][cluster["bestCopy"].as_u64().unwrap() as usize]["path"]
                 .as_str()
                 .unwrap();
             let best = best.strip_prefix(arg(&case(name))).unwrap().split('/').nth(1).unwrap();
             let is_split = codes(cluster).contains(&"split-brain");
-            found.push((best, items(&cluster["nodes"]).len(), is_split));
+            found.push((best, items(&cluster["copies"]).len(), is_split));
             assert!(shows(&text, &cluster["headline"]), "{text}");
             assert!(
                 !is_split
-                    || shows(
-                        text.lines().next().unwrap(),
-                        &cluster["problems"][0]["problem"]["summary"]
-                    ),
+                    || shows(text.lines().next().unwrap(), &cluster["problems"][0]["summary"]),
                 "{text}"
             );
         }

@@ -344,7 +344,7 @@ fn tokens_are_listed() {
     assert_eq!(
         list_as("jsonl"),
         "{\"tokenId\":\"token-1\",\"owner\":\"User:alice\",\"renewers\":[\"User:bob\",\
-         \"User:a,b\"],\"expires\":\"2023-11-15T22:13:20Z\"}\n\
+         \"User:a,b\"],\"expires\":\"2023-11-15T22:13:20.000Z\"}\n\
          "
     );
     assert_eq!(
@@ -355,7 +355,7 @@ fn tokens_are_listed() {
     assert_eq!(
         list_as("csv"),
         "tokenId,owner,renewers,expires\n\
-         token-1,User:alice,\"User:bob,User:a,b\",2023-11-15T22:13:20Z\n"
+         token-1,User:alice,\"User:bob,User:a,b\",2023-11-15T22:13:20.000Z\n"
     );
 }
 

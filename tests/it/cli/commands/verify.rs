@@ -15,15 +15,15 @@ fn damage_is_reported_with_location_and_loss() {
     let cluster = only_cluster(&["verify", arg(&path)]);
     let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
     let expected = json!({
-        "code": "crc-mismatch", "damage": true, "position": 432, "offset": 6,
+        "code": "crc-mismatch", "isDamage": true, "position": 432, "offset": 6,
             "expected": "1531973259",
-        "found": "3200845775", "lostRecords": 2, "lostFrom": 6, "lostTo": 7, "lostBytes": 169,
+        "found": "3200845775", "lostRecords": 2, "firstOffset": 6, "lastOffset": 7, "lostBytes": 169,
             "effect": "truncates",
     });
     for (key, value) in expected.as_object().unwrap() {
         assert_eq!(&problem[key], value, "{key}");
     }
-    let node = &cluster["nodes"][0];
+    let node = &cluster["copies"][0];
     assert!(
         node["atStart"][0]["effect"] == "truncates" && node["offset"] == 12 && node["logEnd"] == 6,
         "{node}"
@@ -42,7 +42,7 @@ fn intact_files_pass_together_and_alone() {
         assert!(has_facts(&ran.out, checked), "{}", ran.out);
         let cluster = only_cluster(&["verify", arg(&path)]);
         assert!(
-            codes(&cluster).is_empty() && cluster["nodes"][0]["atStart"] == json!([]),
+            codes(&cluster).is_empty() && cluster["copies"][0]["atStart"] == json!([]),
             "{cluster}"
         );
     }
@@ -62,7 +62,7 @@ fn state_problem_is_mentioned_but_is_not_damage() {
     let verify = only_cluster(&["verify", arg(&path)]);
     assert!(
         audit["severity"] == "error"
-            && problems(&audit).iter().all(|problem| problem["damage"] == false)
+            && problems(&audit).iter().all(|problem| problem["isDamage"] == false)
     );
     assert_eq!(verify["hidden"], codes(&audit).len() - codes(&verify).len());
     assert!(crate::cli::shows(

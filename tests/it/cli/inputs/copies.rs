@@ -93,8 +93,8 @@ fn diagnosis_uses_all_copies() {
         let [problem] = problems(&cluster)[..] else { panic!("{cluster}") };
         assert!(
             problem["code"] == "records-at-risk"
-                && problem["lostFrom"] == 640
-                && problem["lostTo"] == 899
+                && problem["firstOffset"] == 640
+                && problem["lastOffset"] == 899
         );
         assert_eq!(start_order(&cluster), [vec![1, 2], vec![3]], "{command}");
         let failed = kraftlens([command, arg(&path), "--fail-on", "error"]);
@@ -125,7 +125,7 @@ fn last_of_many_copies_is_checked() {
     assert_eq!(
         items(&answer["clusters"])
             .iter()
-            .map(|cluster| items(&cluster["nodes"]).len())
+            .map(|cluster| items(&cluster["copies"]).len())
             .sum::<usize>(),
         21
     );
@@ -141,14 +141,14 @@ fn same_dir_under_two_names_counts_once() {
     symlink(path, path.join("kafka/loop")).unwrap();
     symlink(path, path.join("loop")).unwrap();
     let cluster = only_cluster(&["info", arg(path)]);
-    let copies = items(&cluster["nodes"]);
+    let copies = items(&cluster["copies"]);
     assert_eq!(copies.len(), 1, "{copies:?}");
     assert!(copies[0]["path"].as_str().unwrap().ends_with("kafka/__cluster_metadata-0"));
     let one = path.join("kafka");
     let other = path.join("current");
     for twice in [[&one, &one], [&one, &other]] {
         let cluster = only_cluster(&["verify", arg(twice[0]), arg(twice[1])]);
-        assert_eq!(items(&cluster["nodes"]).len(), 1);
+        assert_eq!(items(&cluster["copies"]).len(), 1);
     }
 }
 
@@ -200,7 +200,8 @@ fn lost_voters_are_restored_from_surviving_copy() {
     assert_eq!(replaced.len(), 2, "{cluster}");
     for ((id, disk), step) in (1..).zip(DISKS).zip(replaced) {
         assert!(step["action"]["voter"] == id && step["action"]["directoryId"] == disk, "{step}");
-        assert_eq!(step["onlyIf"], json!({"kind": "voters-lost", "voters": [1, 2, 3]}));
+        assert_eq!(step["onlyIf"]["kind"], "voters-lost");
+        assert_eq!(step["onlyIf"]["voters"], json!([1, 2, 3]));
     }
 }
 
@@ -215,12 +216,12 @@ fn voter_on_new_disk_is_removed_and_added() {
     }
     let cluster = only_cluster(&["verify", arg(dir.path())]);
     assert_eq!(codes(&cluster), ["replaced-voter-directory"]);
-    let command = |step: &Value| step["action"]["fix"]["command"].to_string();
+    let command = |step: &Value| step["command"].to_string();
     let position =
         |word| steps(&cluster, "fix").into_iter().position(|step| command(step).contains(word));
     let (remove, add) =
         position("remove-controller").zip(position("add-controller")).expect("both commands");
-    let fix = &steps(&cluster, "fix")[remove]["action"]["fix"];
+    let fix = steps(&cluster, "fix")[remove];
     let arguments = json!(["--controller-id", "3", "--controller-directory-id", DISKS[2]]);
     assert!(remove < add && items(&fix["command"]["argv"]).ends_with(items(&arguments)), "{fix}");
     assert_eq!(fix["command"]["needsLeader"], true);

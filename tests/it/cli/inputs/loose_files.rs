@@ -131,7 +131,7 @@ fn names_decide_in_a_metadata_directory() {
     let last_offset = |name: &str| {
         let folder = temp.path().join(name);
         write_folder(&folder, &files);
-        only_cluster(&["info", arg(&folder)])["nodes"][0]["offset"].clone()
+        only_cluster(&["info", arg(&folder)])["copies"][0]["offset"].clone()
     };
     assert_eq!(last_offset("ticket"), 484_208);
     assert_eq!(last_offset("__cluster_metadata-0"), 482_184);
@@ -150,7 +150,7 @@ fn leftovers_and_text_stay_unused() {
         ("server.log", b"[2026-12-07 16:57:02] INFO started\n".to_vec()),
     ];
     write_folder(temp.path(), &files);
-    assert_eq!(only_cluster(&["info", arg(temp.path())])["nodes"][0]["offset"], 482_184);
+    assert_eq!(only_cluster(&["info", arg(temp.path())])["copies"][0]["offset"], 482_184);
     assert_eq!(kraftlens(["list", arg(temp.path()), "topics"]).err, "");
 }
 
@@ -167,7 +167,7 @@ fn metadata_that_is_not_used_is_named() {
     fs::write(beside_node.join("a.bin"), demo_file(SEGMENT)).unwrap();
 
     for folder in [twice, beside_node] {
-        assert_eq!(only_cluster(&["info", arg(&folder)])["nodes"][0]["offset"], 484_208);
+        assert_eq!(only_cluster(&["info", arg(&folder)])["copies"][0]["offset"], 484_208);
         for name in ["audit", "list"] {
             let ran = kraftlens([name, arg(&folder)]);
             assert!(ran.err.contains("a.bin"), "{name} {folder:?}: {}", ran.err);

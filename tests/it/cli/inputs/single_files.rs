@@ -265,8 +265,8 @@ fn segments_of_one_directory_are_one_log() {
 
     let cluster = only_cluster(&with_paths("verify", &paths));
     let whole = only_cluster(&["verify", arg(&dir)]);
-    assert_eq!(items(&cluster["nodes"]).len(), 1);
-    assert_eq!(cluster["nodes"][0]["offset"], whole["nodes"][0]["offset"]);
+    assert_eq!(items(&cluster["copies"]).len(), 1);
+    assert_eq!(cluster["copies"][0]["offset"], whole["copies"][0]["offset"]);
     assert_eq!(codes(&cluster), [""; 0]);
 
     let dump = |paths: &[PathBuf]| {
@@ -292,7 +292,7 @@ fn segment_that_was_not_given_is_not_missing() {
     for paths in [&ends[..], &ends[..1], &ends[1..], &[bundle]] {
         let args = with_paths("verify", paths);
         let cluster = only_cluster(&args);
-        assert_eq!(items(&cluster["nodes"]).len(), 1, "{args:?}");
+        assert_eq!(items(&cluster["copies"]).len(), 1, "{args:?}");
         assert_eq!(codes(&cluster), [""; 0], "{args:?}");
         assert_eq!(kraftlens(&args).status, 0, "{args:?}");
     }
@@ -323,7 +323,7 @@ fn snapshots_of_one_directory_stay_separate() {
         .map(|name| dir.join(format!("{name}.checkpoint")));
 
     let past = [with_paths("info", &paths), vec!["--at", "482184"]].concat();
-    assert_eq!(only_cluster(&past)["nodes"][0]["offset"], 482_184);
+    assert_eq!(only_cluster(&past)["copies"][0]["offset"], 482_184);
     assert_eq!(kraftlens(with_paths("records", &paths)).status, 2);
 }
 
@@ -381,5 +381,5 @@ fn link_to_a_snapshot_keeps_its_offset() {
     let link = temp.path().join("latest.checkpoint");
     std::os::unix::fs::symlink(dir.join("00000000000000484119-0000000007.checkpoint"), &link)
         .unwrap();
-    assert_eq!(only_cluster(&["info", arg(&link)])["nodes"][0]["offset"], 484_118);
+    assert_eq!(only_cluster(&["info", arg(&link)])["copies"][0]["offset"], 484_118);
 }

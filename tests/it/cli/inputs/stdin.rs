@@ -146,5 +146,5 @@ fn recover_is_not_told_to_read_stdin_again() {
 
     let steps = crate::cli::items(&answer["clusters"][0]["plan"]["steps"]);
     let recover = steps.iter().find(|step| step["action"]["kind"] == "recover").unwrap();
-    assert_eq!(recover["action"]["command"], "kraftlens recover PATH...");
+    assert_eq!(recover["command"]["argv"][2], "PATH...");
 }

@@ -54,7 +54,7 @@ fn startup_blocker_comes_first_with_repair() {
         for command in ["info", "verify"] {
             let cluster = only_cluster(&[command, arg(&path)]);
             let text = kraftlens([command, arg(&path)]).out;
-            let (first, [event]) = (problems(&cluster)[0], items(&cluster["nodes"][0]["atStart"]))
+            let (first, [event]) = (problems(&cluster)[0], items(&cluster["copies"][0]["atStart"]))
             else {
                 panic!("{cluster}")
             };
@@ -86,15 +86,15 @@ fn startup_blocker_comes_first_with_repair() {
                 // `recover` is the way here, so the steps by hand are one flag away.
                 let verbose = kraftlens(["audit", "-v", arg(&path)]).out;
                 assert!(shows(&text, &"kraftlens recover".into()), "{text}");
-                assert!(shows(&verbose, &step["text"]), "{verbose}");
+                assert!(shows(&verbose, &step["summary"]), "{verbose}");
             } else {
-                assert!(shows(&text, &step["text"]), "{text}");
+                assert!(shows(&text, &step["summary"]), "{text}");
             }
             let Some(moved) = moved else {
                 // Only the operator knows whether the snapshot came from a leader, or which id the
                 // node had.
                 let advice = if file == later { ["--at 23", "move"] } else { [file, "node.id"] };
-                assert!(has_facts(step["text"].as_str().unwrap(), &advice), "{step}");
+                assert!(has_facts(step["summary"].as_str().unwrap(), &advice), "{step}");
                 continue;
             };
             assert!(
@@ -131,11 +131,13 @@ fn log_replaced_by_snapshot_is_readable() {
         "--at",
         "23",
     ]);
-    let node = &cluster["nodes"][0];
+    let node = &cluster["copies"][0];
     let first = problems(&cluster)[0];
     assert!(node["offset"] == 23 && node["epoch"] == 1, "{node}");
     assert!(
-        first["code"] == "snapshot-ahead" && first["lostFrom"] == 12 && first["lostTo"] == 23,
+        first["code"] == "snapshot-ahead"
+            && first["firstOffset"] == 12
+            && first["lastOffset"] == 23,
         "{first}"
     );
 }
@@ -187,7 +189,8 @@ fn unsearched_log_is_not_reported_lost() {
     let samples = project().join("sample-snapshots");
     for path in [samples.join("kafka-4.4.0-dynamic"), samples] {
         let info = run_json(&["info", arg(&path)]);
-        let nodes = || items(&info["clusters"]).iter().flat_map(|cluster| items(&cluster["nodes"]));
+        let nodes =
+            || items(&info["clusters"]).iter().flat_map(|cluster| items(&cluster["copies"]));
         for node in nodes() {
             // A snapshot's offset is in its name, and this one was renamed.
             let is_renamed = node["path"].as_str().unwrap().ends_with("/after.checkpoint");
@@ -217,9 +220,9 @@ fn renamed_snapshot_reports_its_effect() {
         std::fs::copy(&path, copy.join(name)).unwrap();
     }
     let ran = kraftlens(["info", arg(dir.path())]);
-    let start = &only_cluster(&["verify", arg(dir.path())])["nodes"][0]["atStart"][0];
+    let start = &only_cluster(&["verify", arg(dir.path())])["copies"][0]["atStart"][0];
     assert_eq!(start["effect"], "drops-log");
-    assert!(shows(&ran.out, &start["description"]), "{}", ran.out);
+    assert!(shows(&ran.out, &start["summary"]), "{}", ran.out);
 }
 
 #[test]

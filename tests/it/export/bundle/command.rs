@@ -90,7 +90,7 @@ fn names_that_mean_something_to_a_reader_are_not_misread() {
         unpack(&out, tempfile::tempdir().unwrap().path());
         let found = only_cluster(&["audit", arg(&out)]);
         assert_eq!(crate::cli::codes(&found), crate::cli::codes(&expected), "{name}");
-        assert_eq!(found["nodes"].as_array().unwrap().len(), 1, "{name}");
+        assert_eq!(found["copies"].as_array().unwrap().len(), 1, "{name}");
     }
 }
 

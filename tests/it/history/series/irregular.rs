@@ -146,7 +146,7 @@ fn problem_codes(dir: &Path) -> BTreeSet<String> {
     let [info, audit, verify] = ["info", "audit", "verify"].map(|command| {
         let answer = ask(dir, command);
         let causes = items(&answer["clusters"]).iter().flat_map(|it| items(&it["problems"]));
-        let problems = causes.map(|cause| &cause["problem"]).filter(|it| it["severity"] != "info");
+        let problems = causes.filter(|it| it["severity"] != "info");
         BTreeSet::from_iter(problems.map(|it| it["code"].as_str().unwrap().to_owned()))
     });
     assert_eq!(info, audit);

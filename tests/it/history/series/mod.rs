@@ -288,12 +288,12 @@ fn the_report_has_the_checksum_of_every_bundle() {
 fn a_series_is_no_quorum_but_three_nodes_are() {
     let series = &ask(&Nights::new(4, 4).dir, "audit")["clusters"][0];
     assert_eq!(series["supersededCopies"], 3);
-    assert!(series["nodes"][0]["path"].as_str().unwrap().contains("day-004"));
+    assert!(series["copies"][0]["path"].as_str().unwrap().contains("day-004"));
     assert_eq!(codes(series), Vec::<&str>::new());
     assert_ne!(crate::cli::safety_of_given_nodes(series), "safe");
 
     let nights = Nights::new(3, 4);
-    assert_eq!(items(&ask(&nights.dir, "audit")["clusters"][0]["nodes"]).len(), 3);
+    assert_eq!(items(&ask(&nights.dir, "audit")["clusters"][0]["copies"]).len(), 3);
     assert!(event(&ask(&nights.dir, "history"), "acl-added", "User:visitor-1").is_some());
 }
 

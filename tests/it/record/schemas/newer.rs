@@ -67,7 +67,7 @@ fn incomplete_state_is_reported_until_jar_is_supplied() {
     }
     let info: serde_json::Value =
         serde_json::from_str(&fixture.run(&["info", "--format", "json"]).out).unwrap();
-    let incomplete = &info["clusters"][0]["nodes"][0]["incomplete"];
+    let incomplete = &info["clusters"][0]["copies"][0]["incomplete"];
     assert_eq!(incomplete["records"], 1);
     assert_eq!(incomplete["firstOffset"], 3);
     assert_eq!(incomplete["metadataVersion"], 33);

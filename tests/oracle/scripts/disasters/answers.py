@@ -59,12 +59,11 @@ class Operator:
         plans = [answer["plan"] for answer in answers]
         plans = [plan | {"safety": "safe"} if plan["missingInput"] else plan for plan in plans]
         starts = [answer["start"] for answer in answers]
-        problems = [cause["problem"] for cause in causes]
         names = mentioned(cluster, [causes, [plan["loss"] for plan in plans]])
         return {
             "headline": " | ".join(answer["headline"] for answer in answers),
-            "severity": worst(problems, "severity", ("error", "warning")),
-            "codes": sorted({problem["code"] for problem in problems}),
+            "severity": worst(causes, "severity", ("error", "warning")),
+            "codes": sorted({cause["code"] for cause in causes}),
             "verdict": worst(
                 starts, "verdict", ("do-not-start", "cannot-start", "unknown", "safe")
             ),
@@ -120,8 +119,7 @@ class Operator:
 def new_causes(answer, usual):
     """Yields the errors and warnings that the healthy cluster does not have."""
     for cause in answer["problems"]:
-        problem = cause["problem"]
-        if problem["severity"] != "info" and problem["code"] not in usual["codes"]:
+        if cause["severity"] != "info" and cause["code"] not in usual["codes"]:
             yield cause
 
 
@@ -183,8 +181,8 @@ def drill_step(answer, step):
             return None
         case {"kind": "wait-for-leader"}:
             return "try wait"
-        case {"kind": "start", "nodes": indexes}:
-            paths = [Path(answer["nodes"][index]["path"]) for index in indexes]
+        case {"kind": "start", "copies": indexes}:
+            paths = [Path(answer["copies"][index]["path"]) for index in indexes]
             return "start " + " ".join(path.parts[0] for path in paths)
         case {"edit": {"kind": "move-away", "paths": paths}}:
             return "sh rm -r " + " ".join(paths)
@@ -197,7 +195,7 @@ def drill_step(answer, step):
         case {"edit": {"kind": "write-identity", "path": path, "lines": lines}}:
             text = shlex.join(lines)
             return f"sh mkdir -p {Path(path).parent} && printf '%s\\n' {text} > {path}"
-    return "# " + step["text"]
+    return "# " + step["summary"]
 
 
 def has_step(audit, prefix):

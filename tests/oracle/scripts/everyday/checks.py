@@ -12,16 +12,16 @@ from everyday.moments import administered_objects
 
 
 def subjects(problem):
-    return {it["object"] for it in problem.get("subjects", {}).get("objects", [])}
+    return {it["object"] for it in problem["subjects"]["objects"]}
 
 
 def fixes(audit):
-    """Returns the fixes of all problems, and the steps of the plan in the same form."""
+    """Returns the fixes of all problems, and the steps of the plan."""
     found = []
     for cause in audit["problems"]:
-        for problem in (cause["problem"], *cause["symptoms"]):
-            found += problem.get("fixes", [])
-    return found + [{"action": step["text"]} for step in audit["plan"]["steps"]]
+        for problem in (cause, *cause["symptoms"]):
+            found += problem["fixes"]
+    return found + audit["plan"]["steps"]
 
 
 def moments_of_operation(moment, past):
@@ -42,11 +42,11 @@ def alarms(moment, past):
         allowed += ["warning", "error"]
     elif moment["phase"] != "done":
         allowed += ["warning"]
-    ghosts = {f"controller {node}" for node in moment["ghosts"]}
+    ghosts = {f"controller:{node}" for node in moment["ghosts"]}
 
     def find_wrong(audit):
         wrong = []
-        for problem in (cause["problem"] for cause in audit["problems"]):
+        for problem in audit["problems"]:
             is_about_ghosts = subjects(problem) and subjects(problem) <= ghosts
             is_excused = problem["severity"] == "warning" and is_about_ghosts
             if problem["severity"] not in allowed and not is_excused:
@@ -70,15 +70,15 @@ def advice(moment, past):
     for audit in moment.audits():
         # An audit cannot know about the nodes that it was not given.
         staying = set(moment.running) - set(moment["leaving"])
-        seen = staying & {node["nodeId"] for node in audit["nodes"]}
+        seen = staying & {node["nodeId"] for node in audit["copies"]}
 
         wrong = []
         for fix in fixes(audit):
-            started = re.match(r"start\b\D{0,30}((\d+(, | and )?)+)", fix["action"])
+            started = re.match(r"start\b\D{0,30}((\d+(, | and )?)+)", fix["summary"])
             if started and seen & set(map(int, re.findall(r"\d+", started[1]))):
-                wrong.append(fix["action"])
+                wrong.append(fix["summary"])
 
-            command = fix.get("command") or ""
+            command = " ".join(fix["command"]["argv"]) if fix["command"] else ""
             retired = re.search(r"(?:unregister|decommission|remove-controller).*id (\d+)", command)
             if retired and int(retired[1]) in seen:
                 wrong.append(command)
@@ -95,11 +95,11 @@ def advice(moment, past):
 def state(moment, past):
     """The running nodes and the voters are known, and a broker that is down is named."""
     audit = moment.audit()
-    named = set().union(*(subjects(cause["problem"]) for cause in audit["problems"]))
+    named = set().union(*map(subjects, audit["problems"]))
     down = moment.stopped_brokers() if moment["exact"] else []
-    yield [f"broker {it} is down, and not named" for it in down if f"broker {it}" not in named]
+    yield [f"broker {it} is down, and not named" for it in down if f"broker:{it}" not in named]
 
-    running = sorted(node["nodeId"] for node in audit["nodes"] if node["runState"] == "running")
+    running = sorted(node["nodeId"] for node in audit["copies"] if node["runState"] == "running")
     said = (running, sorted(audit["voters"]))
     real = (sorted(moment.running), sorted(map(int, moment["voters"])))
     yield [] if said == real else [f"running nodes and voters are {real}, not {said}"]
