@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 /// The memory cost of a member: in the index, and as a potential file of each log that a command
 /// has open at the same time.
-const MEMBER_MEMORY_COST: u64 = 2000;
+const MEMBER_MEMORY_COST: u64 = 2400;
 /// The number of copies of its name: in the index, in listings and with the file.
 const NAME_COPIES_IN_MEMORY: u64 = 4;
 /// Files up to this size are kept even for data topics, since one contains the topic id.

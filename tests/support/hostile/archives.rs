@@ -137,7 +137,7 @@ pub(super) fn all() -> Vec<HostileFile> {
         }),
         HostileFile::new("zip-of-one-content", "backup.zip", || {
             // Beside so many members, a larger content would be refused without being unpacked.
-            zip_with_shared_content(&batch().repeat(150_000))
+            zip_with_shared_content(&batch().repeat(100_000))
         }),
         HostileFile::new("zip-of-one-small-content", "backup.zip", || {
             zip_with_shared_content(&batch())
