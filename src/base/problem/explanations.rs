@@ -392,7 +392,7 @@ impl Code {
                 "The volume is new or not mounted, or meta.properties was deleted or left out of \
                  the copy.",
                 REFUSES_TO_START,
-                "If the directory contains data, do not format it. Recreate the file with \
+                "Do not format a directory that contains data. Recreate the file with \
                  version=1 and the node.id, cluster.id and directory.id from the node's \
                  registration. If it is empty, check that its volume is mounted.",
             )

@@ -382,7 +382,7 @@ impl Adviser<'_> {
                 && self.cluster.is_voter(id)
             {
                 steps.push(Fix::new(format!(
-                    "if controller.quorum.voters is still set, remove {id} from it on every node, \
+                    "remove {id} from controller.quorum.voters on every node that still sets it, \
                      and restart the controllers one at a time"
                 )));
             }

@@ -204,7 +204,7 @@ fn an_outage_has_one_cause_and_one_severity() {
         let audit = only_cluster(&["audit", DEMO, "--at", at]);
         let problem = &audit["problems"][0];
         assert_eq!(problem["severity"], "error", "{at}");
-        assert_eq!(problem["subjects"]["objects"][0]["object"], "broker 2");
+        assert_eq!(problem["subjects"]["objects"][0]["object"], "broker:2");
         assert_eq!(problem["consequences"][0]["firstPartition"], "audit-0");
         // While it is starting again, the summary still says when it went down.
         let while_down = if at == "12:51:31" { "12:50" } else { at };

@@ -224,8 +224,8 @@ impl Report for DiskFull {
         if !self.topics.is_empty() && self.total.bytes >= self.used_bytes / NOTABLE_FRACTION {
             let path = self.path.to_string_lossy();
             let list = ["kraftlens", "list", &path, "replicas", "--sort=-size"];
-            let action = "once the node is running, lower retention.ms or retention.bytes for the \
-                largest topics. To list all replicas by size, run this command";
+            let action = "lower retention.ms or retention.bytes for the largest topics when the node \
+                is running. To list all replicas by size, run this command";
             problem.fixes.push(Fix::new(action).command(Command::needing_no_cluster(list)));
         }
         problem

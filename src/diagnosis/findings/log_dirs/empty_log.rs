@@ -28,8 +28,9 @@ impl Report for EmptyLog {
         let summary = "there is no metadata log here".to_owned();
         problem_of_nodes(Code::EmptyLog, cluster, &[self.node], summary)
             .severity(Severity::Warning)
-            .fix(Fix::new(
-                "unless the node is new, look for __cluster_metadata-0 in its other log directories",
-            ))
+            .fix(
+                Fix::new("look for __cluster_metadata-0 in its other log directories")
+                    .when("unless the node is new"),
+            )
     }
 }

@@ -10,7 +10,7 @@ pub(super) const STRAY_BEHAVIOR: &str = "On startup, Kafka would rename it to *-
 pub(super) const RENAMES_TO_STRAY: &str = "On startup, the broker renames the directory to \
     *-stray and stops serving it. Releases before 3.7 may delete it.";
 pub(super) const SAVE_PARTITION_DIR: &str =
-    "If you need the data, back up the directory before starting the broker.";
+    "Back up the directory before starting the broker, in case you need the data.";
 
 /// A partition directory that is none of the replicas which the metadata assigns to its broker.
 #[derive(Clone, Debug, PartialEq)]

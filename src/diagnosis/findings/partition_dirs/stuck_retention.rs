@@ -92,7 +92,7 @@ impl Report for StuckRetention {
         );
 
         let delete = format!(
-            "if the messages before offset {} are no longer needed, delete them from {name} with \
+            "delete the messages before offset {} from {name} with \
              kafka-delete-records.sh. Alternatively, set retention.bytes",
             self.end_offset
         );
@@ -103,7 +103,7 @@ impl Report for StuckRetention {
         );
         Problem::new(Code::StuckRetention, Location::file(&*self.path), summary)
             .kafka_behavior(behavior)
-            .fix(Fix::new(delete))
+            .fix(Fix::new(delete).when("if the old messages are no longer needed"))
             .fix(Fix::new(prevent))
     }
 }

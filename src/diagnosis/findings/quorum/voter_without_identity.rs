@@ -51,11 +51,8 @@ impl Report for VoterWithoutIdentity {
         let label = cluster.path_label(self.node);
         let summary = format!("{label} has no meta.properties, so its node cannot start");
         let lines = MetaProperties::lines_for(cluster.id(), Some(self.voter), self.directory_id);
-        let fix = Fix::edit_files(format!(
-            "if this log directory belongs to voter {}, recreate the file with {}",
-            self.voter,
-            join_and(lines)
-        ));
+        let fix = Fix::edit_files(format!("recreate the file with {}", join_and(lines)))
+            .when("if this log directory belongs to the missing voter");
         let problem = problem_of_nodes(Code::NoMetaProperties, cluster, &[self.node], summary);
         problem.severity(Severity::Warning).fix(fix)
     }

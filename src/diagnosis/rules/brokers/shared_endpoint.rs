@@ -144,10 +144,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let since = context.format_since(since);
             let detail = format!("uses {address}, which controller {other} has used {since}");
             violations.add(Id::Controller(id), registration, detail);
-            violations.add_fix(format!(
-                "if admin tools need to reach controller {id}, give it its own address in \
-                 listeners"
-            ));
+            violations.add_fix_when(
+                "if admin tools need to reach it",
+                format!("give controller {id} its own address in listeners"),
+            );
         }
     }
 }
@@ -227,7 +227,7 @@ fn report_shared_voter_address(
             join_all_with_noun("controller", &followers)
         ));
         violations.add_fix(format!(
-            "once the quorum has their new addresses, do the same for controller {leader}"
+            "wait until the quorum has their new addresses, and do the same for controller {leader}"
         ));
     } else {
         violations.add_fix(format!(

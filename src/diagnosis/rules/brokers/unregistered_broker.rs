@@ -10,8 +10,8 @@ pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHEC
          replica, an ISR member or even the leader. Kafka does not remove an unregistered broker \
          from replica assignments.",
     advice:
-        "If the broker comes back with its existing data, it will re-register. If it is gone, \
-         reassign its replicas with kafka-reassign-partitions.sh.",
+        "Find out whether the broker will come back. With its existing data, it will re-register. \
+         If it is gone, reassign its replicas with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
     properties: [ReliesOnAbsence],
 });

@@ -47,7 +47,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         );
     } else {
         violations.set_severity(Severity::Info);
-        violations.add_fix("once metadata.version is 4.4-IV2 or later, unregister the controller");
+        violations
+            .add_fix_when("once metadata.version is 4.4-IV2 or later", "unregister the controller");
     }
 }
 

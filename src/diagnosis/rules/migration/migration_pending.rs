@@ -9,7 +9,7 @@ pub(crate) const RULE: Rule = rule!("migration-pending", Severity::Warning, CHEC
          then, topics, configs and ACLs exist only in ZooKeeper. In Kafka 3.4, the codes for this \
          state and the next were swapped.",
     advice:
-        "If a controller is not ready or a broker has not registered, set \
+        "Check that each controller is ready and each broker has registered. If one is not, set \
          zookeeper.metadata.migration.enable=true and zookeeper.connect on it (and \
          controller.quorum.voters on a broker), then restart it. If copying started but did not \
          finish, check the server log of the controller that was active at the time. The next \

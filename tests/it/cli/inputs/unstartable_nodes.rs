@@ -194,7 +194,7 @@ fn unsearched_log_is_not_reported_lost() {
         for node in nodes() {
             // A snapshot's offset is in its name, and this one was renamed.
             let is_renamed = node["path"].as_str().unwrap().ends_with("/after.checkpoint");
-            assert_eq!(node["offset"] == -1, is_renamed, "{}", node["path"]);
+            assert_eq!(node["offset"].is_null(), is_renamed, "{}", node["path"]);
         }
         let broker = "broker-1/d1/__cluster_metadata-0";
         assert!(
