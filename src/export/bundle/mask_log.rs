@@ -41,18 +41,20 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
 
     let mut out = Vec::with_capacity(bytes.len());
     let mut end = 0;
+    let mut previous = None;
     for (entry, batch) in file.entries.iter().zip(batches) {
         let Some(batch) = batch else { continue };
-        out.extend(blank_garbage(&bytes[end..entry.position.0 as usize]));
+        out.extend(blank_garbage(&bytes[end..entry.position.0 as usize], previous));
         out.extend_from_slice(&batch);
         end = entry.end_position().0 as usize;
+        previous = Some(entry);
     }
 
     let tail = &bytes[end..];
     if file.tail == Tail::Truncated {
         out.extend(blank_except(tail, &KEPT_HEADER_FIELDS));
     } else {
-        out.extend(blank_garbage(tail));
+        out.extend(blank_garbage(tail, previous));
     }
     out
 }
@@ -78,10 +80,22 @@ fn mask_entry<'a>(
 }
 
 /// Zeros stay zeros. Anything else becomes bytes that are neither a batch nor text.
-fn blank_garbage(bytes: &[u8]) -> Vec<u8> {
+fn blank_garbage(bytes: &[u8], previous: Option<&BatchEntry>) -> Vec<u8> {
+    /// Offset 0, a length that no file has room for, epoch 0 and magic 0.
+    const FALSE_START: [u8; 17] = [0, 0, 0, 0, 0, 0, 0, 0, 0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0, 0];
+
     let mut out = vec![0; bytes.len()];
-    if bytes.iter().any(|byte| *byte != 0) {
-        out[1..].fill(UNPARSABLE_BYTE);
+    if bytes.iter().all(|byte| *byte == 0) {
+        return out;
+    }
+    out[1..].fill(UNPARSABLE_BYTE);
+
+    // A damaged batch of another magic is only taken for a batch if one seems to follow it.
+    let needs_successor = previous.is_some_and(|entry| {
+        entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC) && !entry.has_flag(BatchEntry::VALID_CRC)
+    });
+    if needs_successor && let Some(start) = out.first_chunk_mut() {
+        *start = FALSE_START;
     }
     out
 }

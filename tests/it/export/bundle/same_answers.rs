@@ -292,3 +292,26 @@ fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
         assert_eq!(facts(&assess(&masked)), facts(&assess(&node)), "byte {field}");
     }
 }
+
+/// The inserted byte shifts the epoch into the place of the magic, and changes the length.
+#[test]
+fn masked_snapshot_keeps_a_batch_of_another_magic() {
+    const LAST_BYTE_OF_LENGTH: usize = 11;
+
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path().join("node/__cluster_metadata-0");
+    copy_dir(&samples().join("marked-controllers/option-a-and-g"), &dir);
+    for path in crate::support::walk(&dir) {
+        if path.extension().is_some_and(|extension| extension == "checkpoint") {
+            let mut bytes = std::fs::read(&path).unwrap();
+            bytes.insert(LAST_BYTE_OF_LENGTH, 0);
+            std::fs::write(&path, bytes).unwrap();
+        }
+    }
+
+    let masked = pack(&dir, &temp.path().join("b.tar.gz"), false);
+    for path in [&dir, &masked] {
+        let problems = crate::cli::kraftlens(["list", "problems", crate::cli::arg(path)]).out;
+        assert!(problems.contains("unsupported-magic"), "{problems}");
+    }
+}
