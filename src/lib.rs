@@ -200,8 +200,8 @@ pub mod problems {
     pub use crate::base::error::PermissionDenied;
     pub use crate::base::ids::ParseUuidError;
     pub use crate::base::problem::{
-        BoundedProblemList, CausedBy, DataLoss, DefectSpecialCase, RuleCode, SalvageableBatch,
-        StartupEffect,
+        BoundedProblemList, CausedBy, Command, DataLoss, DefectSpecialCase, RuleCode,
+        SalvageableBatch, StartupEffect,
     };
     pub use crate::image::NewerKafkaRecords;
 }
