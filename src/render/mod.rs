@@ -35,6 +35,7 @@ use crate::base::text::{
     truncate_middle,
 };
 use formats::fit::{Content, FittedColumn, choose_columns, dropped_columns, set_widths};
+use std::ops::Range;
 use std::sync::Arc;
 
 /// What a color is for.
@@ -80,14 +81,34 @@ enum Block {
     ProblemHeading(Row),
     /// The minimum width of the labels, and the rows.
     Rows(usize, Vec<Row>),
-    /// The rows, and the headings of the columns that may be dropped, the least important first.
-    Table(Vec<Vec<String>>, Vec<&'static str>),
+    Table(TextTable),
     /// A dim, indented remark.
     Note(String),
     /// One line in several colors, which is not wrapped.
     Line(StyledLine),
     Lanes(lanes::Lanes),
     Section(columns::Section),
+}
+
+/// A small table on a page.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct TextTable {
+    /// The first row is the head.
+    pub(crate) rows: Vec<Vec<String>>,
+    /// The indexes of the columns that hold numbers. These are right-aligned and never cut.
+    pub(crate) number_columns: Range<usize>,
+    /// The headings of the columns that a narrow terminal drops, the least important first.
+    pub(crate) optional_columns: Vec<&'static str>,
+}
+
+impl TextTable {
+    pub(crate) fn new(rows: Vec<Vec<String>>) -> Self {
+        Self { rows, ..Self::default() }
+    }
+
+    pub(crate) fn with_numbers_in(self, number_columns: Range<usize>) -> Self {
+        Self { number_columns, ..self }
+    }
 }
 
 impl From<Vec<Row>> for Page {
@@ -315,18 +336,8 @@ impl Page {
         }
     }
 
-    /// Cells one below the other. The first row is the head.
-    pub(crate) fn table(&mut self, rows: Vec<Vec<String>>) {
-        self.table_with_optional_columns(rows, Vec::new());
-    }
-
-    /// Like [`Page::table`]. A narrow terminal drops the `optional` columns, in this order.
-    pub(crate) fn table_with_optional_columns(
-        &mut self,
-        rows: Vec<Vec<String>>,
-        optional: Vec<&'static str>,
-    ) {
-        self.blocks.push(Block::Table(rows, optional));
+    pub(crate) fn table(&mut self, table: TextTable) {
+        self.blocks.push(Block::Table(table));
     }
 
     /// Adds the blocks of another page.
@@ -382,7 +393,7 @@ impl Page {
                     lines.push(StyledLine::new(Tone::Heading, escape(&section.title).into_owned()));
                     lines.extend(section.body.lay_out(width, wraps_commands));
                 }
-                Block::Table(rows, optional) => lay_out_table(rows, optional, width, &mut lines),
+                Block::Table(table) => lay_out_table(table, width, &mut lines),
             }
         }
         lines
@@ -486,12 +497,8 @@ fn lay_out_rows(
     }
 }
 
-fn lay_out_table(
-    rows: &[Vec<String>],
-    optional: &[&str],
-    width: Option<usize>,
-    lines: &mut Vec<StyledLine>,
-) {
+fn lay_out_table(table: &TextTable, width: Option<usize>, lines: &mut Vec<StyledLine>) {
+    let TextTable { rows, number_columns, optional_columns } = table;
     let rows: Vec<Vec<String>> =
         rows.iter().map(|row| row.iter().map(|cell| escape(cell).into_owned()).collect()).collect();
     let Some((head, body)) = rows.split_first() else { return };
@@ -501,7 +508,7 @@ fn lay_out_table(
     for index in 0..rows.iter().map(Vec::len).max().unwrap_or(0) {
         let name = head.get(index).map_or("", String::as_str);
         let cells = body.iter().filter_map(|row| row.get(index));
-        let is_numeric = cells.clone().all(|cell| is_numeric_cell(cell));
+        let is_numeric = number_columns.contains(&index);
         let content = if is_numeric { Content::Number } else { Content::of_text_column(name) };
         let mut column = FittedColumn::new(name, name, content);
         column.cell_width = cells.map(|cell| display_width(cell)).max().unwrap_or(0);
@@ -509,7 +516,7 @@ fn lay_out_table(
         right_aligned.push(is_numeric);
     }
     if let Some(width) = width {
-        choose_columns(&mut columns, optional, width);
+        choose_columns(&mut columns, optional_columns, width);
     }
     set_widths(&mut columns, width);
 
@@ -532,13 +539,6 @@ fn lay_out_table(
         let wrapped = wrap_text(&note, width.unwrap_or(usize::MAX));
         lines.extend(wrapped.into_iter().map(|line| StyledLine::new(Tone::Dim, line)));
     }
-}
-
-/// `1,024`, `4.5 KiB`, `12 bytes`, `41.1%`, or nothing.
-fn is_numeric_cell(cell: &str) -> bool {
-    let (number, unit) = cell.split_once(' ').unwrap_or((cell, "B"));
-    number.chars().all(|c| c.is_ascii_digit() || ",.%-".contains(c))
-        && (unit.ends_with('B') || unit.starts_with("byte"))
 }
 
 #[cfg(test)]

@@ -46,8 +46,8 @@ pub(crate) fn write_page(page: &Page, out: &mut dyn Write) -> io::Result<()> {
                     writeln!(out, "    {line}")?;
                 }
             }
-            Block::Table(rows, _) => {
-                let Some((names, rows)) = rows.split_first() else { continue };
+            Block::Table(table) => {
+                let Some((names, rows)) = table.rows.split_first() else { continue };
                 write_header(names, out)?;
                 for row in rows {
                     write_row(row, out)?;

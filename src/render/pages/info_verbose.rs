@@ -17,7 +17,7 @@ use crate::model::nodes::BrokerPhase;
 use crate::model::{reserved_directory_name, static_config_ids};
 use crate::plan::Assessment;
 use crate::query::tree::{metadata_version_name, quote};
-use crate::render::{Page, Row, Tone};
+use crate::render::{Page, Row, TextTable, Tone};
 use crate::source::RecordRef;
 use itertools::Itertools;
 use std::collections::BTreeMap;
@@ -405,7 +405,7 @@ fn state_summary_rows(state: &State, before_shutdown: &Image) -> Vec<Row> {
 }
 
 /// Records by type, those of the snapshot beside those of the log, the most bytes first.
-fn record_type_table(state: &State) -> Vec<Vec<String>> {
+fn record_type_table(state: &State) -> TextTable {
     let mut types: BTreeMap<String, [TypeTally; 2]> = BTreeMap::new();
     for (column, tally) in [state.snapshot_tally(), state.log_tally()].into_iter().enumerate() {
         let data = tally.metadata().map(|(key, count)| (false, Some(key), count));
@@ -435,5 +435,6 @@ fn record_type_table(state: &State) -> Vec<Vec<String>> {
     };
     let head =
         ["record", "in snapshot", "size", "in log", "size", "share"].map(str::to_owned).to_vec();
-    [head].into_iter().chain(types.into_iter().map(row)).collect()
+    let rows = [head].into_iter().chain(types.into_iter().map(row));
+    TextTable::new(rows.collect()).with_numbers_in(1..6)
 }

@@ -16,7 +16,7 @@ use crate::predict::upgrade::{
     RetirementKind, VoterSource, format_nodes, gained_capabilities,
 };
 use crate::query::tree::metadata_version_name;
-use crate::render::{Page, Row, Tone};
+use crate::render::{Page, Row, TextTable, Tone};
 use std::collections::BTreeMap;
 
 /// What the headline is about, so that the rows below it continue it and do not repeat it.
@@ -504,7 +504,7 @@ impl PreflightPageBuilder<'_> {
         }
         if table.len() > 1 {
             page.blank_line();
-            page.table(table);
+            page.table(TextTable::new(table));
         }
 
         let leader = cluster

@@ -100,8 +100,8 @@ pub(super) fn page_to_html(page: &Page) -> Markup {
         Block::Note(_) | Block::Line(_) | Block::Lanes(_) | Block::Section(_) => pre {
             (block.plain_lines().join("\n"))
         },
-        Block::Table(all, _) => table {
-            @for cells in all {
+        Block::Table(table) => table {
+            @for cells in &table.rows {
                 (LINE_BREAK)
                 tr { @for cell in cells { td { (text_to_html(cell)) } } }
             }

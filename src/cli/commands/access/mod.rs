@@ -20,7 +20,7 @@ use crate::render::formats::rows::RowFormat;
 use crate::render::pages::access::{
     access_notes, describe_answer, optional_rights_columns, rights_table, summarize_rights,
 };
-use crate::render::{Page, Tone, describe_last_record};
+use crate::render::{Page, TextTable, Tone, describe_last_record};
 use clap::{Args, ValueEnum};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -318,8 +318,9 @@ impl<'a> AccessReview<'a> {
         page.line(&self.summary, Tone::Heading);
         if !self.rights.is_empty() {
             page.blank_line();
-            let optional = optional_rights_columns(&self.rights, filter);
-            page.table_with_optional_columns(rights_table(&self.rights), optional);
+            let mut table = TextTable::new(rights_table(&self.rights));
+            table.optional_columns = optional_rights_columns(&self.rights, filter);
+            page.table(table);
         }
 
         page.blank_line();

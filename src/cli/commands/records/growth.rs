@@ -15,7 +15,7 @@ use crate::log::Log;
 use crate::record::NoOpRecord;
 use crate::render::formats::caveats::Envelope;
 use crate::render::formats::rows::{RowFormat, RowWriter};
-use crate::render::{Page, Row};
+use crate::render::{Page, Row, TextTable};
 use clap::Args;
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -286,7 +286,7 @@ fn bytes_in(bucket: &TimeBucket, record_type: RecordType) -> u64 {
     bucket.tallies_by_type.get(&record_type).map_or(0, |tally| tally.bytes)
 }
 
-fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
+fn periods_table(activity: &LogActivity) -> TextTable {
     const BAR_WIDTH: usize = 30;
     let period = format!("each {} from", HumanDuration(activity.bucket_ms));
     let head = [&period, "records", "size", "█ changes  ░ NoOp"].map(str::to_owned);
@@ -308,10 +308,11 @@ fn periods_table(activity: &LogActivity) -> Vec<Vec<String>> {
             bar,
         ]
     });
-    std::iter::once(head.to_vec()).chain(rows).collect()
+    let rows = std::iter::once(head.to_vec()).chain(rows);
+    TextTable::new(rows.collect()).with_numbers_in(1..3)
 }
 
-fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
+fn types_table(log: &Log, activity: &LogActivity) -> TextTable {
     let head = ["type", "records", "size", "share", "size over time"].map(str::to_owned);
     let total = activity.total().bytes.max(1) as f64;
     let rows = types_by_size(log, &activity.tallies_by_type).into_iter().map(
@@ -331,7 +332,8 @@ fn types_table(log: &Log, activity: &LogActivity) -> Vec<Vec<String>> {
             ]
         },
     );
-    std::iter::once(head.to_vec()).chain(rows).collect()
+    let rows = std::iter::once(head.to_vec()).chain(rows);
+    TextTable::new(rows.collect()).with_numbers_in(1..4)
 }
 
 #[cfg(test)]
