@@ -408,7 +408,7 @@ fn apply_moves(
                     }
                     None => return Err("the log has no healthy state".to_owned()),
                 }
-                message = Some("the last state without an outage or lost records");
+                message = Some("the last state in which the log shows no outage or lost records");
             }
             Destination::MomentText(text) => {
                 last = StepSize::Record;

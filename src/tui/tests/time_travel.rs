@@ -311,6 +311,14 @@ fn d_without_a_mark_shows_the_last_change() {
     line_with(&model, &["No earlier state"]);
 }
 
+/// The rolling restart lasts from 12:28 until after 12:50.
+#[test]
+fn d_inside_an_event_says_that_it_shows_a_part() {
+    let mut model = open_overview(DEMO, (120, 40));
+    keys(&mut model, ":12:50<Enter>D");
+    line_with(&model, &["since 12:28:41", "part of an event"]);
+}
+
 #[test]
 fn d_compares_two_snapshots_in_the_order_of_time() {
     for names in [["before", "after"], ["after", "before"]] {

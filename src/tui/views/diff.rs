@@ -105,7 +105,11 @@ fn list_last_change(
         };
 
         let time = short_time(event.start.time, ctx.time_with_obvious_date());
-        states.description = format!("at {time}, the last event: {}", event.title);
+        states.description = if position < event.last_offset {
+            format!("since {time}, part of an event: {}", event.title)
+        } else {
+            format!("at {time}, the last event: {}", event.title)
+        };
         match states.list_changes(ctx, shows_all, progress) {
             Some(listing) if listing.rows.is_empty() => {}
             listing => return Ok(listing),
