@@ -87,7 +87,8 @@ impl Action {
                     .to_owned()
             }
             Self::FindCopy => {
-                "if a broker or backup has intact metadata, add its path and audit again".to_owned()
+                "look for intact metadata on a broker or in a backup, and audit again with its path"
+                    .to_owned()
             }
             Self::UseOriginal { node } => format!(
                 "run `kraftlens audit` again with the original files of {}, or a bundle made \

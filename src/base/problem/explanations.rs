@@ -108,7 +108,8 @@ impl Code {
                 "kraftlens limits decompression, because a small file could otherwise exhaust \
                  memory.",
                 "Kafka has no such limit.",
-                "If you trust the file, raise the limit with --max-batch.",
+                "Check where the file came from. If you trust it, raise the limit with \
+                 --max-batch.",
             ),
             Self::UnexpectedRecordForm => {
                 help(NOT_WRITTEN_BY_KAFKA, KAFKA_STOPS_AT_BATCH, SAVE_COPY)
@@ -202,7 +203,8 @@ impl Code {
                 "The snapshot does not contain the same objects as the log at that offset.",
                 "Kafka starts from the snapshot. Brokers treat the partitions of missing topics \
                  as strays.",
-                "If the log is complete, move the snapshot elsewhere before starting the node.",
+                "Check whether the log is complete. If so, move the snapshot elsewhere before \
+                 starting the node.",
             )
             .editing_files()
             .multi_controller_advice("Otherwise, compare it with the other controllers."),

@@ -155,8 +155,8 @@ impl Report for IncompleteReplicas {
                 "Kafka does not notice, and never fetches them again. While this replica is the \
              leader, consumers skip those messages, and followers delete everything before \
              its first segment.",
-                "Unless the topic used to be compacted, restore the segments from a backup or \
-             from another replica.",
+                "Check whether the topic used to be compacted. If not, restore the segments from \
+                 a backup or from another replica.",
             )
             .editing_files(),
         ),

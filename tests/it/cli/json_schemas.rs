@@ -285,6 +285,25 @@ pub(super) fn assert_valid_check(command: &str, path: &Path) {
     items(&answer["clusters"]).iter().for_each(check_steps);
 }
 
+fn begins_with_condition(text: &str) -> bool {
+    let first_word = text.split(' ').next().unwrap().to_lowercase();
+    ["if", "once", "unless", "when"].contains(&first_word.as_str())
+}
+
+/// The general advice for a code becomes a step without `onlyIf`. Not every code has a saved input.
+#[test]
+fn general_advice_begins_with_something_that_is_always_done() {
+    let explained = super::run_json(&["explain"]);
+    for list in ["rules", "reading"] {
+        let explanations = items(&explained[list]);
+        assert!(!explanations.is_empty(), "{list}");
+        for explanation in explanations {
+            let advice = explanation["advice"].as_str().unwrap();
+            assert!(!begins_with_condition(advice), "{explanation}");
+        }
+    }
+}
+
 /// A step has `onlyIf` exactly if people read a condition in it, and its `nodes` are IDs.
 #[track_caller]
 fn check_steps(cluster: &Value) {
@@ -293,10 +312,8 @@ fn check_steps(cluster: &Value) {
         let action = &step["action"];
         if let Some(condition) = step["onlyIf"]["summary"].as_str() {
             assert!(summary.starts_with(condition), "{step}");
-        } else if action["kind"] != "find-copy" {
-            // That step is to look for a copy, whether or not there is one.
-            let first_word = summary.split(' ').next().unwrap();
-            assert!(!["if", "once", "unless", "when"].contains(&first_word), "{step}");
+        } else {
+            assert!(!begins_with_condition(summary), "{step}");
         }
 
         if action["kind"] == "stop" || action["kind"] == "start" {

@@ -50,8 +50,8 @@ impl Report for AbsentDirectory {
              did not pass all log directories to kraftlens.",
             "The broker recreates the missing replicas and fetches their data from the \
              leaders.",
-            "If the disk holds the only replica of a partition, mount it before starting the \
-             broker.",
+            "Check whether the disk holds the only replica of a partition. If so, mount it before \
+             starting the broker.",
         ),
     )];
 

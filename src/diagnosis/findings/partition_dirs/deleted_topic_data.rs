@@ -41,8 +41,8 @@ impl Report for DeletedTopicData {
         help(
             "A topic was deleted shortly before the node was stopped or copied.",
             "The broker deletes these directories one minute after startup.",
-            "If the topic was deleted by mistake, back up the directories before starting the \
-             broker.",
+            "Check whether the topic was deleted by mistake. If so, back up the directories \
+             before starting the broker.",
         ),
     )];
 

@@ -11,9 +11,9 @@ pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check:
          all advertise localhost or the same load balancer cannot reach each other, so they cannot \
          elect a leader.",
     advice:
-        "If one of the brokers is gone, reassign its replicas with kafka-reassign-partitions.sh \
-         and unregister it. If both are running, give each its own host and port in \
-         advertised.listeners.",
+        "Check whether both brokers are running. If so, give each its own host and port in \
+         advertised.listeners. If one is gone, reassign its replicas with \
+         kafka-reassign-partitions.sh and unregister it.",
     kafka_references: "advertised.listeners, RegisterBrokerRecord, VotersRecord",
 });
 

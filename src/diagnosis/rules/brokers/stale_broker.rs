@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::St
          without replicas is the normal result of scaling down, and only a note at first. After \
          a day of downtime, any broker that no partition depends on is a warning.",
     advice:
-        "If the broker is not coming back, reassign its replicas with \
+        "Find out whether the broker is coming back. If not, reassign its replicas with \
          kafka-reassign-partitions.sh, then unregister it.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
     properties: [ReliesOnAbsence],

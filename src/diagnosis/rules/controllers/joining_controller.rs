@@ -8,8 +8,8 @@ pub(crate) const RULE: Rule = rule!("joining-controller", Severity::Info, Check:
          added to the voters. It looks healthy, but does not help the quorum survive a failure. \
          This becomes a warning after ten minutes.",
     advice:
-        "Once the controller has caught up, run kafka-metadata-quorum.sh with add-controller on \
-         it. Add one controller at a time.",
+        "Wait until the controller has caught up, then run kafka-metadata-quorum.sh with \
+         add-controller on it. Add one controller at a time.",
     kafka_references: "KafkaRaftClient, AddVoterHandler, KIP-853",
 });
 

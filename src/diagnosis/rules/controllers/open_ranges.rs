@@ -11,9 +11,9 @@ pub(crate) const RULE: Rule = rule!("open-ranges", Severity::Warning, Check::Sta
          controller would stop blocking upgrades, but did not decommission it. If the controller \
          is still in use, Kafka could finalize a level that it cannot read.",
     advice:
-        "If the controller is running, restart it so that it registers its real ranges. If it has \
-         been retired, decommission it with patched Kafka, or unregister it (requires \
-         metadata.version 4.4-IV2).",
+        "Check whether the controller is running. If so, restart it so that it registers its real \
+         ranges. If it has been retired, decommission it with patched Kafka, or unregister it \
+         (requires metadata.version 4.4-IV2).",
     kafka_references: "FeatureControlManager, QuorumFeatures, KAFKA-20295",
 });
 

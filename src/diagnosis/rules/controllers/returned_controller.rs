@@ -7,8 +7,9 @@ pub(crate) const RULE: Rule = rule!("returned-controller", Severity::Info, Check
         "A decommissioned controller was started again. Kafka takes its new registration into \
          account when it validates an upgrade.",
     advice:
-        "If this was not intended, stop the controller, make sure it is not a voter, and \
-         decommission it again. With metadata.version 4.4-IV2 or later, unregister it instead.",
+        "Check whether this was intended. If not, stop the controller, make sure it is not a \
+         voter, and decommission it again. With metadata.version 4.4-IV2 or later, unregister it \
+         instead.",
     kafka_references: "ClusterControlManager.registerController, KAFKA-20295",
 });
 

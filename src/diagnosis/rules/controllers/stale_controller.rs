@@ -11,9 +11,9 @@ pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check
          fenced, so it stays registered, and its supported feature ranges can still block an \
          upgrade.",
     advice:
-        "If it is not coming back, unregister it (requires metadata.version 4.4-IV2). Below that \
-         level, patched Kafka can decommission it. With stock Kafka, it has to register again from a \
-         temporary node: `kraftlens preflight` has the steps.",
+        "Find out whether it is coming back. If not, unregister it (requires metadata.version \
+         4.4-IV2). Below that level, patched Kafka can decommission it. With stock Kafka, it has \
+         to register again from a temporary node: `kraftlens preflight` has the steps.",
     kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20295",
     properties: [ReliesOnAbsence],
 });

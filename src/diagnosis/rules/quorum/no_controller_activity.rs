@@ -10,7 +10,7 @@ pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Ch
          were stopped or could not elect a leader. Shorter pauses without an election mean that the \
          active controller is stalling. They are a warning if they keep recurring.",
     advice:
-        "If the controllers were not stopped on purpose, check their server logs for that period.",
+        "Check the controllers' server logs for that period, unless they were stopped on purpose.",
     kafka_references: "NoOpRecord, KIP-835",
 });
 

@@ -8,7 +8,8 @@ pub(crate) const RULE: Rule = rule!("dangling-acl", Severity::Info, Check::State
     meaning:
         "ACLs are not deleted along with a topic, and they apply to any new topic with the same \
          name. They may also have been created before the topic on purpose.",
-    advice: "If the topic will not be created, remove its ACLs with kafka-acls.sh.",
+    advice:
+        "Find out whether the topic will be created. If not, remove its ACLs with kafka-acls.sh.",
     kafka_references: "AclControlManager, ReplicationControlManager.deleteTopic",
     properties: [ReliesOnAbsence],
 });

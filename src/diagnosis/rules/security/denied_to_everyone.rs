@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = rule!("denied-to-everyone", Severity::Warning, Che
         "DENY takes precedence over ALLOW. With this ACL in place, only super users can access \
          resources of this type, and ALLOW ACLs on them have no effect.",
     advice:
-        "Unless this is intended, remove the ACL with kafka-acls.sh. Access is already denied by \
-         default as long as allow.everyone.if.no.acl.found is false.",
+        "Check whether this is intended. If not, remove the ACL with kafka-acls.sh. Access is \
+         already denied by default as long as allow.everyone.if.no.acl.found is false.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
 });
 

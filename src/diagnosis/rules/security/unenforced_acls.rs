@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = rule!("unenforced-acls", Severity::Info, Check::St
          User:ANONYMOUS is a super user. This is only checked if a broker's server.properties is \
          available.",
     advice:
-        "If this is not intended, set authorizer.class.name and super.users on all brokers and \
-         controllers.",
+        "Check whether this is intended. If not, set authorizer.class.name and super.users on all \
+         brokers and controllers.",
     kafka_references: "authorizer.class.name, StandardAuthorizer",
 });
 
