@@ -133,9 +133,14 @@ pub(crate) fn command_help(program: &Command, name: &str, is_long: bool) -> Opti
 
     let mut page =
         command.clone().about(about.unwrap_or_default()).help_template(COMMAND_HELP_TEMPLATE);
+    if is_long && !page.is_disable_help_flag_set() {
+        // clap would point to the very page that is being read.
+        page =
+            page.mut_args(|arg| if arg.get_id() == "help" { arg.help("Print help") } else { arg });
+    }
+
     // clap's long form gives each option a paragraph, which does not fit a screen.
-    let page = page.render_help().to_string();
-    Some(if is_long { page.replace(" (see more with '--help')", "") } else { page })
+    Some(page.render_help().to_string())
 }
 
 fn options_help() -> String {
