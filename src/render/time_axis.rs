@@ -1,7 +1,7 @@
 //! Time on a screen: the columns of lanes, their ticks, and times without the obvious date.
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{BareTime, DAY_MS, wall_clock};
+use crate::base::text::{BareTime, DAY_MS, WallTime, wall_clock};
 use crate::history::PointInTime;
 use crate::model::nodes::EventTime;
 use std::ops::RangeInclusive;
@@ -69,7 +69,7 @@ impl TimeWindow {
 
     /// `2026-03-02`.
     pub(crate) fn start_date(self) -> String {
-        BareTime(Timestamp(self.start_ms)).to_string().chars().take(10).collect()
+        WallTime::new(Timestamp(self.start_ms)).map(WallTime::date).unwrap_or_default()
     }
 
     /// Labels at round times, each with its column. They are about ten columns apart, or more.
@@ -89,16 +89,13 @@ impl TimeWindow {
 
         let mut ticks = Vec::new();
         for time in times.take_while(|time| self.contains(*time)) {
-            // `2026-03-02 17:45:10`
-            let part = if wall_clock(Timestamp(time)).0 % DAY_MS == 0 && step >= 60_000 {
-                5..10
-            } else if step >= 60_000 {
-                11..16
-            } else {
-                11..19
+            let label = match WallTime::new(Timestamp(time)) {
+                None => String::new(),
+                Some(wall) if step < 60_000 => wall.clock(),
+                Some(wall) if wall_clock(Timestamp(time)).0 % DAY_MS == 0 => wall.month_and_day(),
+                Some(wall) => wall.hour_and_minute(),
             };
-            let text = BareTime(Timestamp(time)).to_string();
-            ticks.push((self.column_at(time), format!("╷{}", text.get(part).unwrap_or_default())));
+            ticks.push((self.column_at(time), format!("╷{label}")));
         }
         ticks
     }
@@ -106,12 +103,13 @@ impl TimeWindow {
 
 /// The time of day, with as much of the date as differs from `reference_time`.
 pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> String {
-    let text = BareTime(time).to_string();
-    let today = reference_time.map(|today| BareTime(today).to_string()).unwrap_or_default();
-    let shared = ["2026-03-02 ".len(), "2026-".len()]
-        .into_iter()
-        .find(|&end| today.get(..end).is_some_and(|date| text.starts_with(date)));
-    text[shared.unwrap_or(0)..].to_owned()
+    match WallTime::new(time).zip(reference_time.and_then(WallTime::new)) {
+        Some((time, today)) if time.is_on_day_of(today) => time.clock(),
+        Some((time, today)) if time.is_in_year_of(today) => {
+            format!("{} {}", time.month_and_day(), time.clock())
+        }
+        _ => BareTime(time).to_string(),
+    }
 }
 
 /// `10:52:40`, or `before 09:00:00` if only a snapshot shows it.

@@ -41,7 +41,9 @@ pub(crate) use similarity::{distance_if_similar, similar_names};
 pub use time::Rfc3339;
 pub(crate) use time::spec::{TimeSpec, parse_duration_ms};
 pub(crate) use time::zone::{TimeZone, wall_clock, zone_label, zone_name, zone_offset_ms};
-pub(crate) use time::{BareTime, DAY_MS, HumanTime, JavaTime, JsonTime, ZonedRfc3339, parse_time};
+pub(crate) use time::{
+    BareTime, DAY_MS, HumanTime, JavaTime, JsonTime, WallTime, ZonedRfc3339, parse_time,
+};
 pub(crate) use width::{
     PadLeft, PadRight, display_width, truncate_end, truncate_middle, truncate_start,
 };

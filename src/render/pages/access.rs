@@ -1,5 +1,6 @@
 //! Who may do what, as `access`, the report and the browser show it.
 
+use crate::base::ids::Timestamp;
 use crate::base::text::{HumanTime, Thousands, counted, join_all, to_sentence, truncate_end};
 use crate::history::HistoryBounds;
 use crate::image::Image;
@@ -9,8 +10,8 @@ use crate::model::access::{
     AccessFilter, AccessHistory, Answer, Authorizer, Hosts, Principal, Reason, Resources, Right,
     Scope, find_users,
 };
-use crate::model::nodes::EventTime;
 use crate::model::{Kind, Selector, suggest_names};
+use crate::render::time_axis::format_event_time;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -20,11 +21,15 @@ const PROBABLY_NO_AUTHORIZER: &str = "Probably no authorizer is enabled, so ever
     may do everything: there are no ACLs, and Kafka has no authorizer by default.";
 
 /// Rights as the cells of a table, the head first. It has the column `until` if any right ended.
-pub(crate) fn rights_table(rights: &[Right<'_>]) -> Vec<Vec<String>> {
+pub(crate) fn rights_table(
+    rights: &[Right<'_>],
+    format_time: impl Fn(Timestamp) -> String,
+) -> Vec<Vec<String>> {
     /// Every row is padded to the longest name. This is more than any topic has.
     const MAX_NAME_WIDTH: usize = 320;
     const UNTIL_COLUMN: usize = 4;
 
+    let describe_time = |when| format_event_time(when, &format_time);
     let head = ["principal", "access", "resource", "since", "until", "granted by"];
     let mut rows = vec![Vec::from(head.map(str::to_owned))];
     for right in rights {
@@ -77,17 +82,6 @@ pub(crate) fn describe_resources(right: &Right<'_>) -> String {
         return format!("{resources} without an ACL");
     }
     resources
-}
-
-fn describe_time(when: EventTime) -> String {
-    if when.time.0 < 0 {
-        return "unknown".to_owned();
-    }
-    if let Some(after) = when.after {
-        return format!("between {} and {}", HumanTime(after), HumanTime(when.time));
-    }
-    let bound = if when.is_exact { "" } else { "before " };
-    format!("{bound}{}", HumanTime(when.time))
 }
 
 /// Names the rule, and says in what an ACL is wider than the row.

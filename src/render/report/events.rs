@@ -1,10 +1,10 @@
 //! The report's table of events, and which of them it leaves out if they are too many.
 
 use super::is_access_change;
-use super::markup::{MAX_ROWS, severity_class, table, text_to_html, truncation_note};
+use super::markup::{HeadingZone, MAX_ROWS, severity_class, table, text_to_html, truncation_note};
 use crate::base::ids::{Offset, Uuid};
 use crate::base::problem::Severity;
-use crate::base::text::{HumanTime, capitalize};
+use crate::base::text::capitalize;
 use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, TopicChange};
 use maud::{Markup, html};
 use std::collections::HashSet;
@@ -54,7 +54,11 @@ fn importance(event: &ClusterEvent, temporary_topics: &HashSet<Uuid>) -> Importa
 }
 
 /// The events, folded as in `history`. Changes of access have their own section.
-pub(super) fn to_html(history: &ClusterHistory, from_offset: Option<Offset>) -> Markup {
+pub(super) fn to_html(
+    history: &ClusterHistory,
+    from_offset: Option<Offset>,
+    zone: HeadingZone,
+) -> Markup {
     let temporary_topics = find_temporary_topics(history);
     let mut events = Vec::new();
     for (age, event) in history.events.iter().rev().enumerate() {
@@ -73,7 +77,7 @@ pub(super) fn to_html(history: &ClusterHistory, from_offset: Option<Offset>) -> 
     events.truncate(MAX_ROWS);
     events.sort_by_key(|(_, age, _)| *age);
 
-    let rows = events.iter().map(|(_, _, event)| event_row(event));
+    let rows = events.iter().map(|(_, _, event)| event_row(event, zone));
     html! {
         h3 { "Events " span.intro { "newest first" } }
         (table(&["Time", "Offset", "Event"], rows))
@@ -98,9 +102,9 @@ fn describe_omitted(best_omitted: Importance) -> &'static str {
     }
 }
 
-fn event_row(event: &ClusterEvent) -> Markup {
+fn event_row(event: &ClusterEvent, zone: HeadingZone) -> Markup {
     html! { tr.(severity_class(event.severity())) {
-        td.time { (HumanTime(event.start.time)) }
+        td.time { (zone.format(event.start.time)) }
         td.number { (event.start.offset) }
         td.what { (text_to_html(&capitalize(&event.summary()))) }
     } }

@@ -1,9 +1,9 @@
 //! The outages of a report, grouped by incident, the worst first.
 
-use super::markup::{MAX_ROWS, table, text_to_html, truncation_note};
+use super::markup::{HeadingZone, MAX_ROWS, table, text_to_html, truncation_note};
 use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{HumanTime, Thousands, capitalize, counted};
+use crate::base::text::{Thousands, capitalize, counted};
 use crate::history::{ClusterEvent, ClusterHistory, Elapsed, PointInTime};
 use maud::{Markup, html};
 use std::cmp::Reverse;
@@ -84,18 +84,22 @@ fn group<'a>(outages: Vec<&'a LaneInterval>, history: &'a ClusterHistory) -> Vec
     incidents
 }
 
-pub(super) fn to_html(outages: Vec<&LaneInterval>, history: &ClusterHistory) -> Markup {
+pub(super) fn to_html(
+    outages: Vec<&LaneInterval>,
+    history: &ClusterHistory,
+    zone: HeadingZone,
+) -> Markup {
     let incidents = group(outages, history);
     let listed = &incidents[..incidents.len().min(MAX_ROWS)];
     let (worst, others) = listed.split_at(listed.len().min(UNFOLDED_INCIDENTS));
     html! {
         h3 { "Outages " span.intro { "by incident, worst first" } }
         @if incidents.is_empty() { p.empty { "The log shows none in this period." } }
-        @for (index, incident) in worst.iter().enumerate() { (incident.to_html(index == 0)) }
+        @for (index, incident) in worst.iter().enumerate() { (incident.to_html(index == 0, zone)) }
         @if !others.is_empty() {
             details.more {
                 summary { (counted(others.len(), "more incident", "more incidents")) }
-                @for incident in others { (incident.to_html(false)) }
+                @for incident in others { (incident.to_html(false, zone)) }
             }
         }
         (truncation_note(incidents.len(), COMMAND_FOR_ALL))
@@ -114,15 +118,15 @@ impl Incident<'_> {
         titles.join("; ")
     }
 
-    fn to_html(&self, is_open: bool) -> Markup {
+    fn to_html(&self, is_open: bool, zone: HeadingZone) -> Markup {
         let Some(worst) = self.outages.first() else { return html! {} };
-        let rows = self.outages.iter().take(MAX_ROWS).map(|outage| outage_row(outage));
+        let rows = self.outages.iter().take(MAX_ROWS).map(|outage| outage_row(outage, zone));
         html! { details.incident.(worst.severity.name()) open[is_open] {
             summary {
                 b.what { (describe(worst)) " (" (worst.duration_text()) ")" }
                 span.intro {
                     @if self.outages.iter().any(|it| it.interval.began_before_log) { "Before " }
-                    (HumanTime(self.start.time))
+                    (zone.format(self.start.time))
                     @if !self.events.is_empty() { ": " (text_to_html(&self.describe_events())) }
                 }
             }
@@ -139,11 +143,11 @@ fn describe(outage: &LaneInterval) -> Markup {
     }
 }
 
-fn outage_row(outage: &LaneInterval) -> Markup {
+fn outage_row(outage: &LaneInterval, zone: HeadingZone) -> Markup {
     html! { tr.(outage.severity.name()) {
         td.time {
             @if outage.interval.began_before_log { "before " }
-            (HumanTime(outage.interval.start.time))
+            (zone.format(outage.interval.start.time))
         }
         td.number { (outage.interval.start.offset) }
         td.what { (describe(outage)) }

@@ -1,9 +1,9 @@
 //! The files that a report was made from.
 
-use super::markup::{table, text_to_html};
+use super::markup::{HeadingZone, table, text_to_html};
 use super::{ClusterReport, Report};
 use crate::base::problem::Defects;
-use crate::base::text::{HumanTime, Thousands, counted, join_all};
+use crate::base::text::{Thousands, counted, join_all};
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::sha256_hex;
 use crate::log::Log;
@@ -71,7 +71,7 @@ pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Markup
                 (counted(cluster.superseded_copy_count, "older copy", "older copies")) "."
             }
         }
-        @if !older_copies.is_empty() { (older_copies_table(older_copies)) }
+        @if !older_copies.is_empty() { (older_copies_table(older_copies, inputs.zone())) }
     }
 }
 
@@ -86,12 +86,12 @@ fn file_row(path: &Path, log: &Log, shows_checksum: bool) -> Markup {
     } }
 }
 
-fn older_copies_table(copies: &[CopyReceipt]) -> Markup {
+fn older_copies_table(copies: &[CopyReceipt], zone: HeadingZone) -> Markup {
     let rows = copies.iter().map(|copy| {
         html! {
             tr.file {
                 td { (text_to_html(&copy.path)) }
-                td { (HumanTime(copy.to)) }
+                td { (zone.format(copy.to)) }
                 td.hash { (copy.sha256.as_deref().unwrap_or("not a single file")) }
             }
         }

@@ -3,7 +3,8 @@
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::text::{
-    HumanTime, Thousands, capitalize, counted, escape, escape_keeping_shell_quotes, zone_label,
+    BareTime, HumanTime, Thousands, capitalize, counted, escape, escape_keeping_shell_quotes,
+    zone_label,
 };
 use crate::image::BrokerState;
 use crate::model::nodes::ControllerState;
@@ -12,8 +13,7 @@ use crate::record::schema::snake_case;
 use crate::render::formats::fit::is_name_column;
 use crate::render::subject::{Mark, ProblemMarks, Subject};
 use crate::render::{Block, Page, Row, Tone, stopped_cluster_note};
-use maud::{Markup, PreEscaped, html};
-use regex::Regex;
+use maud::{Markup, html};
 use std::cmp::Reverse;
 
 /// The longest list that a reader can be expected to go through.
@@ -67,14 +67,25 @@ pub(super) fn name_to_html(name: &str) -> Markup {
     }
 }
 
-/// Removes the zone after each time, since the heading names it. Sentences bring theirs from other
-/// modules. Times that have another label than `time`, such as CEST beside CET, keep it.
-pub(super) fn without_zone_label(markup: Markup, time: Timestamp) -> Markup {
-    let label = regex::escape(zone_label(time));
-    let pattern = format!("([0-9]{{2}}:[0-9]{{2}}:[0-9]{{2}}) {label}([^0-9A-Za-z+-])");
-    match Regex::new(&pattern) {
-        Ok(regex) => PreEscaped(regex.replace_all(&markup.0, "$1$2").into_owned()),
-        Err(_) => markup,
+/// The zone that the heading of a report names, so that its tables need not repeat it. Sentences
+/// are the same as in a terminal, and have theirs.
+#[derive(Clone, Copy)]
+pub(super) struct HeadingZone {
+    label: &'static str,
+}
+
+impl HeadingZone {
+    pub(super) fn at(time: Timestamp) -> Self {
+        Self { label: zone_label(time) }
+    }
+
+    /// A time with another label, such as CEST beside CET, still has it.
+    pub(super) fn format(self, time: Timestamp) -> String {
+        if zone_label(time) == self.label {
+            BareTime(time).to_string()
+        } else {
+            HumanTime(time).to_string()
+        }
     }
 }
 
@@ -170,7 +181,12 @@ pub(super) fn shortened_list_note(limit: usize, count: usize, command: &str) -> 
 
 /// The objects of a kind with the usual columns of `list`, except those that are empty in every
 /// row.
-pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind, marks: &ProblemMarks) -> Markup {
+pub(super) fn object_table(
+    derived: &DerivedState<'_>,
+    kind: Kind,
+    marks: &ProblemMarks,
+    zone: HeadingZone,
+) -> Markup {
     let mut ids = derived.ids(kind);
     // The fold must not hide a node that is down, or that a problem is about.
     ids.sort_by_cached_key(|id| {
@@ -196,7 +212,7 @@ pub(super) fn object_table(derived: &DerivedState<'_>, kind: Kind, marks: &Probl
             @for field in &fields {
                 @let value = field.value(object, Some(derived));
                 @if field.name == "state" { (state_cell(object.id(), &value, derived, marks)) }
-                @else { (value_cell(field.name, &value)) }
+                @else { (value_cell(field.name, &value, zone)) }
             }
             @if let Some(mark) = mark {
                 td.state.(severity_class(Some(mark.severity))) title=(escape(&mark.title)) {
@@ -256,14 +272,14 @@ fn state_class(id: &Id, derived: &DerivedState<'_>) -> &'static str {
     }
 }
 
-fn value_cell(column: &str, value: &Value) -> Markup {
+fn value_cell(column: &str, value: &Value, zone: HeadingZone) -> Markup {
     html! { @match value {
-        Value::Time(time) if time.0 >= 0 => td.time { (HumanTime(*time)) },
+        Value::Time(time) if time.0 >= 0 => td.time { (zone.format(*time)) },
         Value::TimeAtOrBefore(time, Some(after)) if time.0 >= 0 => td {
-            "between " (HumanTime(*after)) " and " (HumanTime(*time))
+            "between " (zone.format(*after)) " and " (zone.format(*time))
         },
         Value::TimeAtOrBefore(time, None) if time.0 >= 0 => td.time {
-            "before " (HumanTime(*time))
+            "before " (zone.format(*time))
         },
         _ if value.is_empty() => td { "–" },
         Value::Text(text) if column == "rack" => td.rack { (name_to_html(text)) },

@@ -17,9 +17,7 @@ use super::subject::ProblemMarks;
 use super::{Page, Row, describe_not_checked, stopped_cluster_note};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
-use crate::base::text::{
-    HumanTime, Thousands, capitalize, counted, escape, to_sentence, zone_name,
-};
+use crate::base::text::{Thousands, capitalize, counted, escape, to_sentence, zone_name};
 use crate::evidence::describe_lost_records;
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
@@ -28,7 +26,9 @@ use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
-use markup::{MAX_ROWS, object_table, page_to_html, prose_to_html, table, text_to_html};
+use markup::{
+    HeadingZone, MAX_ROWS, object_table, page_to_html, prose_to_html, table, text_to_html,
+};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -144,6 +144,10 @@ impl ClusterReport<'_> {
         }
     }
 
+    fn zone(&self) -> HeadingZone {
+        HeadingZone::at(self.assessment.cluster.best_node().state().image().provenance().time)
+    }
+
     /// The reasons to doubt the verdict.
     fn verdict_caveats(&self, report: &Report<'_>) -> Vec<String> {
         let node = self.assessment.cluster.best_node();
@@ -179,11 +183,12 @@ impl ClusterReport<'_> {
         let state = cluster.best_node().state();
         let caveats = self.verdict_caveats(report);
         let end = state.image().provenance();
+        let zone = self.zone();
         let derived = DerivedState::with_server_properties(state, &self.server_properties)
             .with_full_replay()
             .revealing_secrets(self.reveals_secrets);
         let marks = ProblemMarks::new(self.assessment);
-        let objects = |kind| object_table(&derived, kind, &marks);
+        let objects = |kind| object_table(&derived, kind, &marks, zone);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
         };
@@ -200,8 +205,8 @@ impl ClusterReport<'_> {
                 @let fork = if index > 0 { first_fork } else { None };
                 (self.source_nodes_note(nodes, fork))
                 @if let Some(timeline) = timeline {
-                    (incidents::to_html(timeline.outages(fork), history))
-                    (events::to_html(history, fork))
+                    (incidents::to_html(timeline.outages(fork), history, zone))
+                    (events::to_html(history, fork, zone))
                 }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
@@ -218,7 +223,7 @@ impl ClusterReport<'_> {
             },
             html! {
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
-                (access::to_html(state.image(), &self.server_properties, self.history_bounds))
+                (access::to_html(state.image(), &self.server_properties, self.history_bounds, zone))
                 (self.access_changes(timelines.iter().any(Option::is_some)))
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 @for (kind, name) in ACCESS_CONTROL_KINDS {
@@ -236,13 +241,13 @@ impl ClusterReport<'_> {
             } },
             input_files::to_html(self, report),
         ];
-        let article = html! { article #{ "c" (cluster_number) } {
+        html! { article #{ "c" (cluster_number) } {
             header {
                 p.kicker { "Metadata report" }
                 h1 { (text_to_html(&self.title())) }
                 p.intro {
                     @if end.time.0 > 0 {
-                        "State as of " (HumanTime(end.time))
+                        "State as of " (zone.format(end.time))
                         @if let Some(offset) = end.offset.known() { ", up to offset " (offset) }
                         ". "
                     }
@@ -256,7 +261,7 @@ impl ClusterReport<'_> {
             }
             @for ((nodes, _), timeline) in self.histories_by_lineage.iter().zip(&timelines) {
                 @if let Some(timeline) = timeline {
-                    figure.no-leader[marks.has_no_leader] { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure()) }
+                    figure.no-leader[marks.has_no_leader] { (self.source_nodes_note(nodes, None)) (timeline.to_svg_figure(zone)) }
                 }
             }
             nav {
@@ -270,8 +275,7 @@ impl ClusterReport<'_> {
                     h2 { span { (index + 1) } (name) } (content)
                 }
             }
-        } };
-        markup::without_zone_label(article, end.time)
+        } }
     }
 
     fn verdict(&self, report: &Report<'_>, caveats: &[String]) -> Markup {
@@ -316,9 +320,10 @@ impl ClusterReport<'_> {
         }
         let head = &["Time", "Offset", "Change", "Recorded on"]
             [..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
+        let zone = self.zone();
         let rows = changes.iter().map(|((point, summary), nodes)| {
             html! { tr {
-                td.time { (HumanTime(point.time)) }
+                td.time { (zone.format(point.time)) }
                 td.number { (point.offset) }
                 td.what { (text_to_html(&capitalize(summary))) }
                 @if head.len() > 3 {

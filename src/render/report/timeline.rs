@@ -1,10 +1,10 @@
 //! The history as a picture with one lane for each subject.
 
 use super::is_access_change;
-use super::markup::LINE_BREAK;
+use super::markup::{HeadingZone, LINE_BREAK};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::{sort_by_key, sorted_by_key};
-use crate::base::text::{BareTime, DAY_MS, HumanTime, escape, named, wall_clock, zone_offset_ms};
+use crate::base::text::{DAY_MS, WallTime, escape, named, wall_clock, zone_offset_ms};
 use crate::history::{BrokerPhase, ClusterHistory, Elapsed, HistoryBounds, Interval, IntervalKind};
 use crate::log::{Log, Moment};
 use maud::{Markup, html};
@@ -205,18 +205,18 @@ impl Timeline {
         lanes
     }
 
-    pub(super) fn to_svg_figure(&self) -> Markup {
+    pub(super) fn to_svg_figure(&self, zone: HeadingZone) -> Markup {
         let lanes = self.folded_lanes();
         let is_used = |severity: &BarSeverity| {
             lanes.values().flatten().any(|span| span.severity == *severity)
         };
         let Self { from_ms, to_ms, .. } = *self;
-        let from = HumanTime(Timestamp(from_ms));
-        let to = HumanTime(Timestamp(to_ms));
+        let from = zone.format(Timestamp(from_ms));
+        let to = zone.format(Timestamp(to_ms));
         html! {
             h3 { "Timeline " span.intro { "from " (from) " to " (to) } }
-            div.wide { (Picture { from_ms, to_ms, width: WIDE }.draw(&lanes)) }
-            div.narrow { (Picture { from_ms, to_ms, width: NARROW }.draw(&lanes)) }
+            div.wide { (Picture { from_ms, to_ms, width: WIDE, zone }.draw(&lanes)) }
+            div.narrow { (Picture { from_ms, to_ms, width: NARROW, zone }.draw(&lanes)) }
             figcaption {
                 @for severity in BarSeverity::ALL.into_iter().filter(is_used) {
                     span.(severity.name()) { (severity.label()) }
@@ -247,6 +247,7 @@ struct Picture {
     from_ms: i64,
     to_ms: i64,
     width: i64,
+    zone: HeadingZone,
 }
 
 impl Picture {
@@ -284,14 +285,15 @@ impl Picture {
         let day_of = |time| wall_clock(Timestamp(time)).0 / DAY_MS;
         html! { @for (index, &time) in ticks.iter().enumerate() {
             @let x = self.x_of_time(time);
-            @let text = BareTime(Timestamp(time)).to_string();
-            @let (day, clock) = text.split_once(' ').unwrap_or_default();
             line x1=(x) x2=(x) y1=(AXIS_HEIGHT - 5) y2=(height) {}
-            @if index == 0 || day_of(time) != day_of(ticks[index - 1]) {
-                text.tick x=(x.min(self.width - 36)) y="12" { (day) }
+            @if let Some(wall) = WallTime::new(Timestamp(time)) {
+                @if index == 0 || day_of(time) != day_of(ticks[index - 1]) {
+                    text.tick x=(x.min(self.width - 36)) y="12" { (wall.date()) }
+                }
+                text.tick x=(x) y="27" {
+                    @if step >= 60_000 { (wall.hour_and_minute()) } @else { (wall.clock()) }
+                }
             }
-            @let without_seconds = clock.get(..5).unwrap_or(clock);
-            text.tick x=(x) y="27" { @if step >= 60_000 { (without_seconds) } @else { (clock) } }
         } }
     }
 
@@ -364,7 +366,7 @@ impl Picture {
                 rect.(span.severity.name()) x=(bar.left) y=(top + margin)
                     width=(width) height=(height - 2 * margin) {
                     title {
-                        (HumanTime(span.interval.start.time)) " " (escape(&span.title))
+                        (self.zone.format(span.interval.start.time)) " " (escape(&span.title))
                         @if span.severity != BarSeverity::AccessChange {
                             " (" (span.duration_text()) ")"
                         }

@@ -14,7 +14,7 @@ use super::app::{Focus, Mode, Model};
 use super::data::context::Context;
 use super::theme::{self, PaneFocus, Theme};
 use super::views::overview::{BROKERS_PANEL, TOPICS_PANEL};
-use super::views::{ScreenId, View};
+use super::views::{ScreenId, TitleSummary, View};
 use super::widgets::canvas::{Canvas, LineWriter};
 use crate::base::text::{Thousands, display_width, truncate_end, truncate_middle, truncate_start};
 use crate::tui::widgets::grid::Grid;
@@ -174,18 +174,19 @@ fn draw_copy_menu(menu: &CopyMenu, area: Rect, buffer: &mut Buffer) {
 
 /// What follows the name of a view: `: 3/50`, or its own summary, and its progress.
 fn describe_rows(view: &dyn View, is_overview: bool, ctx: &Context) -> String {
-    let mut summary = view.summary(ctx).map(|summary| format!(": {summary}")).unwrap_or_default();
+    let own = view.summary(ctx);
+    let mut summary = own.as_ref().map(|summary| format!(": {summary}")).unwrap_or_default();
 
     let list = view.list_cursor();
     let is_list = !is_overview && view.detail_placement() == DetailPlacement::BesideOrBelow;
     if is_list && list.len() > 0 && view.is_loaded() {
         let count = Thousands(list.len() as u64);
         let position = format!("{}/{count}", Thousands(list.cursor() as u64 + 1));
-        if summary.is_empty() || summary == format!(": {count}") {
-            summary = format!(": {position}");
-        } else {
-            summary += &format!(" ({position})");
-        }
+        summary = match own {
+            None => format!(": {position}"),
+            Some(TitleSummary::Count(rows)) if rows == list.len() => format!(": {position}"),
+            Some(own) => format!(": {own} ({position})"),
+        };
     }
 
     match view.progress_percent() {

@@ -127,7 +127,8 @@ fn breadcrumbs(model: &Model) -> String {
 
 /// What follows the title of the active view.
 fn summary(model: &Model) -> String {
-    browser(model).active_view().summary(&browser(model).ctx).unwrap_or_default()
+    let summary = browser(model).active_view().summary(&browser(model).ctx);
+    summary.map(|summary| summary.to_string()).unwrap_or_default()
 }
 
 fn focus(model: &Model) -> Focus {

@@ -1,7 +1,7 @@
 //! A list of computed rows. A function that computes the rows gets columns, filtering, details and
 //! navigation.
 
-use super::{CustomDetails, Response, Selection, Target, View, split_args};
+use super::{CustomDetails, Response, Selection, Target, TitleSummary, View, split_args};
 use crate::base::text::{Rfc3339, Thousands, escape};
 use crate::model::Value;
 use crate::model::nodes::EventTime;
@@ -144,7 +144,7 @@ impl ListRow {
 pub(super) struct Listing {
     pub(super) rows: Vec<ListRow>,
     /// Follows the title in place of the number of rows. Raw.
-    pub(super) title_summary: Option<String>,
+    pub(super) title_summary: Option<TitleSummary>,
     /// Shown if there are no rows. Raw.
     pub(super) empty_message: String,
     /// The closest equivalent command, without PATH.
@@ -188,7 +188,12 @@ impl Listing {
     }
 
     pub(super) fn with_summary(self, summary: impl Into<String>) -> Self {
-        Self { title_summary: Some(summary.into()), ..self }
+        Self { title_summary: Some(TitleSummary::Text(summary.into())), ..self }
+    }
+
+    /// Sets a summary that is only a number.
+    pub(super) fn with_count(self, count: usize) -> Self {
+        Self { title_summary: Some(TitleSummary::Count(count)), ..self }
     }
 }
 
@@ -358,26 +363,36 @@ impl View for ListView {
         self.title.clone()
     }
 
-    fn summary(&self, ctx: &Context) -> Option<String> {
+    fn summary(&self, ctx: &Context) -> Option<TitleSummary> {
         if self.is_waiting_for_verdict(ctx) {
-            return Some("checking …".to_owned());
+            return Some(TitleSummary::Text("checking …".to_owned()));
         }
 
-        let all = Thousands(self.listing.rows.len() as u64).to_string();
-        let filter = (!self.matcher.is_empty())
-            .then(|| format!("{} of {all} with {}", self.matching_rows.len(), self.matcher.text()));
-        // Beside a filter, the listing's own summary only stays to say that rows may be missing.
-        let mut summary = self.listing.title_summary.clone();
-        if filter.is_some() && !ctx.state.image().is_incomplete() {
-            summary = None;
-        }
-        if summary.is_none() && filter.is_none() {
-            summary = Some(all);
+        if self.is_stale {
+            return None;
         }
 
-        let parts: Vec<String> =
-            filter.into_iter().chain(summary).filter(|part| !part.is_empty()).collect();
-        (!self.is_stale && !parts.is_empty()).then(|| escape(&parts.join(" · ")).into_owned())
+        let count = self.listing.rows.len();
+        let mut parts = Vec::new();
+        if !self.matcher.is_empty() {
+            let all = Thousands(count as u64);
+            parts.push(format!(
+                "{} of {all} with {}",
+                self.matching_rows.len(),
+                self.matcher.text()
+            ));
+            // Beside a filter, the listing's own summary only stays to say that rows may be missing.
+            if ctx.state.image().is_incomplete() {
+                parts.extend(self.listing.title_summary.as_ref().map(TitleSummary::to_string));
+            }
+        } else if let Some(TitleSummary::Text(text)) = &self.listing.title_summary {
+            parts.push(text.clone());
+        } else {
+            return Some(self.listing.title_summary.clone().unwrap_or(TitleSummary::Count(count)));
+        }
+
+        parts.retain(|part| !part.is_empty());
+        (!parts.is_empty()).then(|| TitleSummary::Text(escape(&parts.join(" · ")).into_owned()))
     }
 
     fn unfiltered_height(&self) -> usize {

@@ -29,6 +29,7 @@ use super::widgets::cursor::ListCursor;
 use super::widgets::text_filter::Matcher;
 use crate::base::ids::Offset;
 use crate::base::text::HumanDuration;
+use crate::base::text::Thousands;
 use crate::model::Kind;
 use crate::query::tree::Node;
 use crate::render::subject::Subject;
@@ -306,12 +307,29 @@ pub(crate) enum Response {
     Go(Target),
 }
 
+/// What follows the title of a view.
+#[derive(Clone, Debug)]
+pub(super) enum TitleSummary {
+    /// Only a number. If it is that of the rows, the position of the cursor can take its place.
+    Count(usize),
+    Text(String),
+}
+
+impl std::fmt::Display for TitleSummary {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Count(count) => Thousands(*count as u64).fmt(f),
+            Self::Text(text) => f.write_str(text),
+        }
+    }
+}
+
 /// The content of one panel. All texts that it hands out are escaped.
 pub(super) trait View {
     fn title(&self) -> String;
 
     /// The row count and filter, which follow the title.
-    fn summary(&self, ctx: &Context) -> Option<String>;
+    fn summary(&self, ctx: &Context) -> Option<TitleSummary>;
 
     /// The lines that it would fill without a filter; 0 if its title says it all.
     fn unfiltered_height(&self) -> usize;

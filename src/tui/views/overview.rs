@@ -119,13 +119,16 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
     }
 
     let up = brokers.values().filter(|broker| !broker.fenced).count();
-    let summary = if ctx.is_cluster_stopped() || ctx.is_state_outdated() || up == brokers.len() {
-        brokers.len().to_string()
+    let shows_only_count =
+        ctx.is_cluster_stopped() || ctx.is_state_outdated() || up == brokers.len();
+    let listing = Listing::new(rows, "No broker is registered.");
+    let listing = if !shows_only_count {
+        listing.with_summary(qualify_count(format!("{up} of {} up", brokers.len()), ctx))
+    } else if ctx.state.image().is_incomplete() {
+        listing.with_summary(qualify_count(brokers.len().to_string(), ctx))
     } else {
-        format!("{up} of {} up", brokers.len())
+        listing.with_count(brokers.len())
     };
-    let listing =
-        Listing::new(rows, "No broker is registered.").with_summary(qualify_count(summary, ctx));
     Listing { counts_with_clock: up < brokers.len(), ..listing }
 }
 

@@ -57,7 +57,7 @@ fn load(ctx: &Context, shows_notes: bool) -> Listing {
         rows.push(ListRow::hint(&format!("▸ {}", counted(notes, "note", "notes"))));
     }
 
-    Listing::new(rows, "No problems found.").with_summary(serious.to_string())
+    Listing::new(rows, "No problems found.").with_count(serious)
 }
 
 /// All objects of the problem with this index, or the partitions of one of its consequences.

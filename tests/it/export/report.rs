@@ -276,11 +276,29 @@ fn many_healthy_brokers_share_a_lane() {
 }
 
 #[test]
-fn time_zone_and_acls_are_given_once() {
+fn tables_and_the_timeline_leave_the_zone_to_the_heading() {
     let page = report(&[DEMO]);
-    assert_eq!(page.matches("UTC").count(), 1);
+    assert_eq!(page.matches("All times are in UTC").count(), 1);
+
+    let times = captures(r"<(?:td|title|span class=.intro.)[^>]*>([^<]*\d:\d\d:\d\d[^<]*)", &page);
+    assert!(times.len() > 50, "{times:?}");
+    assert_eq!(times.iter().find(|time| time.contains("UTC")), None);
+}
+
+#[test]
+fn name_that_looks_like_a_time_keeps_its_zone() {
+    let dir = tempdir().unwrap();
+    let user = "batch 02:00:00 UTC daily";
+    let records = [builder::feature("metadata.version", 29), builder::scram(user, 1, 7, 4096)];
+    builder::write(dir.path(), &records);
+
+    assert!(report(&[arg(dir.path())]).contains(user));
+}
+
+#[test]
+fn acls_are_given_once() {
     // One row for the permission. The ACL is older than the log, so no change lists it.
-    assert_eq!(section(&page, 5).matches("checkout-").count(), 1);
+    assert_eq!(section(&report(&[DEMO]), 5).matches("checkout-").count(), 1);
 }
 
 #[test]

@@ -13,6 +13,7 @@ use zone::{from_wall_clock, wall_clock, zone_label, zone_offset_ms};
 pub(crate) const DAY_MS: i64 = 86_400_000;
 
 /// A civil date and time of day. Every 64-bit number of milliseconds has one.
+#[derive(Clone, Copy)]
 struct CivilTime {
     year: i64,
     month: i64,
@@ -182,6 +183,47 @@ impl fmt::Display for BareTime {
             Some((_, clock)) if f.alternate() => f.write_str(clock.get(..8).unwrap_or(clock)),
             Some((day, clock)) => write!(f, "{day} {}", clock.get(..8).unwrap_or(clock)),
         }
+    }
+}
+
+/// What calendars and clocks show in the active [`zone`], for whoever prints only a part of it.
+#[derive(Clone, Copy)]
+pub(crate) struct WallTime(CivilTime);
+
+impl WallTime {
+    /// `None` outside the years 0 to 9999.
+    pub(crate) fn new(time: Timestamp) -> Option<Self> {
+        let civil = CivilTime::from_timestamp(wall_clock(time));
+        (0..=9999).contains(&civil.year).then_some(Self(civil))
+    }
+
+    pub(crate) fn is_in_year_of(self, other: Self) -> bool {
+        self.0.year == other.0.year
+    }
+
+    pub(crate) fn is_on_day_of(self, other: Self) -> bool {
+        self.is_in_year_of(other) && (self.0.month, self.0.day) == (other.0.month, other.0.day)
+    }
+
+    /// `2026-03-02`.
+    pub(crate) fn date(self) -> String {
+        format!("{:04}-{}", self.0.year, self.month_and_day())
+    }
+
+    /// `03-02`.
+    pub(crate) fn month_and_day(self) -> String {
+        format!("{:02}-{:02}", self.0.month, self.0.day)
+    }
+
+    /// `17:45:10`.
+    pub(crate) fn clock(self) -> String {
+        format!("{}:{:02}", self.hour_and_minute(), self.0.millis_of_day / 1000 % 60)
+    }
+
+    /// `17:45`.
+    pub(crate) fn hour_and_minute(self) -> String {
+        let minutes = self.0.millis_of_day / 60_000;
+        format!("{:02}:{:02}", minutes / 60, minutes % 60)
     }
 }
 

@@ -3,6 +3,7 @@
 mod json;
 mod question;
 
+use crate::base::text::HumanTime;
 use crate::cli::args::at_flag::{AtArg, FromToArgs};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::period::NeededCopies;
@@ -318,7 +319,8 @@ impl<'a> AccessReview<'a> {
         page.line(&self.summary, Tone::Heading);
         if !self.rights.is_empty() {
             page.blank_line();
-            let mut table = TextTable::new(rights_table(&self.rights));
+            let cells = rights_table(&self.rights, |time| HumanTime(time).to_string());
+            let mut table = TextTable::new(cells);
             table.optional_columns = optional_rights_columns(&self.rights, filter);
             page.table(table);
         }

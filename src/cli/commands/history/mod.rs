@@ -6,7 +6,7 @@ mod object;
 pub(super) mod rows;
 
 use crate::base::ids::Timestamp;
-use crate::base::text::{BareTime, zone_label};
+use crate::base::text::{WallTime, zone_label};
 use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::operands::path_and_object;
@@ -218,10 +218,11 @@ struct DayHeadings {
 
 impl DayHeadings {
     fn add_line(&mut self, time: Timestamp, text: String, tone: Option<Tone>, page: &mut Page) {
-        let clock = BareTime(time).to_string();
-        let (day, clock) = match clock.split_once(' ') {
-            Some((day, clock)) if time.0 >= 0 => (format!("{day} ({})", zone_label(time)), clock),
-            _ => ("At an unknown time".to_owned(), ""),
+        let (day, clock) = match WallTime::new(time) {
+            Some(wall) if time.0 >= 0 => {
+                (format!("{} ({})", wall.date(), zone_label(time)), wall.clock())
+            }
+            _ => ("At an unknown time".to_owned(), String::new()),
         };
         if self.current_day.as_ref() != Some(&day) {
             page.blank_line();

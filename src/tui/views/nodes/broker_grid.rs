@@ -20,7 +20,7 @@ use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, PaneFocus, Status};
 use crate::tui::views::overview::describe_broker_state;
-use crate::tui::views::{Response, Selection, Target, View, missing, split_args};
+use crate::tui::views::{Response, Selection, Target, TitleSummary, View, missing, split_args};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::Grid;
@@ -302,7 +302,7 @@ impl View for BrokerGrid {
         "Brokers".to_owned()
     }
 
-    fn summary(&self, ctx: &Context) -> Option<String> {
+    fn summary(&self, ctx: &Context) -> Option<TitleSummary> {
         if !self.is_loaded {
             return None;
         }
@@ -315,7 +315,7 @@ impl View for BrokerGrid {
         if let Some(cell) = self.selected_cell() {
             text += &format!(" · {} leads {}", cell.id, Thousands(cell.leader_count));
         }
-        Some(text)
+        Some(TitleSummary::Text(text))
     }
 
     fn unfiltered_height(&self) -> usize {

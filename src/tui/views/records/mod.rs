@@ -3,10 +3,10 @@
 
 mod reader;
 
-use super::{Response, Selection, Target, View};
+use super::{Response, Selection, Target, TitleSummary, View};
 use crate::base::ids::Offset;
 use crate::base::text::Rfc3339;
-use crate::base::text::{BareTime, escape};
+use crate::base::text::escape;
 use crate::log::Log;
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
@@ -142,15 +142,9 @@ impl RecordsView {
     fn build_visible_rows(&mut self, ctx: &Context, width: usize, height: usize) {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
-        let now = ctx.time_with_obvious_date().map(|time| BareTime(time).to_string());
+        let today = ctx.time_with_obvious_date().filter(|_| width < MIN_WIDTH_FOR_DATE);
         let lines = shown.map(|row| {
-            let (status, mut texts) = status_and_cells(ctx, self.topic_names.get(), *row);
-            if width < MIN_WIDTH_FOR_DATE
-                && let Some((date, clock)) = texts[1].split_once(' ')
-                && now.as_ref().is_some_and(|now| now.starts_with(date))
-            {
-                texts[1] = clock.to_owned();
-            }
+            let (status, texts) = status_and_cells(ctx, self.topic_names.get(), *row, today);
             let record = row.record_ref.and_then(|record_ref| log.record(record_ref));
             let offset = record.map(|record| record.offset);
             let in_log = log.batch(row.position.batch_index).is_some_and(|b| !b.in_snapshot());
@@ -208,12 +202,12 @@ impl View for RecordsView {
         "Records".to_owned()
     }
 
-    fn summary(&self, _: &Context) -> Option<String> {
+    fn summary(&self, _: &Context) -> Option<TitleSummary> {
         let scope = if self.filter.shows_noops { "all" } else { "without NoOp records" };
-        Some(match self.filter.matcher.text() {
+        Some(TitleSummary::Text(match self.filter.matcher.text() {
             "" => scope.to_owned(),
             text => format!("with {}, {scope}", escape(text)),
-        })
+        }))
     }
 
     fn unfiltered_height(&self) -> usize {
@@ -404,7 +398,7 @@ impl View for RecordsView {
                 );
                 let chunk = chunk.ok_or(io::ErrorKind::Interrupted)?;
                 for row in chunk.rows {
-                    let (_, cells) = status_and_cells(ctx, names.get(), row);
+                    let (_, cells) = status_and_cells(ctx, names.get(), row, None);
                     file.write_row(&cells.map(|cell| value_of_escaped(&cell)))?;
                 }
                 next = chunk.resume_at;

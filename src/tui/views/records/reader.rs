@@ -1,6 +1,7 @@
 //! Reads the log forward or backward until a screen is filled.
 
-use crate::base::text::{BareTime, escape};
+use crate::base::ids::Timestamp;
+use crate::base::text::{BareTime, WallTime, escape};
 use crate::history::record_type_name;
 use crate::image::{DecodedRecord, Progress as _, RecordResolver, State};
 use crate::log::{Batch, Log, Record};
@@ -243,7 +244,7 @@ impl RecordFilter {
         }
         let type_name = record_type_name(log, record.reference);
         let is_accepted = with_record(log, record.reference, names, |record| {
-            let cells = format_cells(record, self.secrets);
+            let cells = format_cells(record, self.secrets, None);
             // These two read as one, as in `cleanup.policy = compact`.
             let [.., about, value, _] = &cells;
             let mut texts = vec![format!("{about} {value}")];
@@ -261,8 +262,13 @@ pub(super) fn is_noop(batch: &Batch<'_>, record: &Record<'_>) -> bool {
     !batch.header.is_control() && record.is_no_op()
 }
 
-/// The texts of a record, escaped: offset, time, type, subject, value and epoch.
-pub(super) fn format_cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> [String; 6] {
+/// The texts of a record, escaped: offset, time, type, subject, value and epoch. A time on the day
+/// of `today` has no date.
+pub(super) fn format_cells(
+    record: &RecordContext<'_, '_>,
+    secrets: Secrets,
+    today: Option<Timestamp>,
+) -> [String; 6] {
     let in_snapshot = record.batch.in_snapshot();
     let offset = match (in_snapshot, record.origin_offset().0) {
         (false, offset) => offset.to_string(),
@@ -270,9 +276,11 @@ pub(super) fn format_cells(record: &RecordContext<'_, '_>, secrets: Secrets) -> 
         (true, 0..) => format!("≤{}", record.origin_offset()),
         (true, _) => "-".to_owned(),
     };
-    let time = match record.origin_time().0 {
-        0.. => BareTime(record.origin_time()).to_string(),
-        _ => "-".to_owned(),
+    let written = record.origin_time();
+    let time = match WallTime::new(written).zip(today.and_then(WallTime::new)) {
+        _ if written.0 < 0 => "-".to_owned(),
+        Some((time, today)) if time.is_on_day_of(today) => time.clock(),
+        _ => BareTime(written).to_string(),
     };
     let type_name = record_type_label(record);
     let subject = record.subject();
@@ -303,6 +311,7 @@ pub(super) fn status_and_cells(
     ctx: &Context,
     names: Option<&AllTopicNames>,
     row: RecordRow,
+    today: Option<Timestamp>,
 ) -> (Status, [String; 6]) {
     let log = ctx.state.image().log();
     let current = TopicNames::from_image(ctx.state.image());
@@ -325,7 +334,7 @@ pub(super) fn status_and_cells(
                     // Kafka would truncate it.
                     Status::Warning
                 };
-                (status, format_cells(record, ctx.secrets))
+                (status, format_cells(record, ctx.secrets, today))
             },
         )
     });

@@ -14,7 +14,7 @@ pub(crate) mod outage;
 
 pub(crate) use loader::PageLoader;
 
-use super::{Response, Selection, Target, View};
+use super::{Response, Selection, Target, TitleSummary, View};
 use crate::base::ids::Offset;
 use crate::base::text::{capitalize, escape};
 use crate::render::StyledLine;
@@ -52,7 +52,7 @@ impl View for SubjectView {
         escape(&capitalize(&self.subject.title())).into_owned()
     }
 
-    fn summary(&self, _: &Context) -> Option<String> {
+    fn summary(&self, _: &Context) -> Option<TitleSummary> {
         None
     }
 

@@ -6,7 +6,7 @@ mod filter;
 mod rows;
 
 use super::overview::describe_broker_state;
-use super::{Response, Selection, Target, View};
+use super::{Response, Selection, Target, TitleSummary, View};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, capitalize, counted, escape};
 use crate::model::{Field, FieldType, Id, Kind};
@@ -257,15 +257,15 @@ impl View for TableView {
         }
     }
 
-    fn summary(&self, _: &Context) -> Option<String> {
+    fn summary(&self, _: &Context) -> Option<TitleSummary> {
         let shown = Thousands(self.len() as u64);
         let all = Thousands(self.result.as_ref()?.unfiltered_count as u64);
         Some(match &self.scope {
             _ if self.filter_input.is_active() => {
-                format!("{shown} of {all} {}", self.filter_input.describe())
+                TitleSummary::Text(format!("{shown} of {all} {}", self.filter_input.describe()))
             }
-            Some(_) => counted(shown, self.kind.name(), self.kind.plural()),
-            None => shown.to_string(),
+            Some(_) => TitleSummary::Text(counted(shown, self.kind.name(), self.kind.plural())),
+            None => TitleSummary::Count(self.len()),
         })
     }
 

@@ -8,7 +8,9 @@ mod panels;
 pub(super) use panels::{open_latest_events, open_timeline_strip};
 
 use super::records::record_at;
-use super::{CustomDetails, Response, Selection, Target, View, round_duration, split_args};
+use super::{
+    CustomDetails, Response, Selection, Target, TitleSummary, View, round_duration, split_args,
+};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{BareTime, Rfc3339, Thousands, counted, escape, zone_label};
 use crate::history::PointInTime;
@@ -302,7 +304,7 @@ impl View for TimelineView {
         "Timeline".to_owned()
     }
 
-    fn summary(&self, _: &Context) -> Option<String> {
+    fn summary(&self, _: &Context) -> Option<TitleSummary> {
         let history = self.history.as_ref()?;
         let window = self.window()?;
         let (first, last) = history.log_range?;
@@ -317,7 +319,10 @@ impl View for TimelineView {
         } else {
             format!(", with {}", escape(self.matcher.text()))
         };
-        Some(format!("{events} in {}{zoom}{filter}", round_duration(last.millis_since(first))))
+        Some(TitleSummary::Text(format!(
+            "{events} in {}{zoom}{filter}",
+            round_duration(last.millis_since(first))
+        )))
     }
 
     fn unfiltered_height(&self) -> usize {

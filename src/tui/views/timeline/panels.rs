@@ -6,7 +6,7 @@ use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
 use crate::tui::theme;
 use crate::tui::views::list_view::{ListRow, ListView, Listing};
-use crate::tui::views::{Response, Selection, Target, View, round_duration};
+use crate::tui::views::{Response, Selection, Target, TitleSummary, View, round_duration};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::Grid;
@@ -57,9 +57,9 @@ impl View for TimelineStrip {
         "Timeline".to_owned()
     }
 
-    fn summary(&self, ctx: &Context) -> Option<String> {
+    fn summary(&self, ctx: &Context) -> Option<TitleSummary> {
         let (first, last) = ctx.event_history.as_ref()?.log_range?;
-        Some(round_duration(last.millis_since(first)).to_string())
+        Some(TitleSummary::Text(round_duration(last.millis_since(first)).to_string()))
     }
 
     fn unfiltered_height(&self) -> usize {

@@ -11,7 +11,7 @@
 pub(crate) mod find_results;
 mod rows;
 
-use super::{Response, Selection, Target, View};
+use super::{Response, Selection, Target, TitleSummary, View};
 use crate::base::text::{escape, truncate_end, truncate_middle};
 use crate::query::tree::Node;
 use crate::tui::data::context::Context;
@@ -133,11 +133,11 @@ impl View for TreeView {
         "Tree".to_owned()
     }
 
-    fn summary(&self, _: &Context) -> Option<String> {
-        Some(match self.query.filter.text() {
+    fn summary(&self, _: &Context) -> Option<TitleSummary> {
+        Some(TitleSummary::Text(match self.query.filter.text() {
             "" => ":cd :ls :cat :find".to_owned(),
             text => format!("{} with {}", self.listed.match_count, escape(text)),
-        })
+        }))
     }
 
     fn unfiltered_height(&self) -> usize {
