@@ -8,7 +8,7 @@
 use crate::base::ids::Uuid;
 
 /// A decoding error and its position.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[error("{kind}")]
 pub struct CursorError {
     /// The cursor position at which the invalid value starts.
@@ -19,7 +19,7 @@ pub struct CursorError {
 
 /// The kind of decoding error. Its message quotes no length: after a wrong one, a secret may be
 /// taken for the next.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum CursorErrorKind {
     /// More bytes are needed than remain.

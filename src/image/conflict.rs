@@ -4,6 +4,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Severity};
 use crate::log::Log;
 use crate::source::RecordRef;
+use std::hash::Hash;
 
 /// A record that the image rejects, or applies but reports.
 #[derive(Clone, Debug)]
@@ -30,6 +31,13 @@ impl Conflict {
             conflicting_record: None,
             is_applied: false,
         }))
+    }
+
+    /// See [`Defect::identified_by`].
+    #[track_caller]
+    pub(crate) fn identified_by(mut self, facts: impl Hash) -> Self {
+        self.0.defect = self.0.defect.identified_by(facts);
+        self
     }
 
     pub(crate) fn expected_found(mut self, expected: impl ToString, found: impl ToString) -> Self {

@@ -136,39 +136,41 @@ impl<'a> DecodedRecord<'a> {
     /// Returns a defect if any part of the record was not understood.
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         let record = |frame: &Frame<'_>| format!("{} version {}", self.type_name(), frame.version);
-        let (code, message) = match self {
+        let defect = match self {
             Self::Builtin(_) | Self::CustomSchema(..) | Self::CustomSchemaNewType(_) => {
                 let tags = self.unknown_tag_count();
                 return (tags > 0).then(|| unknown_tags_defect(location(), self.type_name(), tags));
             }
-            Self::Undecodable(error) => return Some(parse_error_defect(location(), error)),
+            Self::Undecodable(error) => parse_error_defect(location(), error),
             Self::AssumedCompatible(_, decoded, frame) => {
-                let applied = format!(
-                    "applied with the layout of version {}, as requested",
+                let message = format!(
+                    "{} is newer than any known version; applied with the layout of version {}, \
+                     as requested",
+                    record(frame),
                     decoded.frame.version
                 );
-                (
-                    Code::UnknownRecordVersion,
-                    format!("{} is newer than any known version; {applied}", record(frame)),
-                )
+                Defect::new(Code::UnknownRecordVersion, location(), message)
+                    .identified_by((frame.api_key, frame.version))
             }
-            Self::CustomSchemaIncompatible(decoded, error) => (
-                Code::UnknownRecordVersion,
-                format!(
+            Self::CustomSchemaIncompatible(decoded, error) => {
+                let frame = &decoded.frame;
+                let message = format!(
                     "{} is described by --schema, but cannot be applied: {error}",
-                    record(&decoded.frame)
-                ),
-            ),
+                    record(frame)
+                );
+                let facts = (frame.api_key, frame.version, error);
+                Defect::new(Code::UnknownRecordVersion, location(), message).identified_by(facts)
+            }
             Self::CustomSchemaTrailingBytes(decoded) => {
-                let record = record(&decoded.frame);
+                let frame = &decoded.frame;
                 let bytes = counted(decoded.leftover.len(), "byte", "bytes");
-                (
-                    Code::LeftoverBytes,
-                    format!("{record} has {bytes} left over, according to --schema"),
-                )
+                let message =
+                    format!("{} has {bytes} left over, according to --schema", record(frame));
+                let facts = (frame.api_key, frame.version, decoded.leftover.len());
+                Defect::new(Code::LeftoverBytes, location(), message).identified_by(facts)
             }
         };
-        Some(Defect::new(code, location(), message))
+        Some(defect)
     }
 
     /// The schema name, or `record` for an unknown type.
@@ -199,10 +201,11 @@ pub(crate) fn type_name(api_key: i16) -> &'static str {
 }
 
 /// Builds the defect for unknown tagged fields. `name` is the record type's name.
-pub(crate) fn unknown_tags_defect(location: Location, name: &str, tags: u32) -> Defect {
-    let tags = counted(tags, "tagged field", "tagged fields");
+pub(crate) fn unknown_tags_defect(location: Location, name: &str, count: u32) -> Defect {
+    let tags = counted(count, "tagged field", "tagged fields");
     let message = format!("{name} has {tags} that no known release writes");
     Defect::new(Code::UnknownTag, location, message)
+        .identified_by((name, count))
         .kafka_behavior("Kafka would ignore unknown tags, and drop them from the next snapshot.")
 }
 
@@ -222,6 +225,7 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             let message = "a record uses the 2.8 preview format, which no later release can read \
                 or upgrade";
             Defect::new(Code::PreviewFrame, location, message)
+                .identified_by(())
                 .expected_found("frame version 1", "frame version 0")
         }
         ParseError::Frame(FrameError::Malformed(
@@ -229,29 +233,34 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             CursorError { position: 0, kind: CursorErrorKind::UnexpectedEnd { left: 0, .. } },
         )) => {
             // Kafka: RecordsIterator throws before the value is decoded.
-            let defect = Defect::new(Code::BadValueFrame, location, "a record has no value");
+            let defect = Defect::new(Code::BadValueFrame, location, "a record has no value")
+                .identified_by(());
             return stops(defect, "Kafka's Raft reader would stop at this record.");
         }
         ParseError::Frame(error) => Defect::new(
             Code::BadValueFrame,
             location,
             format!("a record has an invalid value: {error}"),
-        ),
+        )
+        .identified_by(error),
         &ParseError::UnknownType(Frame { api_key, version, .. }) => {
             let retired =
                 describe_retired_type(api_key).map_or_else(String::new, |text| format!(": {text}"));
             let message = format!("unknown record type {api_key} (version {version}){retired}");
             Defect::new(Code::UnknownRecordType, location, message)
+                .identified_by((api_key, version))
         }
         &ParseError::UnknownVersion(Frame { api_key, version, .. }) => {
             let message = format!(
                 "{} has version {version}, which is newer than any known version",
                 type_name(api_key)
             );
-            let defect = Defect::new(Code::UnknownRecordVersion, location, message).expected_found(
-                format!("version {} at most", highest_version(api_key)),
-                format!("version {version}"),
-            );
+            let defect = Defect::new(Code::UnknownRecordVersion, location, message)
+                .identified_by((api_key, version))
+                .expected_found(
+                    format!("version {} at most", highest_version(api_key)),
+                    format!("version {version}"),
+                );
             // Kafka: AbstractApiMessageSerde; the generated readers check versions of nested
             // structs only.
             if !has_untagged_struct_list(api_key) {
@@ -268,7 +277,8 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             let message = format!(
                 "cannot decode {name} version {version}: {error}, at byte {position} of its value"
             );
-            let defect = Defect::new(Code::BadRecord, location, message);
+            let defect = Defect::new(Code::BadRecord, location, message)
+                .identified_by((api_key, version, error));
             // Kafka: the generated readers ignore the size of a known tag and read the value by its
             // type.
             if let CursorErrorKind::TagSizeMismatch { size, used, .. } = error.kind {
@@ -287,6 +297,7 @@ pub(crate) fn parse_error_defect(location: Location, error: &ParseError<'_>) -> 
             let message =
                 format!("{name} version {} has {bytes} left over: {layout}", frame.version);
             Defect::new(Code::LeftoverBytes, location, message)
+                .identified_by((frame.api_key, frame.version, left.len()))
                 .expected_found("0 bytes left", format!("{bytes} left"))
         }
     };
@@ -301,6 +312,7 @@ pub(super) fn retired_acl_record_defect(location: Location) -> Defect {
         location,
         format!("a record has type 6, version 0: {description}"),
     )
+    .identified_by(())
     .kafka_behavior(
         "It has no effect up to Kafka 3.4. A controller on 3.5 or later would stop at this record.",
     );

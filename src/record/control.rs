@@ -51,7 +51,7 @@ pub struct ParsedControlRecord<'a> {
 }
 
 /// Why a control record cannot be read.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum ControlRecordError {
     /// The key is shorter than 4 bytes.
     #[error("control key of {0} bytes, but 4 are needed")]

@@ -8,7 +8,7 @@ use crate::base::bytes::put_uvarint;
 use crate::record::schema::{DefaultValue, Field, RecordSchema, Schemas, Struct, Type};
 
 /// Why a record cannot be written.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[error("{path}: {kind}")]
 pub struct EncodeError {
     /// The record and field, such as `TopicRecord.Name`.
@@ -18,7 +18,7 @@ pub struct EncodeError {
 }
 
 /// What is wrong with a record to be written.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[non_exhaustive]
 pub enum EncodeErrorKind {
     /// No schema has this name.

@@ -18,7 +18,7 @@ pub struct Frame<'a> {
 }
 
 /// Why a value has no frame.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum FrameError {
     /// Frame version 0: the preview format of Kafka 2.8.
     #[error("frame version 0, the preview format of Kafka 2.8")]
@@ -36,7 +36,7 @@ pub enum FrameError {
 
 named! {
     /// A numeric frame field.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
     pub enum FrameField {
         FrameVersion = "frame version",
         ApiKey = "type",

@@ -18,9 +18,8 @@ mod pipe;
 mod storage;
 
 pub(crate) use archive::{
-    Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, OVER_LIMIT_REASON, Outlined,
-    RetainDecision, TOPIC_DATA_SKIPPED_MESSAGE, decompress_head, decompressed_name,
-    is_compressed_stream,
+    Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, Outlined, RetainDecision,
+    UnreadReason, decompress_head, decompressed_name, is_compressed_stream,
 };
 pub(crate) use budget::{
     BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget,

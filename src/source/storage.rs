@@ -178,7 +178,8 @@ impl Storage {
         let (bytes, damage) = content.map_err(|error| Error::io(error, path))?;
         if let Some(damage) = damage {
             let message = format!("the file is incomplete in the archive: {damage}");
-            defects.push(Defect::new(Code::BadArchive, Location::file(path), message));
+            let defect = Defect::new(Code::BadArchive, Location::file(path), message);
+            defects.push(defect.identified_by(damage));
         }
         Ok(source.push(bytes))
     }

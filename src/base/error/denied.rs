@@ -10,7 +10,7 @@ use std::{fmt, io};
 
 /// The current user was denied access to a file or directory. Other users, including Kafka's, may
 /// still have access.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct PermissionDenied {
     /// The ancestor directory that blocks access; `None` if the path itself does.
     blocking_ancestor: Option<PathBuf>,

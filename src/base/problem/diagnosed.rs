@@ -5,6 +5,7 @@ use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use std::borrow::{Borrow, BorrowMut};
 use std::collections::BTreeSet;
+use std::hash::Hash;
 use std::ops::{Deref, DerefMut};
 
 /// A [`Defect`], whose fields it dereferences to, with its effects and fixes.
@@ -70,6 +71,12 @@ impl Problem {
     /// Overrides the code's default severity.
     pub(crate) fn severity(self, severity: Severity) -> Self {
         Self { defect: self.defect.severity(severity), ..self }
+    }
+
+    /// See [`Defect::identified_by`].
+    #[track_caller]
+    pub(crate) fn identified_by(self, facts: impl Hash) -> Self {
+        Self { defect: self.defect.identified_by(facts), ..self }
     }
 
     /// Adds a subject.

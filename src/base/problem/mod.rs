@@ -5,6 +5,7 @@
 mod code;
 mod diagnosed;
 pub(crate) mod explanations;
+mod fingerprint;
 mod fix;
 mod list;
 mod subject;
@@ -13,6 +14,7 @@ pub(crate) use code::Layer;
 pub use code::{Code, RuleCode};
 pub use diagnosed::{Consequence, ConsequenceKind, Note, Problem};
 pub(crate) use explanations::CodeHelp;
+pub(crate) use fingerprint::Fingerprint;
 pub use fix::{Command, Fix, FixAction, MissingVolume, Timing, When};
 pub(crate) use list::Problems;
 pub use list::{BoundedProblemList, Defects};
@@ -23,6 +25,7 @@ use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::text::named;
 use serde::{Deserialize, Serialize};
+use std::hash::Hash;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -111,6 +114,8 @@ pub struct Defect {
     pub caused_by: Option<CausedBy>,
     /// What sets it apart from other defects of its code.
     pub special_case: Option<DefectSpecialCase>,
+    /// Tells the same fault in another place. `None` if it can be in only one.
+    pub(crate) fingerprint: Option<Fingerprint>,
 }
 
 /// What a defect follows from.
@@ -206,7 +211,7 @@ impl Defect {
     pub(crate) fn permission_denied(path: &Path, denied: &PermissionDenied) -> Self {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let message = format!("cannot read {name}: {denied}");
-        Self::new(Code::NotPermitted, Location::file(path), message)
+        Self::new(Code::NotPermitted, Location::file(path), message).identified_by((name, denied))
     }
 
     /// Creates a defect with the code's default severity.
@@ -228,7 +233,37 @@ impl Defect {
             needed_level: None,
             caused_by: None,
             special_case: None,
+            fingerprint: None,
         }
+    }
+
+    /// Lets the same fault on several nodes share one heading. `facts` must be all the values that
+    /// the summary depends on, or that heading could be false of a node.
+    #[track_caller]
+    pub(crate) fn identified_by(self, facts: impl Hash) -> Self {
+        Self { fingerprint: Some(Fingerprint::new(facts)), ..self }
+    }
+
+    /// For whoever changes the summary later: adds the values that the change depends on.
+    #[track_caller]
+    pub(crate) fn add_identifying_facts(&mut self, facts: impl Hash) {
+        if let Some(earlier) = self.fingerprint {
+            self.fingerprint = Some(Fingerprint::new((earlier, facts)));
+        }
+    }
+
+    /// Whether one summary is true of both, wherever they are.
+    pub(crate) fn is_same_fault(&self, other: &Self) -> bool {
+        let is_same = self.code == other.code
+            && self.fingerprint.is_some()
+            && self.fingerprint == other.fingerprint;
+        debug_assert!(
+            !is_same || self.summary == other.summary,
+            "a fingerprint lacks what tells {:?} from {:?}",
+            self.summary,
+            other.summary
+        );
+        is_same
     }
 
     /// Overrides the code's default severity.

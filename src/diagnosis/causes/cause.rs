@@ -230,11 +230,9 @@ impl Cause {
         lines
     }
 
-    /// Whether `error[code]: summary` would be printed twice. One heading can stand for several
-    /// nodes only if it is true of each, with every ID and path in it.
-    pub(crate) fn has_same_heading(&self, other: &Problem) -> bool {
-        let own = &self.problem;
-        (own.code, own.severity, &own.summary) == (other.code, other.severity, &other.summary)
+    /// Whether its heading can stand for a problem of another node too.
+    fn covers(&self, other: &Problem) -> bool {
+        self.problem.severity == other.severity && self.problem.is_same_fault(other)
     }
 
     /// Makes its heading stand for the same problem on another node too.
@@ -262,6 +260,7 @@ impl Cause {
         let last = last.max(other_last);
         self.problem.summary =
             format!("the end of the log is missing (at least offsets {first}-{last})");
+        self.problem.fingerprint = None;
         self.problem.lost = Some(DataLoss::from_offsets(first..last.plus(1)));
         self.nodes.extend(&other.nodes);
         self.add_subjects_of(&other.problem);
@@ -367,7 +366,7 @@ pub(crate) fn group_by_cause(all: impl IntoIterator<Item = Cause>) -> Vec<Cause>
 pub(crate) fn merge_across_nodes(all: Vec<Cause>) -> Vec<Cause> {
     let mut causes: Vec<Cause> = Vec::new();
     for mut next in all {
-        if let Some(cause) = causes.iter_mut().find(|cause| cause.has_same_heading(&next.problem)) {
+        if let Some(cause) = causes.iter_mut().find(|cause| cause.covers(&next.problem)) {
             cause.nodes.append(&mut next.nodes);
             let is_repeat = cause.problem.defect == next.problem.defect
                 && cause.problem.fixes == next.problem.fixes

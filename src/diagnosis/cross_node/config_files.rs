@@ -84,22 +84,11 @@ pub(super) fn check_files_without_nodes(
         options.server_properties = Some(file.clone());
         let found = check_file_without_node(state, &options);
         if let Some(mut problem) = found.or_else(|| check_ports(state.image(), &all, file)) {
-            name_file(&mut problem, file);
+            problem.location = Location::file(&*file.path);
             problems.push(problem);
         }
     }
     problems
-}
-
-/// No node stands for the file, and several files may have the same name.
-fn name_file(problem: &mut Problem, file: &ServerProperties) {
-    problem.location = Location::file(&*file.path);
-    let name = crate::log::file_name(&file.path);
-    for object in &mut problem.subjects.listed {
-        if let Some(line) = object.name.strip_prefix(&*name) {
-            object.name = format!("{}{line}", file.path.display());
-        }
-    }
 }
 
 /// A warning, since the files may be for different clusters.

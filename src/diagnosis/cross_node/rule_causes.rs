@@ -153,6 +153,7 @@ fn add_problems_of_other_copies(
                 causes.push(Cause::new(problem, Scope::Node, [index]));
             } else if known.all(|it| it.code != problem.code || it.severity < problem.severity) {
                 problem.summary = format!("on {}, {}", cluster.node_name(index), problem.summary);
+                problem.add_identifying_facts(index);
                 causes.push(Cause::new(problem, Scope::State, []));
             }
         }

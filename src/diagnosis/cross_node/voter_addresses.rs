@@ -65,11 +65,10 @@ pub(in crate::diagnosis) fn check_ports(
         let is_served = |(id, ..): &ControllerAddress| {
             endpoints.iter().any(|(other, _, known_port)| other == id && *known_port == port)
         };
-        (!endpoints.iter().filter(is_meant).any(is_served)).then(|| {
-            format!("{key} has {host}:{port}, but controller {id} listens on port {actual}")
-        })
+        (!endpoints.iter().filter(is_meant).any(is_served)).then_some((host, port, id, actual))
     });
-    let summary = wrong.next()?;
+    let (host, port, id, actual) = wrong.next()?;
+    let summary = format!("{key} has {host}:{port}, but controller {id} listens on port {actual}");
     let (severity, kafka) = if wrong.count() + 1 == entries.len() {
         (Severity::Error, "This node would never reach the quorum, and would eventually shut down.")
     } else if is_dynamic {
@@ -82,7 +81,8 @@ pub(in crate::diagnosis) fn check_ports(
                  leader.",
         )
     };
-    let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary);
+    let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary)
+        .identified_by((key, host, port, id, actual));
     let fix = Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
     Some(problem.about_setting(key).severity(severity).kafka_behavior(kafka).fix(fix))
 }

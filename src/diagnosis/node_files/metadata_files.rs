@@ -75,7 +75,7 @@ pub(crate) fn check_files(
             "find another copy. Nothing can be restored from these files, so do not try to repair \
              them",
         );
-        let defect = Defect { summary, kafka_behavior: None, ..missing.clone() };
+        let defect = Defect { summary, kafka_behavior: None, ..missing.clone() }.identified_by(());
         return [Problem::without_advice(defect).fix(fix)].into_iter().collect();
     }
 
@@ -141,6 +141,7 @@ pub(crate) fn apply_startup_effects(
             problem.notes.push(Note::Remark(record));
             problem.summary =
                 format!("the record at offset {offset} refers to a topic that does not exist");
+            problem = problem.identified_by(offset);
         }
         problem.lost = problem.lost.take().or_else(|| event.lost.clone());
         // Of several unfinished snapshots Kafka takes the newest, and the reader the fullest.

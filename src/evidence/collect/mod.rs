@@ -318,7 +318,8 @@ impl Collector<'_> {
                     }
                     Err(message) => {
                         let location = Location::file(&**path);
-                        node.bundle_defect = Some(Defect::new(Code::BadArchive, location, message));
+                        let defect = Defect::new(Code::BadArchive, location, message);
+                        node.bundle_defect = Some(defect.identified_by(message));
                     }
                 }
             }

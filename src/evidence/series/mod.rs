@@ -170,7 +170,8 @@ impl Catalog {
         for copy in series.copies.iter().filter(|it| it.period.ends_long_after(&used.period)) {
             let lost = used.period.end().offset.plus(1)..copy.period.end().offset.plus(1);
             let message = "this later copy is damaged, so the newest records are missing";
-            let defect = Defect::new(Code::UnreadableFile, Location::file(&*copy.path), message);
+            let defect = Defect::new(Code::UnreadableFile, Location::file(&*copy.path), message)
+                .identified_by(());
             defects.push(if lost.is_empty() {
                 defect
             } else {
@@ -179,7 +180,8 @@ impl Catalog {
         }
         for path in &self.undated_paths {
             let message = "this copy cannot be read, and may have the newest records";
-            defects.push(Defect::new(Code::UnreadableFile, Location::file(&**path), message));
+            let defect = Defect::new(Code::UnreadableFile, Location::file(&**path), message);
+            defects.push(defect.identified_by(()));
         }
         defects
     }

@@ -73,21 +73,23 @@ impl EpochTracker {
             // (KAFKA-15345).
             (None, _) if is_epoch_start && base > Offset(0) => {
                 let defect =
-                    mismatch(format!("epoch {epoch} begins without a leader change record"));
+                    mismatch(format!("epoch {epoch} begins without a leader change record"))
+                        .identified_by(epoch);
                 defects.push(defect.expected_found("a leader change", "another record"));
             }
             (Some(leader), Some(before)) if is_same_epoch && leader != before => {
                 let defect = mismatch(format!(
                     "epoch {epoch} has a second leader, {leader}, after {before}"
-                ));
+                ))
+                .identified_by((epoch, leader, before));
                 defects.push(defect.expected_found(before, leader).severity(Severity::Error));
             }
             (Some(_), before)
                 if is_same_epoch && (before.is_some() || self.epoch_starts.len() > 1) =>
             {
-                defects.push(mismatch(format!(
-                    "there is a leader change in the middle of epoch {epoch}"
-                )));
+                let defect =
+                    mismatch(format!("there is a leader change in the middle of epoch {epoch}"));
+                defects.push(defect.identified_by(epoch));
             }
             _ => {}
         }
@@ -147,6 +149,7 @@ impl EpochTracker {
             };
             defects.push(
                 defect(format!("leader-epoch-checkpoint says that {first}{more}"))
+                    .identified_by((&file.entries, &self.epoch_starts, wrong.len()))
                     .kafka_behavior("Kafka would keep these entries."),
             );
         }
@@ -159,6 +162,7 @@ impl EpochTracker {
             let message = format!("leader-epoch-checkpoint does not include {last} of the log yet");
             defects.push(
                 defect(message)
+                    .identified_by(later.len())
                     .severity(Severity::Info)
                     .kafka_behavior("On startup, Kafka would add the missing entries."),
             );
@@ -179,6 +183,7 @@ impl EpochTracker {
             );
             defects.push(
                 defect(message)
+                    .identified_by((file.leader_epoch, epoch))
                     .expected_found(format!("at least {epoch}"), file.leader_epoch)
                     .kafka_behavior("Kafka would use the log's epoch and discard the vote."),
             );
@@ -192,6 +197,7 @@ impl EpochTracker {
                 );
                 defects.push(
                     defect(message)
+                        .identified_by((file.leader_id, leader.epoch, leader.leader))
                         .expected_found(leader.leader, file.leader_id)
                         .conflicts_with(
                             location.clone(),
@@ -214,6 +220,7 @@ impl EpochTracker {
                 );
                 defects.push(
                     defect(message)
+                        .identified_by(leader.epoch)
                         .expected_found(leader.voters.iter().join(", "), voters.iter().join(", "))
                         .conflicts_with(location, "the leader change that lists the voters")
                         .kafka_behavior("Kafka would use each node's own controller.quorum.voters.")
@@ -231,7 +238,8 @@ impl EpochTracker {
                  quorum, but kraft.version is 0",
                 file.voted_id
             );
-            defects.push(defect(message).severity(Severity::Info));
+            defects
+                .push(defect(message).identified_by((file.voted_id, id)).severity(Severity::Info));
         }
     }
 }

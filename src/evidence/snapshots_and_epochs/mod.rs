@@ -33,11 +33,12 @@ pub(crate) fn check_startup_files(log: &Log) -> Defects {
     if let Some(file) = log.files().first()
         && is_empty
     {
-        defects.push(Defect::new(
+        let defect = Defect::new(
             Code::EmptyLog,
             file.location(),
             "there are no records, because no controller has been leader yet",
-        ));
+        );
+        defects.push(defect.identified_by(()));
     }
     defects
 }
@@ -133,6 +134,7 @@ fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
     let mut defects = check_snapshot_file(path, log);
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
+        defect.add_identifying_facts(());
         defect.startup_effect = None;
         defect.kafka_behavior = Some("Kafka would not load this file.".to_owned());
         defect.special_case = Some(crate::base::problem::DefectSpecialCase::InUnusedSnapshot);

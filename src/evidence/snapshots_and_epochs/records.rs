@@ -81,12 +81,10 @@ fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defec
                 defects.push(unknown_tags_defect(location, name, parsed.unknown_tag_count));
             }
             if batch.in_snapshot() && !belongs_in_snapshot(parsed.frame.api_key) {
-                report_misplaced(
-                    batch,
-                    record,
-                    &format!("the snapshot contains a {name}, which Kafka never writes there"),
-                    defects,
-                );
+                let message =
+                    format!("the snapshot contains a {name}, which Kafka never writes there");
+                defects
+                    .push(misplaced(batch, record, &message).identified_by(parsed.frame.api_key));
             }
         }
         Err(unread) if !is_reported => {
@@ -117,6 +115,7 @@ fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut De
         let message = format!("a control record of type {kind} has {count} trailing bytes");
         defects.push(
             Defect::new(Code::LeftoverBytes, location(), message)
+                .identified_by((kind, count))
                 .expected_found("0", count.to_string())
                 .kafka_behavior("Kafka would ignore them."),
         );
@@ -125,15 +124,17 @@ fn check_control_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut De
     let kind = parsed.type_id;
     let snapshot = matches!(kind, SnapshotHeaderRecord::TYPE | SnapshotFooterRecord::TYPE);
     if !batch.in_snapshot() && snapshot {
-        report_misplaced(batch, record, "the log contains a snapshot header or footer", defects);
+        let defect = misplaced(batch, record, "the log contains a snapshot header or footer");
+        defects.push(defect.identified_by(()));
     }
     if batch.in_snapshot() && kind == LeaderChangeMessage::TYPE {
-        report_misplaced(batch, record, "the snapshot contains a leader change", defects);
+        let defect = misplaced(batch, record, "the snapshot contains a leader change");
+        defects.push(defect.identified_by(()));
     }
 }
 
-fn report_misplaced(batch: &Batch<'_>, record: &Record<'_>, message: &str, defects: &mut Defects) {
-    defects.push(Defect::new(Code::MisplacedRecord, batch.record_location(record), message));
+fn misplaced(batch: &Batch<'_>, record: &Record<'_>, message: &str) -> Defect {
+    Defect::new(Code::MisplacedRecord, batch.record_location(record), message)
 }
 
 /// Which records a snapshot holds: those that set something, not those that change or remove it.
@@ -160,7 +161,8 @@ impl InvalidUtf8Finder {
             let message = format!(
                 "{name} contains a string that is not valid UTF-8, at byte {position} of its value"
             );
-            defects.push(Defect::new(Code::BadUtf8, location(), message).kafka_behavior(
+            let defect = Defect::new(Code::BadUtf8, location(), message);
+            defects.push(defect.identified_by((name, position)).kafka_behavior(
                 "Kafka would substitute replacement characters, and keep them in later snapshots.",
             ));
         }

@@ -94,8 +94,8 @@ fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String>
 }
 
 fn difference_defect(difference: &Difference, replayed: &State, location: Location) -> Defect {
-    let name =
-        location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default().display();
+    let file_name = location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default();
+    let name = file_name.display();
     let object = difference.object_description();
     let summary = match difference.action {
         Action::Added | Action::Reported => {
@@ -111,7 +111,8 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
     };
     let cause = explain_if_expected(replayed.image(), difference);
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));
-    let mut defect = Defect::new(Code::SnapshotDiffersFromLog, location.clone(), summary);
+    let mut defect = Defect::new(Code::SnapshotDiffersFromLog, location.clone(), summary)
+        .identified_by((file_name, &difference.id, difference.action, &cause));
     if difference.action == Action::Changed {
         let side = |pick: fn(&FieldChange) -> &Option<Value>| {
             let all = difference.fields.iter().map(|field| {

@@ -27,7 +27,8 @@ pub(super) fn check_header_and_footer(file: &LogFile, log: &Log, defects: &mut D
                 _ => continue,
             };
             let defect =
-                Defect::new(Code::MisplacedRecord, batch.record_location(&record), message);
+                Defect::new(Code::MisplacedRecord, batch.record_location(&record), message)
+                    .identified_by(record.control_type());
             defects.push(
                 defect.kafka_behavior("Kafka would continue and apply the records after it."),
             );
@@ -61,6 +62,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         );
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.location(), message)
+                .identified_by((epoch, found, last_offset))
                 .expected_found(found, epoch)
                 .conflicts_with(batch.location(), format!("a batch of epoch {found}"))
                 .kafka_behavior(
@@ -83,6 +85,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         );
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.location(), message)
+                .identified_by((header, time))
                 .severity(Severity::Warning)
                 .expected_found(time.0, header.0)
                 .conflicts_with(batch.location(), "the batch that holds its last offset")
@@ -99,6 +102,7 @@ pub(super) fn check_against_log(file: &LogFile, log: &Log, defects: &mut Defects
         );
         defects.push(
             Defect::new(Code::SnapshotInsideBatch, file.location(), message)
+                .identified_by((snapshot_end, from, to))
                 .conflicts_with(batch.location(), "the batch"),
         );
     }

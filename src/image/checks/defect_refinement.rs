@@ -72,6 +72,7 @@ fn annotate_removed_topics(defects: &mut Defects, log: &Log) {
             None => "the topic".to_owned(),
         };
         defect.summary.push_str(&format!(": {name} was removed at offset {offset}"));
+        defect.add_identifying_facts((names.get(&id), offset));
         defect.conflict = Some((location.clone(), format!("{name} is removed")));
     });
 }

@@ -49,7 +49,8 @@ fn open_transaction_defect(image: &Image, open: &Transaction) -> Defect {
         Code::OpenTransaction,
         record_location(image.log(), open.begin_record),
         message,
-    );
+    )
+    .identified_by((&open.name, open.record_count));
     if image
         .features()
         .metadata_version()
@@ -73,9 +74,13 @@ fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
     // No release writes these without a metadata.version.
     let is_recent = image.features().non_metadata_features().next().is_some()
         || !image.cluster().controllers().is_empty();
-    let message = if damage.stored().iter().any(truncates_snapshot) {
+    let is_snapshot_cut = damage.stored().iter().any(truncates_snapshot);
+    let has_gap = damage.counts().any(|(code, ..)| code == Code::OffsetGap);
+
+    let facts = (is_snapshot_cut, has_gap, in_transaction, is_recent);
+    let message = if is_snapshot_cut {
         "metadata.version is not recorded in the readable part of the snapshot"
-    } else if damage.counts().any(|(code, ..)| code == Code::OffsetGap) {
+    } else if has_gap {
         "metadata.version is not recorded in the readable part of the log"
     } else if in_transaction {
         "metadata.version is not recorded outside the transaction that never ended"
@@ -84,7 +89,8 @@ fn no_metadata_version_defect(image: &Image, in_transaction: bool) -> Defect {
     } else {
         "metadata.version is not recorded, as in logs written by Kafka 3.0 to 3.2"
     };
-    let defect = Defect::new(Code::NoMetadataVersion, Location::default(), message);
+    let defect =
+        Defect::new(Code::NoMetadataVersion, Location::default(), message).identified_by(facts);
     if is_recent {
         defect
             .severity(Severity::Error)
@@ -124,6 +130,7 @@ fn check_shared_directories(log: &Log, image: &Image, defects: &mut Defects) {
                 record_location(log, broker.log_dirs_record),
                 message,
             )
+            .identified_by((broker.id, directory, owner))
             .conflicts_with(
                 record_location(log, record),
                 format!("broker {owner} with the same directory"),

@@ -28,13 +28,14 @@ pub(crate) fn check(log: &Log, image: &Image, defects: &mut Defects) {
         return;
     };
     let kinds: Vec<_> = lost.iter().map(|(description, _)| *description).collect();
-    let kinds = join_and(&kinds);
     let message = format!(
-        "the state contains {kinds}, which metadata.version {} does not support",
+        "the state contains {}, which metadata.version {} does not support",
+        join_and(&kinds),
         MetadataVersionText(level)
     );
     defects.push(
         Defect::new(Code::UnrepresentableState, record_location(log, set), message)
+            .identified_by((kinds, level))
             .conflicts_with(record_location(log, first), "the first such record")
             .kafka_behavior(
                 "No controller would start. While loading, it rewrites the state at that level, \

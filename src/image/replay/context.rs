@@ -75,6 +75,7 @@ impl ReplayContext<'_> {
             defect.summary.push_str(&format!(
                 " (it may date from before offset {start}, and that history is missing)"
             ));
+            defect.add_identifying_facts(start);
         }
         self.observer.on_conflict(handle, &defect, applied);
 

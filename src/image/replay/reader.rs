@@ -179,7 +179,8 @@ impl<'a> ReplayContext<'a> {
                 };
                 let message = format!("a control record has type {kind}, {reason}");
                 let defect =
-                    Defect::new(Code::BadControlRecord, self.record_location(record), message);
+                    Defect::new(Code::BadControlRecord, self.record_location(record), message)
+                        .identified_by(kind);
                 self.result
                     .record_defects
                     .push(defect.kafka_behavior("Kafka's Raft reader would stop here."));
@@ -190,6 +191,7 @@ impl<'a> ReplayContext<'a> {
                     self.record_location(record),
                     error.to_string(),
                 )
+                .identified_by(error)
                 .lost(single_record_loss(record, in_snapshot))
                 .kafka_behavior("Kafka's Raft reader would stop here.");
                 self.report_defect(defect, replay);
@@ -290,6 +292,7 @@ impl<'a> ReplayContext<'a> {
             );
             let mut defect =
                 Defect::new(Code::DraftVersion, record_location(self.log, handle), message)
+                    .identified_by((api_key, version))
                     .kafka_behavior(
                         "A controller on any of these releases would stop at this record, and so \
                          would a broker that cannot decode it.",
@@ -318,6 +321,7 @@ impl<'a> ReplayContext<'a> {
         );
         let mut defect =
             Defect::new(Code::PrematureRecordVersion, record_location(self.log, handle), message)
+                .identified_by((api_key, version, level))
                 .expected_found(
                     format!("metadata.version {} or later", first.level),
                     level.to_string(),

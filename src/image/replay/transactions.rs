@@ -108,6 +108,7 @@ impl ImageBuilder {
                             handle,
                             "a transaction begins while another is still open",
                         )
+                        .identified_by(())
                         .conflicts_with(open.begin, "start of the open transaction")
                         .kafka_behavior(
                             "A controller would stop at this record. Brokers would skip it.",
@@ -255,7 +256,8 @@ impl ImageBuilder {
         match record {
             R::BeginTransaction(_) | R::EndTransaction(_) | R::AbortTransaction(_) => {
                 let message = "the snapshot contains a transaction record, which is not allowed";
-                context.report_conflict(Conflict::new(Code::BadTransaction, handle, message));
+                let conflict = Conflict::new(Code::BadTransaction, handle, message);
+                context.report_conflict(conflict.identified_by(()));
             }
             _ => self.apply(handle, record, context),
         }
@@ -282,6 +284,7 @@ impl ImageBuilder {
                         "kraft.version {level} is not supported by any release up to {NEWEST_RELEASE}"
                     );
                     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
+                        .identified_by(level)
                         .expected_found("0 or 1", level);
                     context.report_conflict(
                         conflict
@@ -303,8 +306,9 @@ impl ImageBuilder {
                          {retained}",
                         voters.voters.len()
                     );
-                    let conflict =
-                        Conflict::new(Code::InvalidValue, handle, message).mark_applied();
+                    let conflict = Conflict::new(Code::InvalidValue, handle, message)
+                        .identified_by(voters.voters.len())
+                        .mark_applied();
                     context.report_conflict(
                         conflict
                             .kafka_behavior("Kafka has no such limit.")
@@ -369,6 +373,7 @@ impl ImageBuilder {
         );
         context.report_conflict(
             Conflict::new(Code::RecordsAfterAbort, handle, message)
+                .identified_by(count)
                 .conflicts_with(transaction.begin_record, "start of the aborted transaction")
                 .kafka_behavior(
                     "Controllers would revert the aborted records, but brokers would apply them.",
@@ -392,4 +397,5 @@ impl OpenTransaction {
 
 fn unopened_transaction_conflict(handle: RecordRef, verb: &str) -> Conflict {
     Conflict::new(Code::BadTransaction, handle, format!("a transaction {verb}, but none is open"))
+        .identified_by(verb)
 }

@@ -86,6 +86,7 @@ impl Image {
                         handle,
                         format!("a record removes ACL {}, which does not exist", r.id),
                     )
+                    .identified_by(r.id)
                 };
                 no_conflict(removed(self.acls.remove(&r.id).ok_or_else(absent)?))
             }
@@ -124,6 +125,7 @@ fn check_producer_ids(before: (i64, RecordRef), after: (i64, RecordRef)) -> Opti
             after.1,
             "the next producer ID does not increase, so IDs are reused",
         )
+        .identified_by(())
         .expected_found(format!("more than {}", before.0), after.0)
         .conflicts_with(before.1, format!("the next producer ID is {}", before.0))
         .mark_applied()
@@ -143,6 +145,7 @@ fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Re
             handle,
             "a delegation token has a principal without a colon",
         )
+        .identified_by(())
     };
     is_valid.then_some(()).ok_or_else(wrong)
 }
@@ -151,5 +154,5 @@ fn check_principals(handle: RecordRef, record: &DelegationTokenRecord<'_>) -> Re
 fn missing_credential_conflict(handle: RecordRef, user: &str) -> Conflict {
     let summary =
         format!("a record removes the SCRAM credential of {}, which does not exist", Quoted(user));
-    Conflict::new(Code::RemovesAbsentObject, handle, summary).mark_applied()
+    Conflict::new(Code::RemovesAbsentObject, handle, summary).identified_by(user).mark_applied()
 }

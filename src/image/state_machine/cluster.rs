@@ -173,7 +173,8 @@ impl Cluster {
         if record.end_points.iter().any(|e| e.name.bytes().is_empty()) {
             let message =
                 format!("broker {} registers a listener without a name", record.broker_id);
-            return Err(Conflict::new(Code::InvalidValue, handle, message));
+            let conflict = Conflict::new(Code::InvalidValue, handle, message);
+            return Err(conflict.identified_by(record.broker_id));
         }
         // Kafka: the image stores it as null; ClusterControlManager.replay throws.
         let mut protocols = record.end_points.iter().map(|e| e.security_protocol);
@@ -181,6 +182,7 @@ impl Cluster {
             let message =
                 format!("broker {} registers an unknown security protocol", record.broker_id);
             Conflict::new(Code::InvalidValue, handle, message)
+                .identified_by(record.broker_id)
                 .expected_found("0 to 3", unknown)
                 .mark_applied()
         });
@@ -230,7 +232,8 @@ impl Cluster {
             None => {
                 let message =
                     format!("a record unregisters broker {id}, which was never registered");
-                Some(Conflict::new(Code::RemovesAbsentObject, handle, message).mark_applied())
+                let conflict = Conflict::new(Code::RemovesAbsentObject, handle, message);
+                Some(conflict.identified_by(id).mark_applied())
             }
             Some(broker) if broker.epoch != epoch => {
                 Some(epoch_conflict(handle, broker, epoch).mark_applied())
@@ -248,7 +251,7 @@ impl Cluster {
     ) -> Result<Broker, Conflict> {
         let Some(broker) = self.brokers.get(&id) else {
             let message = format!("a record changes broker {id}, which is not registered");
-            return Err(Conflict::new(Code::UnknownBroker, handle, message));
+            return Err(Conflict::new(Code::UnknownBroker, handle, message).identified_by(id));
         };
         if broker.epoch != epoch {
             return Err(epoch_conflict(handle, broker, epoch));
@@ -289,7 +292,9 @@ impl Cluster {
         let invalid = |field: &str, expected: &str, found: i8| {
             let message =
                 format!("a change to broker {} has an unknown {field} value", record.broker_id);
-            Conflict::new(Code::InvalidValue, handle, message).expected_found(expected, found)
+            Conflict::new(Code::InvalidValue, handle, message)
+                .identified_by((record.broker_id, field))
+                .expected_found(expected, found)
         };
         match record.fenced.value() {
             fencing_change::NONE => {}
@@ -330,7 +335,8 @@ impl Cluster {
                     "controller {} registers a listener without a name",
                     record.controller_id
                 );
-                return Err(Conflict::new(Code::InvalidValue, handle, message));
+                let conflict = Conflict::new(Code::InvalidValue, handle, message);
+                return Err(conflict.identified_by(record.controller_id));
             }
             if !SECURITY_PROTOCOLS.contains(&endpoint.security_protocol) {
                 let message = format!(
@@ -338,6 +344,7 @@ impl Cluster {
                     record.controller_id
                 );
                 return Err(Conflict::new(Code::InvalidValue, handle, message)
+                    .identified_by(record.controller_id)
                     .expected_found("0 to 3", endpoint.security_protocol));
             }
         }
@@ -367,7 +374,9 @@ impl Cluster {
         let conflict = before.is_none().then(|| {
             let message =
                 format!("a record unregisters controller {id}, which was never registered");
-            Conflict::new(Code::RemovesAbsentObject, handle, message).mark_applied()
+            Conflict::new(Code::RemovesAbsentObject, handle, message)
+                .identified_by(id)
+                .mark_applied()
         });
         (Change::Controller { id, before, after: None }, conflict)
     }
@@ -381,6 +390,7 @@ fn epoch_conflict(handle: RecordRef, broker: &Broker, epoch: i64) -> Conflict {
          {registered}"
     );
     Conflict::new(Code::BrokerEpochMismatch, handle, message)
+        .identified_by((id, epoch, registered))
         .expected_found(broker.epoch, epoch)
         .conflicts_with(broker.registration, format!("registration with epoch {}", broker.epoch))
 }

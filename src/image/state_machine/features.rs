@@ -70,6 +70,7 @@ impl Features {
             KRAFT_VERSION => {
                 let message = "a feature level record sets kraft.version, which has no effect";
                 let no_effect = Conflict::new(Code::InvalidValue, handle, message)
+                    .identified_by(())
                     .severity(Severity::Info)
                     .kafka_behavior("Kafka 4.0 and later would skip it. Kafka 3.9 stored it.")
                     .mark_controller_continues()
@@ -106,6 +107,7 @@ impl Features {
                 handle,
                 "metadata.version is set to an invalid level",
             )
+            .identified_by(())
             .expected_found("1 or more", level);
             if let Some((old, record)) = self.metadata_version {
                 conflict = conflict
@@ -120,6 +122,7 @@ impl Features {
                     format!("metadata.version {level} is unknown to this version of kraftlens");
                 Some(
                     Conflict::new(Code::InvalidValue, handle, message)
+                        .identified_by(level)
                         .severity(Severity::Warning)
                         .kafka_behavior(
                             "A release that does not know this level would keep the previous one, \
@@ -134,6 +137,7 @@ impl Features {
                 );
                 Some(
                     Conflict::new(Code::UnsupportedLevel, handle, message)
+                        .identified_by(level)
                         .expected_found(
                             format!("{} or later", MetadataVersionText(levels::MIN_LEVEL_FOR_4X)),
                             version,
@@ -176,6 +180,7 @@ fn check_level_supported(handle: RecordRef, name: &str, level: i16) -> Option<Co
         ),
     };
     let conflict = Conflict::new(Code::UnsupportedLevel, handle, message)
+        .identified_by((name, level))
         .expected_found(format!("0 to {highest}"), level)
         .kafka_behavior(
             "A controller would stop at this record unless its build supports the level. Brokers \

@@ -579,6 +579,7 @@ fn classify_directories(listed: Option<Array<'_, Uuid>>, replica_count: usize) -
 #[cold]
 fn recovery_state_conflict(handle: RecordRef, state: i8) -> Conflict {
     Conflict::new(Code::InvalidValue, handle, "a partition has an unknown leader recovery state")
+        .identified_by(())
         .expected_found("0 (recovered) or 1 (recovering)", state)
 }
 
@@ -589,6 +590,7 @@ fn directory_count_mismatch(handle: RecordRef, replicas: usize, directories: usi
         handle,
         format!("a partition has {replicas} replicas but {directories} directories"),
     )
+    .identified_by((replicas, directories))
     .expected_found(format!("{replicas} directories"), directories)
 }
 

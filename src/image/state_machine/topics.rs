@@ -78,6 +78,7 @@ fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Confl
     let id = before.id;
     let partitions = counted(before.partitions.len(), "partition", "partitions");
     let same = *before.name == *name;
+    let facts = (name, id, &before.name, before.partitions.len());
     let name = Quoted(name);
     let message = if same {
         format!("topic {name} is recreated with the same ID {id}, losing its {partitions}")
@@ -85,6 +86,7 @@ fn duplicate_id_conflict(before: &Topic, name: &str, handle: RecordRef) -> Confl
         format!("topic {name} reuses the ID {id} of {old}, losing that topic's {partitions}")
     };
     let conflict = Conflict::new(Code::DuplicateTopicId, handle, message)
+        .identified_by(facts)
         .conflicts_with(before.record, format!("topic {old}, with {partitions}"))
         .mark_applied();
     if same {
@@ -322,6 +324,7 @@ impl Topics {
                         other.id
                     ),
                 )
+                .identified_by((name.0, id, other.id))
                 .expected_found(format!("ID {}", other.id), format!("ID {id}"))
                 .conflicts_with(other.record, format!("topic {name} with ID {}", other.id))
                 .mark_applied()
@@ -477,6 +480,7 @@ impl Topics {
                 Quoted(&name)
             );
             return Err(Conflict::new(Code::InvalidValue, handle, message)
+                .identified_by(&name)
                 .expected_found("-1", state.display_name()));
         }
         let topic =
@@ -486,7 +490,7 @@ impl Topics {
                         "a record sets the mirror of topic {}, which does not exist",
                         Quoted(&name)
                     );
-                    Conflict::new(Code::UnknownTopic, handle, message)
+                    Conflict::new(Code::UnknownTopic, handle, message).identified_by(&name)
                 },
             )?;
         let after = record.mirror_name.is_some().then_some(handle);
@@ -513,7 +517,7 @@ impl Topics {
         } else {
             let message =
                 format!("a record clears the ELR of topic {}, which does not exist", Quoted(&name));
-            return Err(Conflict::new(Code::UnknownTopic, handle, message));
+            return Err(Conflict::new(Code::UnknownTopic, handle, message).identified_by(&name));
         };
         let mut cleared = Vec::new();
         for slot in slots {
@@ -637,10 +641,12 @@ fn find_partition_mut<'t>(
             "a record changes partition {id} of topic {}, which has no such partition",
             Quoted(&topic.name)
         );
-        Conflict::new(Code::UnknownPartition, handle, message).conflicts_with(
-            topic.record,
-            format!("the topic, with {}", counted(count, "partition", "partitions")),
-        )
+        Conflict::new(Code::UnknownPartition, handle, message)
+            .identified_by((id, &topic.name))
+            .conflicts_with(
+                topic.record,
+                format!("the topic, with {}", counted(count, "partition", "partitions")),
+            )
     })
 }
 
@@ -657,6 +663,7 @@ fn unknown_topic_conflict(handle: RecordRef, what: &str, id: Uuid) -> Conflict {
         handle,
         format!("a record {what} topic ID {id}, which does not exist"),
     )
+    .identified_by((what, id))
 }
 
 impl RecordResolver<'_> {

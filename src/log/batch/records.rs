@@ -92,7 +92,7 @@ fn read_nullable_bytes<'a>(cursor: &mut Cursor<'a>) -> Result<Option<&'a [u8]>, 
 }
 
 /// Why a record cannot be read, or why the records of a batch are not what its header says.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct RecordError {
     /// The byte in the buffer of the records (the file, unless the batch is compressed).
     pub position: Position,
@@ -105,7 +105,7 @@ pub struct RecordError {
 }
 
 /// What is wrong with the records of a batch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum RecordErrorKind {
     /// A record length that cannot be read, is negative, or goes beyond the batch.

@@ -131,7 +131,8 @@ impl ScannedFile {
                 Code::UnsupportedMagic,
                 format!("a batch has magic {magic}, but metadata logs use magic 2"),
                 batch,
-            );
+            )
+            .identified_by(magic);
             let kafka = if is_valid {
                 "Kafka's Raft reader would stop here."
             } else {
@@ -143,7 +144,8 @@ impl ScannedFile {
                 Code::CrcMismatch,
                 format!("the metadata batch at offset {first} failed its CRC check"),
                 batch,
-            );
+            )
+            .identified_by(first);
             self.batch_defects.push(
                 defect
                     .expected_found(computed, header.crc)
@@ -169,8 +171,11 @@ impl ScannedFile {
                     };
                     // A bad CRC is already reported.
                     if is_valid {
-                        self.batch_defects
-                            .push(defect(code, message, records).kafka_behavior(kafka));
+                        self.batch_defects.push(
+                            defect(code, message, records)
+                                .identified_by((header.codec(), reason))
+                                .kafka_behavior(kafka),
+                        );
                     }
                 }
             }
@@ -188,7 +193,8 @@ impl ScannedFile {
             Code::BatchTooLarge,
             Location::new(&self.path, self.tail_start, offset),
             message,
-        );
+        )
+        .identified_by(bytes);
         self.batch_defects.push(
             defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("Kafka has no such limit."),
         );

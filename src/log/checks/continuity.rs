@@ -88,7 +88,7 @@ pub(crate) fn check_continuity<'a>(
                      crash",
                     file.size
                 );
-                defects.push(defect.severity(Severity::Info));
+                defects.push(defect.identified_by(file.size).severity(Severity::Info));
             }
             // Zero bytes represent no offsets.
             Some(defect) if file.tail == Tail::Zeros => defects.push(defect),
@@ -155,6 +155,7 @@ impl<'a> ContinuityChecker<'a> {
         let summary =
             format!("the batch has base offset {found}, but its neighbors imply {expected_offset}");
         let defect = Defect::new(Code::MisnumberedBatch, file.batch_location(before), summary)
+            .identified_by((found, expected_offset))
             .expected_found(expected_offset, found);
         defects.push(if file.kind.can_index_offset(before.last_offset()) {
             defect.kafka_behavior(
@@ -233,6 +234,7 @@ impl<'a> ContinuityChecker<'a> {
                     "start a new segment here"
                 };
                 Defect::new(Code::OffsetGap, file.batch_location(entry), missing)
+                    .identified_by((next, last))
                     .lost(DataLoss::from_offsets(next..base))
                     .kafka_behavior(format!(
                         "Kafka would {action} and continue after the missing records."
@@ -240,7 +242,8 @@ impl<'a> ContinuityChecker<'a> {
             }
             Ordering::Less => {
                 let message = format!("the batch begins at offset {base}, but {next} was expected");
-                let defect = Defect::new(Code::OffsetOverlap, file.batch_location(entry), message);
+                let defect = Defect::new(Code::OffsetOverlap, file.batch_location(entry), message)
+                    .identified_by((base, next));
                 if fits_segment {
                     defect.kafka_behavior(
                         "Kafka would open the log without an error, and read these offsets twice.",
@@ -284,12 +287,14 @@ impl<'a> ContinuityChecker<'a> {
                     "Kafka would open the log without an error, and treat {last} as its last epoch."
                 );
                 Defect::new(Code::EpochDecreases, file.batch_location(outlier), message)
+                    .identified_by((last, epoch))
                     .expected_found(epoch, last)
                     .kafka_behavior(kafka_behavior)
             }
             None => {
                 let message = format!("epoch {epoch} follows the higher epoch {last}");
                 Defect::new(Code::EpochDecreases, file.batch_location(entry), message)
+                    .identified_by((last, epoch))
                     .expected_found(format!("at least {last}"), epoch)
                     .kafka_behavior("Kafka would open the log without an error.")
             }

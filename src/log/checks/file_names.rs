@@ -43,6 +43,7 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
         let segment =
             if name.ends_with(".log") { read_base_and_correct_name(storage, path) } else { None };
         let defect = Defect::new(Code::MisnamedFile, Location::file(path), message)
+            .identified_by(name)
             .kafka_behavior("Kafka would refuse to start.");
         return Some(match segment {
             Some((_, correct_name)) => defect.suggest_rename(path, &correct_name),
@@ -54,6 +55,7 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
         .then(|| {
             let message = format!("{name} should be named {correct_name}");
             Defect::new(Code::MisnamedFile, Location::file(path), message)
+                .identified_by((&name, &correct_name))
                 .severity(Severity::Warning)
                 .kafka_behavior(
                     "Kafka would not find the file, and would start without its records.",
@@ -106,6 +108,7 @@ fn check_dir_name(storage: &Storage, dir: &Path) -> Option<Defect> {
     let kafka = "A broker would refuse to start, and a controller would begin an empty log.";
     Some(
         Defect::new(Code::MisnamedFile, Location::file(dir), message)
+            .identified_by(name)
             .kafka_behavior(kafka)
             .suggest_rename(dir, METADATA_DIR),
     )
@@ -130,6 +133,7 @@ fn check_swap_files(paths: &[PathBuf], defects: &mut Defects) {
         );
         let kafka = "On startup, Kafka would swap it in and delete the segments that it covers.";
         let defect = Defect::new(Code::MisnamedFile, Location::file(&**path), message)
+            .identified_by(base)
             .severity(Severity::Warning);
         defects.push(defect.startup_effect(StartupEffect::SwapsSegment, kafka));
     }
@@ -172,6 +176,7 @@ pub(crate) fn check_missing_meta_properties(storage: &Storage, dir: &Path) -> Op
             Location::file(log_dir.join("meta.properties")),
             message,
         )
+        .identified_by(found)
         .kafka_behavior("Kafka would refuse to start."),
     )
 }

@@ -93,8 +93,14 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         _ => return None,
     };
 
-    let mut defect =
-        Defect::new(Code::MissingLogEnd, Location::file(file), message).kafka_behavior(kafka);
+    // Which message it is, and the offsets that this one names.
+    let reached = former_end.map(|(former_end, _)| former_end);
+    let lost_segment = index.filter(|_| reached.is_none()).map(|(base, _)| base);
+    let named_end = (!lacks_segments || reached.is_none()).then_some(end);
+    let facts = (is_log_missing, lacks_segments, named_end, reached, lost_segment, file == dir);
+    let mut defect = Defect::new(Code::MissingLogEnd, Location::file(file), message)
+        .identified_by(facts)
+        .kafka_behavior(kafka);
     defect.lost = former_end.map(|(former_end, _)| DataLoss::from_offsets(end..former_end));
     if defect.lost.is_none() && !is_log_missing {
         defect.severity = Severity::Warning;

@@ -12,6 +12,7 @@ impl Batch<'_> {
     pub(crate) fn check_not_empty(&self) -> Option<Defect> {
         (self.header.record_count == 0 && self.bytes().len() == HEADER_SIZE).then(|| {
             Defect::new(Code::RecordCountMismatch, self.location(), "a batch has no records")
+                .identified_by(())
                 .lost(DataLoss { record_count: Some(0), ..DataLoss::default() })
                 .kafka_behavior("Kafka's Raft reader would stop at this batch.")
         })
@@ -43,7 +44,8 @@ impl Batch<'_> {
             code,
             location,
             format!("the batch at byte {} is malformed: {error}", self.position()),
-        );
+        )
+        .identified_by((self.position(), error));
         // Kafka: RecordsIterator reads the declared number of records, and requires at least one.
         if matches!(error.kind, BytesAfterRecords(_)) && error.index > 0 {
             return defect.kafka_behavior("Kafka would read only the declared number of records.");
@@ -68,7 +70,8 @@ impl Batch<'_> {
         let delta = record.offset_delta;
         if i64::from(delta) != index {
             let message = format!("record {index} of the batch has offset delta {delta}");
-            let defect = Defect::new(Code::BadRecordFrame, self.record_location(record), message);
+            let defect = Defect::new(Code::BadRecordFrame, self.record_location(record), message)
+                .identified_by((index, delta));
             defects.push(
                 defect
                     .expected_found(index, delta)
@@ -88,7 +91,8 @@ impl Batch<'_> {
             Code::UnexpectedRecordForm,
             self.record_location(record),
             format!("a record has {form}"),
-        );
+        )
+        .identified_by(form);
         defects.push(defect.kafka_behavior("Kafka's Raft reader would stop here."));
     }
 
@@ -99,7 +103,8 @@ impl Batch<'_> {
         let span = i64::from(self.header.last_offset_delta) + 1;
         if span != i64::from(count) {
             let message = format!("a batch declares {count} records but spans {span} offsets");
-            let defect = Defect::new(Code::RecordCountMismatch, self.location(), message);
+            let defect = Defect::new(Code::RecordCountMismatch, self.location(), message)
+                .identified_by((count, span));
             defects.push(defect.expected_found(span, count).kafka_behavior(
                 "Kafka would open the log without an error, and trust the header.",
             ));

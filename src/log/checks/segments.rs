@@ -20,6 +20,7 @@ pub(crate) fn check_segments(segments: &[ScannedFile], defects: &mut Defects) {
         let message =
             format!("the segment is named {base} but begins at offset {}", first.base_offset);
         let defect = Defect::new(Code::SegmentNameMismatch, file.batch_location(first), message)
+            .identified_by((base, first.base_offset))
             .expected_found(base, first.base_offset);
         defects.push(if file.kind.can_index_offset(first.last_offset()) {
             defect.kafka_behavior(
@@ -60,6 +61,7 @@ pub(crate) fn check_empty_last_segment(
             base.plus(-1)
         );
         let defect = Defect::new(Code::OffsetGap, file.location(), message)
+            .identified_by((known_end, base, &name))
             .lost(DataLoss::from_offsets(known_end..base));
         return Some(defect.startup_effect(
             StartupEffect::Hangs,
@@ -73,6 +75,7 @@ pub(crate) fn check_empty_last_segment(
              offset {offset}"
         );
         Defect::new(Code::OffsetOverlap, file.location(), message)
+            .identified_by((&name, base, offset))
             .conflicts_with(last_file.batch_location(last), "last batch of the log")
             .kafka_behavior(format!(
                 "Kafka would reuse offsets from {base} onward for new records."
@@ -96,6 +99,7 @@ pub(crate) fn check_log_start(
 
     let defect = |message: String| {
         Defect::new(Code::NoBaseSnapshot, location, message)
+            .identified_by((from, start))
             .lost(DataLoss::from_offsets(from..start))
     };
     Some(if from > Offset(0) {
@@ -121,5 +125,7 @@ pub(crate) fn partial_log_defect(location: Location, offsets: Range<Offset>) -> 
         offsets.start,
         offsets.end.plus(-1)
     );
-    Defect::new(Code::PartialLog, location, message).lost(DataLoss::from_offsets(offsets))
+    Defect::new(Code::PartialLog, location, message)
+        .identified_by(&offsets)
+        .lost(DataLoss::from_offsets(offsets))
 }

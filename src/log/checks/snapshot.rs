@@ -25,10 +25,8 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
     {
         let location = file.location().with_position(Position(0));
         let message = "the snapshot does not begin with its header";
-        defects.push(
-            Defect::new(Code::NoHeader, location, message)
-                .kafka_behavior(describe_kafka_loading(file)),
-        );
+        let defect = Defect::new(Code::NoHeader, location, message);
+        defects.push(defect.identified_by(()).kafka_behavior(describe_kafka_loading(file)));
     }
     // The footer is the last record, so it also counts as missing when the tail is unreadable.
     if !file.has_footer {
@@ -50,6 +48,7 @@ pub(crate) fn check_snapshot(file: &ScannedFile, defects: &mut Defects) {
         let gap = in_batches.stored().iter().find(|defect| defect.code == Code::OffsetGap);
         let message = "the snapshot has a header and a footer but no data";
         let defect = Defect::new(Code::EmptySnapshot, file.location(), message)
+            .identified_by(())
             .kafka_behavior("Kafka would silently load it as an empty state.");
         return defects.push(Defect { lost: gap.and_then(|gap| gap.lost.clone()), ..defect });
     }
@@ -66,6 +65,7 @@ pub(crate) fn no_footer_defect(file: &ScannedFile, summary_suffix: &str) -> Defe
     };
     let location = file.location().with_position(file.tail_start);
     Defect::new(Code::NoFooter, location, format!("the snapshot {state}{summary_suffix}"))
+        .identified_by((state, summary_suffix))
         .kafka_behavior(describe_kafka_loading(file))
 }
 
@@ -106,6 +106,7 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
         let message = format!("the snapshot's first batch has offset {base} instead of 0");
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.batch_location(first), message)
+                .identified_by(base)
                 .expected_found(0, base)
                 .kafka_behavior("Kafka ignores offsets in a snapshot."),
         );
@@ -127,6 +128,7 @@ fn check_offset_and_epochs(file: &ScannedFile, defects: &mut Defects) {
         }
         defects.push(
             Defect::new(Code::SnapshotIdMismatch, file.batch_location(first), message)
+                .identified_by((epoch, named_epoch, more))
                 .expected_found(named_epoch, epoch)
                 .kafka_behavior("Kafka uses only the file name."),
         );
@@ -194,6 +196,7 @@ pub(crate) fn check_and_find_replay_start(
              {log_epoch})"
         )
     };
+    let ends = (end, epoch, log_end, log_epoch);
     // Kafka: KafkaRaftLog.createLog compares the epochs before the offsets.
     let is_ahead = !snapshot.kind.is_bootstrap() && (epoch, end) > (log_epoch, log_end);
     if is_ahead {
@@ -206,16 +209,16 @@ pub(crate) fn check_and_find_replay_start(
             }
             Ordering::Equal => String::new(),
         };
-        defects.push(conflict(snapshot_ahead_defect(
-            &snapshot.path,
-            compare("is ahead of") + &difference,
-            end..log_end,
-        )));
+        let message = compare("is ahead of") + &difference;
+        let defect = snapshot_ahead_defect(&snapshot.path, message, end..log_end);
+        defects.push(conflict(defect.identified_by(ends)));
     } else if !snapshot.kind.is_bootstrap() && end > log_end {
         let message = compare("has diverged from") + ", which is shorter but has a later epoch";
         let kafka = "Kafka would start with both, and the controller would resign every time it \
                      becomes active.";
-        let defect = conflict(Defect::new(Code::SnapshotIdMismatch, snapshot.location(), message));
+        let defect = conflict(
+            Defect::new(Code::SnapshotIdMismatch, snapshot.location(), message).identified_by(ends),
+        );
         defects.push(defect.startup_effect(StartupEffect::FailsAfterLoading, kafka));
     } else if let Some((file, entry)) =
         batches().find(|(_, entry)| entry.base_offset < end && end < entry.next_offset())
@@ -225,7 +228,8 @@ pub(crate) fn check_and_find_replay_start(
         let message = format!(
             "the snapshot ends at offset {end}, inside the batch with offsets {first}-{last}"
         );
-        let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message);
+        let defect = Defect::new(Code::SnapshotInsideBatch, file.batch_location(entry), message)
+            .identified_by((end, first, last));
         defects.push(defect.kafka_behavior(
             "Kafka replays entire batches, so it would apply the first records twice.",
         ));
@@ -277,6 +281,7 @@ fn check_renamed_snapshot(snapshot: &ScannedFile, segments: &[ScannedFile]) -> O
         Rfc3339(last.max_timestamp),
     );
     let defect = Defect::new(Code::SnapshotIdMismatch, snapshot.location(), summary)
+        .identified_by((end, time, last.last_offset(), last.max_timestamp))
         .severity(Severity::Warning)
         .lost(DataLoss {
             first_and_last_offset: Some((first.base_offset, last.last_offset())),

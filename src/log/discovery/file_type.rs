@@ -23,7 +23,7 @@ pub(crate) const XZ_DESCRIPTION: &str = "an xz archive";
 pub(crate) const BZIP2_DESCRIPTION: &str = "a bzip2 archive";
 
 /// What a file turned out to be.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum FileContent {
     /// Batches of a metadata log, possibly damaged.
     Segment,

@@ -14,7 +14,7 @@ use crate::log::file::{
     FileKind, describe_leftover, file_name, has_metadata_dir_name, parse_log_file_offset,
 };
 use crate::log::side_files::{METADATA_DIR_SIDE_FILES, is_data_partition};
-use crate::source::{Archive, Storage};
+use crate::source::{Archive, Storage, UnreadReason};
 use std::cell::LazyCell;
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -32,11 +32,15 @@ pub struct IgnoredFile {
     pub reason: String,
     /// Whether the user may expect it to be read, unlike an older snapshot or Kafka's leftovers.
     pub(crate) needs_note: bool,
+    /// Whether it is a segment of a topic.
+    pub(crate) is_topic_data: bool,
+    /// Whether it is a snapshot that was later than the requested offset when the log was opened.
+    pub(crate) was_after_cutoff: bool,
 }
 
 impl IgnoredFile {
     /// The reason for ignoring a snapshot that ends after the requested offset or time.
-    pub(crate) const REASON_AFTER_CUTOFF: &str = "later than the requested time or offset";
+    const REASON_AFTER_CUTOFF: &str = "later than the requested time or offset";
     /// Replaces [`Self::REASON_AFTER_CUTOFF`] once the requested offset reaches the snapshot.
     const REASON_REDUNDANT: &str = "an older one and the log give the same state";
 
@@ -45,11 +49,26 @@ impl IgnoredFile {
         let is_snapshot = name.contains(".checkpoint")
             || FileKind::find_in_name(&name).is_some_and(FileKind::is_snapshot);
         let kind = if is_snapshot { "checkpoint" } else { "segment" };
-        Self { path: path.into(), kind: kind.into(), reason: reason.into(), needs_note: false }
+        Self {
+            path: path.into(),
+            kind: kind.into(),
+            reason: reason.into(),
+            needs_note: false,
+            is_topic_data: false,
+            was_after_cutoff: false,
+        }
     }
 
     pub(crate) fn with_note(path: &Path, reason: &str) -> Self {
         Self { needs_note: true, ..Self::new(path, reason) }
+    }
+
+    pub(crate) fn topic_data(path: &Path) -> Self {
+        Self { is_topic_data: true, ..Self::new(path, &UnreadReason::TopicData.to_string()) }
+    }
+
+    pub(crate) fn after_cutoff(path: &Path) -> Self {
+        Self { was_after_cutoff: true, ..Self::new(path, Self::REASON_AFTER_CUTOFF) }
     }
 
     pub(crate) fn is_snapshot(&self) -> bool {
@@ -58,7 +77,7 @@ impl IgnoredFile {
 
     /// Updates the reason for a new last offset of the state.
     pub(crate) fn update_cutoff_reason(&mut self, cutoff: Option<Offset>) {
-        if self.reason == Self::REASON_AFTER_CUTOFF || self.reason == Self::REASON_REDUNDANT {
+        if self.was_after_cutoff {
             let end =
                 FileKind::find_in_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
             let is_later = cutoff.is_some_and(|until| end > Some(until.plus(1)));

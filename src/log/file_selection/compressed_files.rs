@@ -5,7 +5,7 @@ use crate::base::error::{Error, Result};
 use crate::base::problem::Defects;
 use crate::log::{DirListing, LogOptions};
 use crate::source::{
-    BUDGET_PER_INPUT_BYTE, INPUT_BYTES_IN_INITIAL_BUDGET, OVER_LIMIT_REASON, Overlay, Storage,
+    BUDGET_PER_INPUT_BYTE, INPUT_BYTES_IN_INITIAL_BUDGET, Overlay, Storage, UnreadReason,
     decompressed_name,
 };
 use std::io;
@@ -44,7 +44,7 @@ pub(super) fn loader_for(
         let content = file.join(decompressed_name(file));
         remaining_bytes = remaining_bytes
             .checked_sub(archive.size(&content).unwrap_or(0))
-            .ok_or_else(|| Error::io(io::Error::other(OVER_LIMIT_REASON), file))?;
+            .ok_or_else(|| Error::io(io::Error::other(UnreadReason::OverLimit), file))?;
         defects.extend(archive.archive_defects(file));
         overlay.copy_from(file, archive, file);
         *file = content;

@@ -8,7 +8,7 @@ use crate::log::discovery::file_type::{
 };
 use crate::log::discovery::search::contains_metadata;
 use crate::log::file::METADATA_DIR;
-use crate::source::{Archive, Storage, TOPIC_DATA_SKIPPED_MESSAGE, default_to_current_dir};
+use crate::source::{Archive, Storage, default_to_current_dir};
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
@@ -27,7 +27,7 @@ pub(super) fn no_usable_files_error(
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
-    if rejected.iter().all(|file| file.reason == TOPIC_DATA_SKIPPED_MESSAGE) {
+    if rejected.iter().all(|file| file.is_topic_data) {
         return not_metadata_error(storage, dir, FileContent::DataTopicLog);
     }
     let hint = if !first.is_snapshot()

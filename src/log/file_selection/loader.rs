@@ -22,9 +22,7 @@ use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, is_data_partition};
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
-use crate::source::{
-    BufferId, GrowingFile, OVER_LIMIT_REASON, SourceBuffers, Storage, TOPIC_DATA_SKIPPED_MESSAGE,
-};
+use crate::source::{BufferId, GrowingFile, SourceBuffers, Storage, UnreadReason};
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -91,7 +89,7 @@ impl LogLoader {
         let Self { log, limits } = self;
         limits.is_file_compressed = log.storage.is_compressed(path);
         if !limits.try_charge_file() {
-            return Err(Error::io(io::Error::other(OVER_LIMIT_REASON), path));
+            return Err(Error::io(io::Error::other(UnreadReason::OverLimit), path));
         }
         if log.dir.is_none() && is_plan(&log.storage, path) {
             return Ok((FileContent::Snapshot, self.read_plan(path)?));
@@ -151,16 +149,19 @@ impl LogLoader {
             Err(error) if error.as_permission_denied().is_some() => return Err(error),
             Err(error) => {
                 let reason = error.kind().to_string();
-                let is_our_limit = reason == OVER_LIMIT_REASON;
-                let kafka = if is_our_limit {
+                let unread = UnreadReason::of(&error);
+                let kafka = if unread == Some(&UnreadReason::OverLimit) {
                     "Kafka has no such limit."
                 } else {
                     "If Kafka cannot read the file either, it would refuse to start."
                 };
+                let defect = defect(format!("cannot be read: {reason}"));
                 self.log
                     .defects
-                    .push(defect(format!("cannot be read: {reason}")).kafka_behavior(kafka));
-                self.ignore(path, &reason);
+                    .push(defect.identified_by((wanted, &reason)).kafka_behavior(kafka));
+                let is_topic_data = unread == Some(&UnreadReason::TopicData);
+                let file = IgnoredFile { is_topic_data, ..IgnoredFile::new(path, &reason) };
+                self.log.ignored_files.push(file);
                 return Ok(LoadOutcome::Ignored);
             }
         };
@@ -169,15 +170,16 @@ impl LogLoader {
             || is_empty
                 && path.parent().is_some_and(|dir| is_data_partition(&self.log.storage, dir))
         {
-            self.ignore(path, TOPIC_DATA_SKIPPED_MESSAGE);
+            self.log.ignored_files.push(IgnoredFile::topic_data(path));
             return Ok(LoadOutcome::Ignored);
         }
         if content == wanted || is_empty {
             return Ok(LoadOutcome::File(Box::new(file)));
         }
         let reason = format!("it is {}", content.description());
-        let defect =
-            defect(format!("is not valid: {reason}")).lost(DataLoss::from_bytes(file.size));
+        let defect = defect(format!("is not valid: {reason}"))
+            .identified_by((wanted, content))
+            .lost(DataLoss::from_bytes(file.size));
         // A snapshot's offsets begin at 0.
         let fits_name = || {
             FileKind::from_name(&file_name(path))

@@ -28,7 +28,9 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
     let is_control = |head: &[u8]| {
         BatchHeader::parse(head).is_ok_and(|header| header.magic == 2 && header.is_control())
     };
-    let (code, position, message) = match probe() {
+    let probed = probe();
+    let error_kind = probed.as_ref().err().map(io::Error::kind);
+    let (code, position, message) = match probed {
         Ok(((head, 1..), _)) if !is_control(&head) => {
             (Code::NoHeader, Some(0), "does not begin with its header".into())
         }
@@ -48,7 +50,8 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
     };
     let location = Location { position: position.map(Position), ..Location::file(path) };
     let message = format!("an older snapshot {message}");
-    let defect = Defect::new(code, location, message).severity(Severity::Warning);
+    let defect =
+        Defect::new(code, location, message).identified_by(error_kind).severity(Severity::Warning);
     Some(defect.kafka_behavior("Kafka would ignore it and load the newer one."))
 }
 

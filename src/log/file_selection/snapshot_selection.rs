@@ -72,7 +72,8 @@ pub(super) fn select_snapshot(
                 "the snapshot has a later epoch than the log, whose offsets {end}-{log_last} are \
                  not in it"
             );
-            loader.log.defects.push(snapshot_ahead_defect(path, message, end..entry.next_offset()));
+            let defect = snapshot_ahead_defect(path, message, end..entry.next_offset());
+            loader.log.defects.push(defect.identified_by((end, log_last)));
             loader.ignore(
                 path,
                 "it has a later epoch than the log, and a later offset of the log was requested",
@@ -82,7 +83,7 @@ pub(super) fn select_snapshot(
         {
             match trust {
                 _ if at.is_some_and(|at| !at.is_at_or_after_snapshot(&file, last)) => {
-                    loader.ignore(path, IgnoredFile::REASON_AFTER_CUTOFF)
+                    loader.log.ignored_files.push(IgnoredFile::after_cutoff(path))
                 }
                 TrustMode::VerifiedOnly | TrustMode::AllReadable if !file.has_footer => {
                     incomplete.push(*file)

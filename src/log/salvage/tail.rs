@@ -107,6 +107,7 @@ pub(crate) fn tail_defect(
             location,
             format!("the file contains only zeros ({bytes} bytes), so its data is lost"),
         )
+        .identified_by(bytes)
         .severity(Severity::Error),
         Tail::Zeros => {
             let subject = if file.kind.is_snapshot() {
@@ -118,7 +119,8 @@ pub(crate) fn tail_defect(
             };
             let zeros = counted(bytes, "zero byte", "zero bytes");
             let summary = format!("{subject} ends in {zeros}, which is typical after a crash");
-            Defect::new(Code::ZeroTail, location, summary)
+            let facts = (file.kind.is_snapshot(), is_last_segment, bytes);
+            Defect::new(Code::ZeroTail, location, summary).identified_by(facts)
         }
         Tail::Truncated => truncated_batch_defect(
             file,
@@ -186,7 +188,10 @@ fn truncated_batch_defect(
     let location = Location { offset: base.or(location.offset), ..location };
     let record_count = count.and_then(|count| u64::try_from(count).ok());
     let lost = DataLoss { record_count, first_and_last_offset: offsets, bytes: None };
-    Defect { found, ..Defect::new(Code::TruncatedBatch, location, summary).lost(lost) }
+    let intact = file.first_salvageable.first().map(|batch| (batch.complete_record_count, applied));
+    let facts = (file.kind.is_snapshot(), offsets, rest.len(), size, intact, may_grow);
+    let defect = Defect::new(Code::TruncatedBatch, location, summary).identified_by(facts);
+    Defect { found, ..defect.lost(lost) }
 }
 
 /// Reports bytes that are no batch, and the intact batches after them.
@@ -195,7 +200,8 @@ fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason:
     let in_tail = format!("in the remaining {} bytes", file.tail_bytes().len());
     let Some((first, last)) = file.first_salvageable.first().zip(file.first_salvageable.last())
     else {
-        return defect(format!("no valid batch was found {in_tail} ({reason})"));
+        return defect(format!("no valid batch was found {in_tail} ({reason})"))
+            .identified_by((file.tail_bytes().len(), reason));
     };
     let batches = match file.salvageable_count {
         1 => format!("a valid batch ({applied}) follows"),
@@ -206,10 +212,12 @@ fn garbage_defect(file: &ScannedFile, location: Location, applied: &str, reason:
     let next = first.first_and_last_offset.0;
     let end = last.first_and_last_offset.1;
     let found = format!("{batches} at byte {} (offsets {next}-{end}{more})", first.position);
+    let facts = (reason, applied, file.salvageable_count, first.position, next, end);
     let Some(expected) = location.offset.filter(|expected| next > *expected) else {
-        return defect(format!("these bytes are not a batch ({reason}), but {found}"));
+        return defect(format!("these bytes are not a batch ({reason}), but {found}"))
+            .identified_by(facts);
     };
     let summary =
         format!("offsets {expected}-{} are missing ({reason}), but {found}", next.plus(-1));
-    defect(summary).lost(DataLoss::from_offsets(expected..next))
+    defect(summary).identified_by((expected, facts)).lost(DataLoss::from_offsets(expected..next))
 }

@@ -263,6 +263,7 @@ fn read_checked_partition_metadata(
         );
         defects.push(
             Defect::new(Code::SideFileMismatch, Location::file(path.as_path()), message)
+                .identified_by(file.topic_id)
                 .severity(Severity::Error)
                 .expected_found(METADATA_TOPIC_ID, file.topic_id)
                 .kafka_behavior(
@@ -313,6 +314,7 @@ fn load_or_report<T>(
         SideFileError::Denied(denied) => Defect::permission_denied(path, &denied),
         SideFileError::Link(what) | SideFileError::Invalid(what) => {
             bad_side_file_defect(path, format!("{} cannot be parsed: {what}", file_name(path)))
+                .identified_by((path.file_name(), what))
         }
     };
     let loaded = load_file(storage, path, Links::FollowIfPermitted, parse)?;
@@ -356,18 +358,17 @@ const METADATA_VERSION: &[u8] = b"metadata.version";
 // Kafka: KafkaRaftServer.initializeLogDirs: "node ID not found"; MetaPropertiesEnsemble.verify:
 // "cluster ID not found", "Invalid reserved directory ID".
 fn check_meta_properties(file: &MetaProperties, defects: &mut Defects) {
-    let mut report = |what: &str| {
-        defects.push(bad_side_file_defect(&file.path, format!("meta.properties {what}")))
-    };
+    let defect = |what: &str| bad_side_file_defect(&file.path, format!("meta.properties {what}"));
     // Version 1 already fails to parse without it.
     if file.node_id.is_none() {
-        report("(version 0) has no broker.id");
+        defects.push(defect("(version 0) has no broker.id").identified_by(()));
     }
     if file.cluster_id.is_none() {
-        report("has no cluster.id");
+        defects.push(defect("has no cluster.id").identified_by(()));
     }
     if let Some(id) = file.directory_id.filter(Uuid::is_reserved) {
-        report(&format!("has the directory.id {id}, which is reserved"));
+        let what = format!("has the directory.id {id}, which is reserved");
+        defects.push(defect(&what).identified_by(id));
     }
 }
 

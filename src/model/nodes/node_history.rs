@@ -18,7 +18,7 @@ use std::sync::Arc;
 const MAX_EVENTS_PER_NODE: usize = 64;
 
 /// When something happened.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub struct EventTime {

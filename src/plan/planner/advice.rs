@@ -8,7 +8,6 @@ use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::NodeIndex;
 use crate::plan::{Action, Condition, FileEdit, Step};
-use itertools::Itertools as _;
 use std::collections::HashSet;
 
 impl Planner<'_> {
@@ -203,9 +202,14 @@ impl Planner<'_> {
         // The blank disk in the place of a lost one also keeps its broker from starting.
         if cause.problem.code == Code::MissingLogDir {
             let blank = cause.symptoms.iter().filter(|it| it.code == Code::NoMetaProperties);
-            let for_disks: Vec<Fix> = blank.flat_map(|disk| disk.fixes.clone()).collect();
+            let mut for_disks: Vec<Fix> = Vec::new();
+            for fix in blank.flat_map(|disk| &disk.fixes) {
+                if !for_disks.contains(fix) {
+                    for_disks.push(fix.clone());
+                }
+            }
             if !for_disks.is_empty() {
-                return for_disks.into_iter().unique_by(Fix::text).collect();
+                return for_disks;
             }
         }
         fixes

@@ -43,7 +43,8 @@ pub(super) fn check_own_vote(node: &Node, profile: NodeProfile) -> Option<Defect
     // The cluster does not miss a controller that it has removed.
     let severity = if profile.is_broker { Severity::Error } else { Severity::Warning };
     let summary = "quorum-state has a vote for this node itself, which is no longer a voter";
-    let defect = Defect::new(Code::SideFileMismatch, Location::file(&*file.path), summary);
+    let defect =
+        Defect::new(Code::SideFileMismatch, Location::file(&*file.path), summary).identified_by(());
     Some(
         defect
             .startup_effect(StartupEffect::Refuses, "Kafka would fail to start.")
@@ -151,6 +152,7 @@ fn check_formatted(dir: &LogDir) -> Option<Defect> {
         Err(MetaPropertiesError::Malformed(reason)) => {
             let summary = format!("meta.properties cannot be parsed: {reason}");
             let defect = Defect::new(Code::BadSideFile, identity_file(dir), summary)
+                .identified_by(reason)
                 .severity(Severity::Error)
                 .kafka_behavior(
                     "Kafka would mark the log directory as failed, or refuse to start.",
@@ -192,7 +194,11 @@ fn check_directory_id<'a>(dir: &'a LogDir, seen: &mut HashMap<Uuid, &'a LogDir>)
     let other = seen.insert(id, dir)?;
     let summary =
         format!("two log directories share directory.id {id}, so one was copied from the other");
-    Some(mismatch(dir, summary).conflicts_with(identity_file(other), "the same directory.id"))
+    Some(
+        mismatch(dir, summary)
+            .identified_by(id)
+            .conflicts_with(identity_file(other), "the same directory.id"),
+    )
 }
 
 fn check_cluster_id(dir: &LogDir, expected: &str) -> Option<Defect> {

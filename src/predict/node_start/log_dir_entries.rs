@@ -26,7 +26,8 @@ pub(super) fn check_entries(
             let name = file_name(&disk.path);
             let summary =
                 format!("log directory {name} has other directories, and no file of Kafka's");
-            let defect = refusal(Code::UnexpectedDirectory, disk.path.to_path_buf(), summary);
+            let defect = refusal(Code::UnexpectedDirectory, disk.path.to_path_buf(), summary)
+                .identified_by(&name);
             defects.push(defect.special_case(DefectSpecialCase::ForeignLogDir));
             continue;
         }
@@ -43,9 +44,9 @@ pub(super) fn check_entries(
 
 fn check_files(disk: &LogDir, defects: &mut Vec<Defect>) {
     for path in disk.misnamed_files() {
-        let summary =
-            format!("{} is not named after its offset, as Kafka requires", file_name(&path));
-        defects.push(refusal(Code::MisnamedFile, path, summary));
+        let name = file_name(&path);
+        let summary = format!("{name} is not named after its offset, as Kafka requires");
+        defects.push(refusal(Code::MisnamedFile, path.clone(), summary).identified_by(name));
     }
 
     // Checked with Kafka 4.4.0: a missing or empty file does no harm.
@@ -53,7 +54,7 @@ fn check_files(disk: &LogDir, defects: &mut Vec<Defect>) {
     for path in checkpoints.chain(disk.malformed_epoch_files()) {
         let name = path.strip_prefix(&disk.path).unwrap_or(&path);
         let summary = format!("{} is malformed", name.display());
-        defects.push(disk_failure(Code::BadSideFile, path, summary));
+        defects.push(disk_failure(Code::BadSideFile, path.clone(), summary).identified_by(name));
     }
 }
 
@@ -77,7 +78,8 @@ fn check_unexpected_dirs(disk: &LogDir, defects: &mut Vec<Defect>) {
             continue;
         }
         let summary = format!("directory {name} is not named like a partition");
-        defects.push(refusal(Code::UnexpectedDirectory, disk.path.join(&**name), summary));
+        let defect = refusal(Code::UnexpectedDirectory, disk.path.join(&**name), summary);
+        defects.push(defect.identified_by(name));
     }
 }
 
@@ -90,9 +92,11 @@ fn check_partition_dir(
     if let Some(reason) = dir.topic_id.damage() {
         let summary = format!("partition.metadata of {name} cannot be parsed: {reason}");
         if classification.action == DirStartupAction::RefusesToStart {
-            return Some(refusal(Code::BadSideFile, disk.path.join(name), summary));
+            let defect = refusal(Code::BadSideFile, disk.path.join(name), summary);
+            return Some(defect.identified_by((name, reason)));
         }
-        return Some(disk_failure(Code::BadSideFile, disk.path.join(name), summary));
+        let defect = disk_failure(Code::BadSideFile, disk.path.join(name), summary);
+        return Some(defect.identified_by((name, reason)));
     }
     match &dir.topic_id {
         // Checked with Kafka 4.4.0: it cannot create the directory where the link is, but ignores a
@@ -100,11 +104,13 @@ fn check_partition_dir(
         TopicIdFile::BrokenLink if dir.suffix.is_none() => {
             disk.checkpoints.get(dir.topic(), dir.partition).reached()?;
             let summary = format!("{name} is a symlink that does not point to a directory");
-            Some(disk_failure(Code::MissingReplica, disk.path.join(name), summary))
+            let defect = disk_failure(Code::MissingReplica, disk.path.join(name), summary);
+            Some(defect.identified_by(name))
         }
         _ if classification.class == DirClass::Duplicate => {
             let summary = format!("{name} is in more than one of these log directories");
-            Some(refusal(Code::DuplicateDirectory, disk.path.join(name), summary))
+            let defect = refusal(Code::DuplicateDirectory, disk.path.join(name), summary);
+            Some(defect.identified_by(name))
         }
         _ => None,
     }

@@ -34,6 +34,7 @@ fn to_defect((path, WrongOwner { name, uid, mode, kafka_uid }): (PathBuf, WrongO
         "user {uid} owns {name} with mode {mode:04o}, but user {kafka_uid} owns other files"
     );
     Defect::new(Code::WrongOwner, Location::file(path), summary)
+        .identified_by((uid, name, mode, kafka_uid))
 }
 
 // Kafka: LogLoader.removeTempFilesAndCollectSwapFiles wants to read every file, also one that it

@@ -82,8 +82,8 @@ impl ConfigProblem {
 
 /// The key and the value are shown with it, so for an invalid value the rule is enough.
 fn describe_refusal(mistake: &Mistake) -> String {
-    match mistake.value_rule() {
-        Some(rule) => rule.to_owned(),
+    match &mistake.value_rule {
+        Some(rule) => rule.clone(),
         None => format!("{}; {}", mistake.fault, mistake.fix),
     }
 }

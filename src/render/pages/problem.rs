@@ -277,19 +277,19 @@ fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
     let is_new = |symptom: &&Problem| {
         !symptom.has_itemized_subjects()
             && !cause.finding().is_some_and(|finding| finding.restates(symptom.code))
-            && (symptom.summary != problem.summary || cause.nodes.len() < 2)
+            && (!symptom.is_same_fault(problem) || cause.nodes.len() < 2)
     };
     let symptoms: Vec<&Problem> = cause.symptoms.iter().filter(is_new).collect();
     let dir = problem.location.file.as_deref().and_then(Path::parent);
-    let mut previous = &problem.summary;
+    let mut previous = problem;
     for symptom in symptoms.iter().take(MAX_SYMPTOMS) {
-        if symptom.summary == *previous {
+        if symptom.is_same_fault(previous) {
             let place = format_relative_location(&symptom.location, dir);
             rows.push(Row::note(&format!("the same problem occurs at {place}")));
         } else {
             rows.push(Row::note(&symptom.summary));
         }
-        previous = &symptom.summary;
+        previous = symptom;
     }
     rows.extend(hidden_symptoms_row(cause, symptoms.len().saturating_sub(MAX_SYMPTOMS)));
     rows

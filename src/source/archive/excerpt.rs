@@ -1,7 +1,8 @@
 //! What is kept of a topic's files as they stream by. A broker has terabytes of them, and its tar
 //! has to get the same answer as its directory.
 
-use super::retain::{Chunk, TOPIC_DATA_SKIPPED_MESSAGE};
+use super::UnreadReason;
+use super::retain::Chunk;
 use std::io;
 
 /// The end of a file, and an outline of what comes before that.
@@ -43,7 +44,7 @@ impl Excerpt {
     /// Fails for bytes that were not kept.
     pub(crate) fn read_at(&self, position: u64, length: usize) -> io::Result<Vec<u8>> {
         let Some(distance) = position.checked_sub(self.start) else {
-            return Err(io::Error::other(TOPIC_DATA_SKIPPED_MESSAGE));
+            return Err(io::Error::other(UnreadReason::TopicData));
         };
         let rest = self.rest.get(distance as usize..).unwrap_or_default();
         let mut bytes = rest.get(..length).unwrap_or(rest).to_vec();

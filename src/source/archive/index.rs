@@ -2,10 +2,11 @@
 
 use super::excerpt::{Excerpt, ExcerptBuilder};
 use super::member::DeferredMember;
-use super::retain::{Chunk, RetainDecision, TOPIC_DATA_SKIPPED_MESSAGE};
+use super::retain::{Chunk, RetainDecision};
 use super::tar::{self, TarEntry, TarEntryKind, TarInput, TarReader};
 use super::{
-    Archive, ArchiveDamage, FilePermissions, Member, MemberData, resolve_member_path, zip,
+    Archive, ArchiveDamage, FilePermissions, Member, MemberData, UnreadReason, resolve_member_path,
+    zip,
 };
 use crate::source::{Bytes, MemoryBudget, fill_until_error};
 use std::ops::Bound;
@@ -86,7 +87,7 @@ impl Archive {
                     continue;
                 }
                 TarEntryKind::Unreadable(ref reason) => {
-                    MemberData::Unreadable(reason.as_str().into())
+                    MemberData::Unreadable(UnreadReason::other(reason.as_str()))
                 }
                 TarEntryKind::File => match contents {
                     Some(contents) if entry.sparse_regions.is_none() => {
@@ -164,7 +165,12 @@ impl Archive {
         if decision == RetainDecision::TopicData {
             return (self.keep_excerpt(builder, entry.size), decision);
         }
-        (MemberData::Unreadable("it is ignored inside an archive; unpack it".into()), decision)
+        (
+            MemberData::Unreadable(UnreadReason::other(
+                "it is ignored inside an archive; unpack it",
+            )),
+            decision,
+        )
     }
 
     /// Reads a file in a directory that is known to be a topic's.
@@ -275,7 +281,7 @@ impl Archive {
                             found.is_some_and(|dir| self.is_dir(&self.path.join(dir)));
                         MemberData::Link { reason: message.into(), leads_to_dir }
                     } else {
-                        MemberData::Unreadable(message.into())
+                        MemberData::Unreadable(UnreadReason::other(message))
                     };
                     self.try_add_member(name, 0, data, None);
                 } else {
@@ -341,7 +347,9 @@ impl Archive {
                         ))),
                     )
                 }
-                Err(reason) => (entry.uncompressed_size, MemberData::Unreadable(reason.into())),
+                Err(reason) => {
+                    (entry.uncompressed_size, MemberData::Unreadable(UnreadReason::other(reason)))
+                }
             };
             self.try_add_member(name, size, data, None)
         });
@@ -379,7 +387,7 @@ fn shrink(name: &Path, size: u64, data: &MemberData, budget: &MemoryBudget) -> M
 }
 
 fn skipped_topic_data() -> MemberData {
-    MemberData::Unreadable(TOPIC_DATA_SKIPPED_MESSAGE.into())
+    MemberData::Unreadable(UnreadReason::TopicData)
 }
 
 fn borrow_member(contents: &Arc<Bytes>, entry: &TarEntry) -> MemberData {

@@ -1,13 +1,13 @@
 //! Access to member contents, decompressing on demand.
 
-use super::{Archive, Excerpt, MemberData, OVER_LIMIT_REASON, TOPIC_DATA_SKIPPED_MESSAGE, zip};
+use super::{Archive, Excerpt, MemberData, UnreadReason, zip};
 use crate::source::{Bytes, MemoryBudget};
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 /// A member's bytes and any damage, or why it is unreadable.
-type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), Arc<str>>;
+type MemberContent<B = Bytes> = Result<(B, Option<Arc<str>>), UnreadReason>;
 
 /// A zip member, or an old snapshot from a stream that was compressed to save memory.
 #[derive(Debug)]
@@ -38,13 +38,13 @@ impl DeferredMember {
     fn decompress_all(&self, size: u64, budget: &MemoryBudget) -> MemberContent {
         let decompressed = self.decompressed.get_or_init(|| {
             if !budget.try_take(size) {
-                return Err(OVER_LIMIT_REASON.into());
+                return Err(UnreadReason::OverLimit);
             }
             let (bytes, damage) = self.data_location.decompress(&self.stored_bytes, size, size);
             budget.add(size.saturating_sub(bytes.len() as u64));
             Ok((Arc::new(Bytes::Owned(bytes.into())), damage.map(Into::into)))
         });
-        let (bytes, damage) = decompressed.as_ref().map_err(Arc::clone)?;
+        let (bytes, damage) = decompressed.as_ref().map_err(UnreadReason::clone)?;
         let all = 0..bytes.len();
         Ok((Bytes::Slice(Arc::clone(bytes), all), damage.clone()))
     }
@@ -77,7 +77,7 @@ impl Archive {
             MemberData::Deferred(deferred) => match prefix_len.filter(|limit| *limit < member.size)
             {
                 Some(limit) if !self.member_probe_budget.try_take(limit) => {
-                    Err(OVER_LIMIT_REASON.into())
+                    Err(UnreadReason::OverLimit)
                 }
                 Some(limit) => {
                     let (bytes, _) = deferred.data_location.decompress(
@@ -89,13 +89,12 @@ impl Archive {
                 }
                 None => deferred.decompress_all(member.size, &self.budget),
             },
-            MemberData::Excerpt(_) => Err(TOPIC_DATA_SKIPPED_MESSAGE.into()),
+            MemberData::Excerpt(_) => Err(UnreadReason::TopicData),
             MemberData::Released(released) => Ok((released.read(&self.path, path)?, None)),
-            MemberData::Unreadable(reason) | MemberData::Link { reason, .. } => {
-                Err(Arc::clone(reason))
-            }
+            MemberData::Unreadable(reason) => Err(reason.clone()),
+            MemberData::Link { reason, .. } => Err(UnreadReason::Other(Arc::clone(reason))),
         };
-        content.map_err(|reason| io::Error::other(reason.to_string()))
+        content.map_err(io::Error::other)
     }
 
     /// `None` unless an excerpt is all that was kept of a member.

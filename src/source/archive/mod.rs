@@ -20,7 +20,7 @@ use super::budget::{BUDGET_PER_INPUT_BYTE, INPUT_BYTES_IN_INITIAL_BUDGET, Memory
 use super::links::{Links, open_regular};
 use super::pipe::PipeReader;
 use super::{Bytes, STDIN, read_or_map};
-use crate::base::error::Location;
+use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::ByteSize;
@@ -28,7 +28,7 @@ use compressed::{Compression, Decompressor};
 pub(crate) use excerpt::{Excerpt, Outlined, Outliner};
 use member::DeferredMember;
 pub(crate) use released::Digests;
-pub(crate) use retain::{RetainDecision, TOPIC_DATA_SKIPPED_MESSAGE};
+pub(crate) use retain::RetainDecision;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
@@ -130,7 +130,7 @@ enum MemberData {
     /// Read from the archive again on demand.
     Released(Arc<released::ReleasedMember>),
     /// Why it cannot be read.
-    Unreadable(Arc<str>),
+    Unreadable(UnreadReason),
     /// A symbolic link that leads to no file in the archive, and so cannot be read.
     Link { reason: Arc<str>, leads_to_dir: bool },
 }
@@ -369,7 +369,8 @@ impl Archive {
         let location =
             Location::file(Arc::clone(&self.path)).with_position(Position(damage.position));
         let message = format!("the archive is damaged: {}", damage.message);
-        self.defects.push(Defect::new(Code::BadArchive, location, message));
+        let defect = Defect::new(Code::BadArchive, location, message);
+        self.defects.push(defect.identified_by(damage.message));
     }
 
     fn member(&self, path: &Path) -> Option<&Member> {
@@ -475,7 +476,7 @@ impl Archive {
                     "the archive has {count} members with this name; only the last one was read"
                 );
                 let location = Location::file(self.path.join(name));
-                let defect = Defect::new(Code::BadArchive, location, message);
+                let defect = Defect::new(Code::BadArchive, location, message).identified_by(count);
                 defects.push(defect.severity(Severity::Warning));
             }
         }
@@ -483,9 +484,29 @@ impl Archive {
     }
 }
 
-/// Why a member that exceeds the memory budget cannot be read.
-pub(crate) const OVER_LIMIT_REASON: &str =
-    "it exceeds the decompression limit; unpack the archive and open the directory";
+/// Why the bytes of a member are not available.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum UnreadReason {
+    /// It exceeds our memory budget, so nothing need be wrong with it.
+    #[error("it exceeds the decompression limit; unpack the archive and open the directory")]
+    OverLimit,
+    #[error("it holds a topic's data")]
+    TopicData,
+    #[error("{0}")]
+    Other(Arc<str>),
+}
+
+impl UnreadReason {
+    fn other(reason: impl Into<Arc<str>>) -> Self {
+        Self::Other(reason.into())
+    }
+
+    /// The reason behind an error, if it has one of these.
+    pub(crate) fn of(error: &Error) -> Option<&Self> {
+        let ErrorKind::Io(error) = error.kind() else { return None };
+        error.get_ref()?.downcast_ref()
+    }
+}
 
 /// Resolves `path` against `dir` without escaping the archive. Returns `None` for the root.
 fn resolve_member_path(dir: &Path, path: &Path) -> Option<PathBuf> {

@@ -1,7 +1,7 @@
 //! Decides which streamed files to keep in memory: anything relevant to metadata, and no topic
 //! data.
 
-use super::{Archive, MemberData, OVER_LIMIT_REASON};
+use super::{Archive, MemberData, UnreadReason};
 use crate::source::growing::GrowingBuffer;
 use crate::source::{Bytes, MAX_SEGMENT_SIZE};
 use std::path::Path;
@@ -18,9 +18,6 @@ pub(crate) enum RetainDecision {
     /// More bytes are needed to decide.
     Undecided,
 }
-
-/// Why the data of a topic cannot be read.
-pub(crate) const TOPIC_DATA_SKIPPED_MESSAGE: &str = "it holds a topic's data";
 
 /// A part of a file.
 pub(super) struct Chunk<'a> {
@@ -59,7 +56,7 @@ impl Archive {
         name: &Path,
         size: u64,
         read: impl FnOnce(&mut ChunkConsumer<'_>) -> Option<String>,
-    ) -> Result<BufferedMember, Arc<str>> {
+    ) -> Result<BufferedMember, UnreadReason> {
         /// Bytes to read before first classifying the file.
         const FIRST_CLASSIFY_BYTES: usize = 64 << 10;
         /// The maximum size of a first batch. A file still undecided beyond this is kept.
@@ -67,8 +64,8 @@ impl Archive {
         /// Smaller files are copied to the heap instead of keeping their own mapping.
         const MAX_HEAP_COPY_BYTES: usize = 16 << 10;
         let max_size = size.min(MAX_SEGMENT_SIZE as u64) as usize;
-        let buffer =
-            GrowingBuffer::new(max_size, max_size).map_err(|_| "it does not fit in memory")?;
+        let buffer = GrowingBuffer::new(max_size, max_size)
+            .map_err(|_| UnreadReason::other("it does not fit in memory"))?;
         let mut decision = RetainDecision::Undecided;
         let mut next_check = FIRST_CLASSIFY_BYTES;
         let mut rejection = None;
@@ -79,7 +76,7 @@ impl Archive {
             let is_blank = chunk.bytes.iter().all(|b| *b == 0);
             let cost = if is_blank { 0 } else { chunk.bytes.len() as u64 };
             if !self.budget.try_take(cost) {
-                rejection = Some(OVER_LIMIT_REASON);
+                rejection = Some(UnreadReason::OverLimit);
                 return false;
             }
             charged_bytes = charged_bytes.saturating_add(cost);
@@ -94,7 +91,7 @@ impl Archive {
                 Ok(spare.len())
             });
             if added.ok() != Some(length) {
-                rejection = Some("it is too large to be a log file");
+                rejection = Some(UnreadReason::other("it is too large to be a log file"));
                 return false;
             }
             if buffer.bytes().len() >= next_check && decision == RetainDecision::Undecided {
@@ -108,7 +105,7 @@ impl Archive {
             matches!(decision, RetainDecision::Retain | RetainDecision::Undecided)
         });
         if let Some(reason) = rejection {
-            return Err(reason.into());
+            return Err(reason);
         }
         let content = buffer.bytes();
         // Keep other small files, since they may still be needed.

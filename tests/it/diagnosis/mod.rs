@@ -13,6 +13,8 @@ pub(crate) mod rules;
 #[cfg(feature = "cli")]
 pub(crate) mod server_log;
 #[cfg(feature = "cli")]
+mod shared_causes;
+#[cfg(feature = "cli")]
 mod static_configs;
 #[cfg(feature = "cli")]
 mod unread_configs;

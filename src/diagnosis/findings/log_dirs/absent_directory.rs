@@ -65,6 +65,7 @@ impl Report for AbsentDirectory {
         if self.is_retired {
             let summary = format!("the log directory with {name} is no longer in log.dirs");
             return Problem::without_location(Code::MissingLogDir, summary)
+                .identified_by(self.directory_id)
                 .about(Subject::new(SubjectId::File { node, name }))
                 .severity(Severity::Info)
                 .kafka_behavior("It has no replicas, and the broker would register without it.");
@@ -72,6 +73,7 @@ impl Report for AbsentDirectory {
 
         let summary = format!("the log directory with {name} is missing");
         Problem::without_location(Code::MissingLogDir, summary)
+            .identified_by(self.directory_id)
             .about(Subject::new(SubjectId::File { node, name }))
             .kafka_behavior(
                 "Kafka would keep its replicas offline as long as the failed directory is in \

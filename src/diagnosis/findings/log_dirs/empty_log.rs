@@ -27,6 +27,7 @@ impl Report for EmptyLog {
     fn describe(&self, cluster: &Cluster) -> Problem {
         let summary = "there is no metadata log here".to_owned();
         problem_of_nodes(Code::EmptyLog, cluster, &[self.node], summary)
+            .identified_by(())
             .severity(Severity::Warning)
             .fix(
                 Fix::new("look for __cluster_metadata-0 in its other log directories")

@@ -43,6 +43,7 @@ impl Report for NoDirectoryId {
             Location::file(&*self.path),
             "the log directory has no directory.id",
         )
+        .identified_by(())
         .kafka_behavior("Kafka 3.7 and later would add one on startup.")
     }
 }

@@ -29,6 +29,7 @@ impl Report for PartitionsWithoutMetadata {
     fn describe(&self, cluster: &Cluster) -> Problem {
         let summary = "this log directory has partitions but no metadata log".to_owned();
         let problem = problem_of_nodes(Code::MissingLogEnd, cluster, &[self.node], summary)
+            .identified_by(())
             .kafka_behavior(STRAYS_EVERYTHING);
         if self.has_metadata_dir {
             return problem;

@@ -96,6 +96,7 @@ impl Report for UnregisteredDirectory {
 
         let summary = format!("broker {id} has not registered this log directory");
         Problem::new(Code::UnregisteredDirectory, location, summary)
+            .identified_by(id)
             .severity(if self.may_be_added { Severity::Info } else { Severity::Warning })
             .expected_found(
                 format!("one of {}", self.registered.iter().join(", ")),

@@ -71,6 +71,7 @@ impl Report for UnregisteredNode {
         let summary =
             format!("node.id {id} does not match any registered broker, controller or voter");
         Problem::new(Code::UnregisteredNode, Location::file(&*self.path), summary)
+            .identified_by(id)
             .severity(if self.is_new { Severity::Info } else { Severity::Warning })
             .expected_found(expected, format!("node.id {id}"))
             .kafka_behavior(

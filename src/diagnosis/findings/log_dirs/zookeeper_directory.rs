@@ -37,7 +37,8 @@ impl Report for ZookeeperDirectory {
 
     fn describe(&self, cluster: &Cluster) -> Problem {
         let summary = "this log directory belongs to a broker in ZooKeeper mode".to_owned();
-        let problem = problem_of_nodes(Code::ZookeeperDirectory, cluster, &[self.node], summary);
+        let problem = problem_of_nodes(Code::ZookeeperDirectory, cluster, &[self.node], summary)
+            .identified_by(());
         if !self.has_kraft_config {
             return problem;
         }

@@ -67,6 +67,7 @@ impl Report for DeletedTopicData {
             join_with_noun("topic", &Vec::from_iter(&self.topics))
         );
         problem_of_nodes(Code::DeletedTopicData, cluster, &[self.node], summary)
+            .identified_by(&self.topics)
             .severity(severity)
             .about_topics(&self.topics)
             .kafka_behavior(

@@ -76,6 +76,7 @@ impl Report for ForeignMetadata {
             if self.has_other_topics { "other topics" } else { "no topics at all" }
         );
         problem_of_nodes(Code::ForeignMetadata, cluster, &[self.node], summary)
+            .identified_by((self.broker, self.dir_count, self.topic_count, self.has_other_topics))
             .kafka_behavior(
                 "The metadata belongs to a different or newly formatted cluster. On startup, \
                  Kafka would rename all these directories to *-stray and stop serving them \

@@ -119,6 +119,7 @@ impl MetadataBehindData {
         let summary =
             "the metadata is older than the partition data, as if it was restored from a backup";
         Problem::new(Code::MetadataBehindData, Location::file(&*self.path), summary)
+            .identified_by(())
             .expected_found(expected, format!("{found}; {partitions} newer than the metadata"))
             .kafka_behavior(
                 "Kafka would start without a warning and rename the partitions of all newer \
@@ -136,6 +137,7 @@ impl MetadataBehindData {
         let recover = "look for a newer copy, or run `kraftlens recover`, before starting any node";
         let fix = Fix::from(FixAction::Recover(recover.to_owned()));
         Problem::new(Code::MetadataBehindData, Location::file(&*self.path), summary)
+            .identified_by((self.path.file_name(), time))
             .severity(Severity::Warning)
             .kafka_behavior(
                 "Either the metadata is from a backup, or a producer uses future timestamps. If \

@@ -47,6 +47,7 @@ impl Report for MisnamedDirectory {
         let name = file_name(&self.path);
         let summary = format!("{name} has the topic ID of topic {}", self.owner);
         Problem::new(Code::MisnamedDirectory, Location::file(&*self.path), summary)
+            .identified_by((&name, &self.owner))
             .expected_found(format!("{}-{}", self.owner, self.partition), name)
             .kafka_behavior(
                 "Kafka would load it under the directory's name, so its real topic would not find \

@@ -50,7 +50,8 @@ impl Report for NoTopicId {
                  {id}) before starting the broker"
             )));
         }
-        let problem = Problem::new(Code::NoTopicId, Location::file(&*self.path), summary);
+        let problem = Problem::new(Code::NoTopicId, Location::file(&*self.path), summary)
+            .identified_by((self.path.file_name(), self.likely_id));
         Problem { fixes, ..problem.kafka_behavior(STRAY_BEHAVIOR) }
     }
 }

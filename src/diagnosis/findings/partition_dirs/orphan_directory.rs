@@ -1,9 +1,11 @@
+use crate::base::problem::Fingerprint;
 use crate::base::text::Rfc3339;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::log_dirs::{PartitionDir, StateWithDeletedTopics};
 use crate::image::record_location;
 use crate::log::{Origin, file_name};
 use crate::predict::partition_dirs::DirClass;
+use std::mem::discriminant;
 
 pub(super) const STRAY_BEHAVIOR: &str = "On startup, Kafka would rename it to *-stray and stop \
     serving it (releases before 3.7 may delete it). If you need the data, back it up first.";
@@ -141,6 +143,7 @@ impl Report for OrphanDirectory {
         let mut problem =
             Problem::new(Code::OrphanDirectory, Location::file(&*self.path), self.summary())
                 .kafka_behavior(STRAY_BEHAVIOR);
+        problem.fingerprint = Some(self.fingerprint());
         if let Some(missing) = &self.missing_records {
             let reason = "its metadata records may be missing";
             problem.caused_by = Some(CausedBy::new(missing.clone(), reason));
@@ -165,6 +168,28 @@ impl Report for OrphanDirectory {
 }
 
 impl OrphanDirectory {
+    fn fingerprint(&self) -> Fingerprint {
+        let name = self.path.file_name();
+        match &self.reason {
+            OrphanReason::NoTopic(FormerTopic::Deleted(topic, origin)) => {
+                Fingerprint::new((name, topic, place_in_log(origin.as_ref())))
+            }
+            OrphanReason::NoTopic(former) => {
+                Fingerprint::new((name, self.topic_id, discriminant(former)))
+            }
+            OrphanReason::RecreatedTopic { former, created, .. } => {
+                let deleted = match former {
+                    FormerTopic::Deleted(_, origin) => origin.as_ref(),
+                    _ => None,
+                };
+                let places = [deleted, created.as_ref()].map(place_in_log);
+                Fingerprint::new((name, discriminant(former), places))
+            }
+            OrphanReason::NoPartition { topic, partition } => Fingerprint::new((topic, partition)),
+            OrphanReason::OtherBrokers(_) => Fingerprint::new((name, self.broker)),
+        }
+    }
+
     fn summary(&self) -> String {
         let name = file_name(&self.path);
         let id = self.topic_id;
@@ -207,6 +232,11 @@ impl OrphanDirectory {
             }
         }
     }
+}
+
+/// An origin without its file, which is another on each node.
+fn place_in_log(origin: Option<&Origin>) -> Option<(Offset, Timestamp, bool)> {
+    origin.map(|origin| (origin.offset, origin.time, origin.in_snapshot))
 }
 
 fn describe_origin(origin: Option<&Origin>) -> String {

@@ -17,7 +17,7 @@ pub struct StrayDirectory {
 }
 
 /// Where a stray directory comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum StrayOrigin {
     /// It has no messages, or the metadata has its partition or the deletion of its topic.
     Leftover,
@@ -84,6 +84,7 @@ impl Report for StrayDirectory {
         }
 
         let problem = Problem::new(Code::StrayDirectory, Location::file(&*self.path), summary)
+            .identified_by((topic, partition, self.origin))
             .kafka_behavior("Kafka does not serve it, and never deletes it.");
         match self.origin {
             StrayOrigin::Leftover => problem,

@@ -102,6 +102,7 @@ impl Report for StuckRetention {
             self.topic
         );
         Problem::new(Code::StuckRetention, Location::file(&*self.path), summary)
+            .identified_by((&name, self.time))
             .kafka_behavior(behavior)
             .fix(Fix::new(delete).when("if the old messages are no longer needed"))
             .fix(Fix::new(prevent))

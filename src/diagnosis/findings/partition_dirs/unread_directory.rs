@@ -60,6 +60,7 @@ impl Report for UnreadDirectory {
         let summary = format!("cannot read {}: {}", file_name(&self.path), self.reason);
         // The broker may have access that this user lacks.
         Problem::new(Code::UnreadableDirectory, Location::file(&*self.path), summary)
+            .identified_by((self.path.file_name(), &self.reason))
             .severity(Severity::Info)
     }
 }

@@ -48,6 +48,7 @@ impl Report for WrongDirectory {
         let name = file_name(&self.path);
         let summary = format!("the metadata assigns {name} to a different log directory");
         Problem::new(Code::WrongLogDir, Location::file(&*self.path), summary)
+            .identified_by(&name)
             .expected_found(
                 format!("directory {}", self.assigned),
                 format!("directory {}", self.found),

@@ -30,6 +30,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 broker.registration,
                 format!("registered directory.id {directory}"),
             );
+            violations.identify_by((node, id));
             violations.set_summary_if_one(format!(
                 "node {node} would fail to start because it has one of broker {id}'s log \
                  directories"

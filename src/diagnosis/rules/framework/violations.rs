@@ -3,8 +3,8 @@
 use super::{Check, PartitionImpact, Rule, config_change_fixes};
 use crate::base::ids::NodeId;
 use crate::base::problem::{
-    Consequence, ConsequenceKind, Fix, FixAction, Note, Problem, Severity, Subject, SubjectId,
-    Subjects,
+    Consequence, ConsequenceKind, Fingerprint, Fix, FixAction, Note, Problem, Severity, Subject,
+    SubjectId, Subjects,
 };
 use crate::base::text::{Thousands, join_and, sentence_to_clause};
 use crate::diagnosis::rule_runner::AcceptedSubjects;
@@ -16,6 +16,7 @@ use crate::model::nodes::admin_endpoints;
 use crate::model::{Id, Kind};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
+use std::hash::Hash;
 use std::path::Path;
 
 /// How a rule's problem is summarized. In the phrase, `(s)` is a plural ending and `{is|are}` a
@@ -61,6 +62,7 @@ pub struct Violations<'a> {
     summary_if_one: Option<String>,
     summary_template: SummaryTemplate,
     summary_ending: String,
+    fingerprint: Option<Fingerprint>,
     kafka_behavior: Option<&'static str>,
     first_ids: Vec<Id>,
     faulty_nodes: Vec<NodeId>,
@@ -93,6 +95,7 @@ impl<'a> Violations<'a> {
             summary_if_one: None,
             summary_template: rule.summary,
             summary_ending: String::new(),
+            fingerprint: None,
             kafka_behavior: None,
             first_ids: Vec::new(),
             faulty_nodes: Vec::new(),
@@ -315,6 +318,13 @@ impl<'a> Violations<'a> {
         self.is_summary_full = true;
     }
 
+    /// For a rule that runs on each node: the values that its summary depends on, besides the
+    /// number of objects.
+    #[track_caller]
+    pub(crate) fn identify_by(&mut self, facts: impl Hash) {
+        self.fingerprint = Some(Fingerprint::new(facts));
+    }
+
     pub(crate) fn set_kafka_behavior(&mut self, behavior: &'static str) {
         self.kafka_behavior = Some(behavior);
     }
@@ -418,6 +428,8 @@ impl<'a> Violations<'a> {
         let location =
             self.subjects.listed.first().map(|first| first.location.clone()).unwrap_or_default();
         let mut problem = Problem::new(self.rule.code(), location, summary).severity(self.severity);
+        problem.fingerprint = self.fingerprint;
+        problem.add_identifying_facts(self.subjects.count);
         problem.kafka_behavior = self.kafka_behavior.map(str::to_owned);
         Some(Problem {
             subjects: self.subjects,

@@ -1,3 +1,4 @@
+use crate::base::problem::Fingerprint;
 use crate::diagnosis::rules::brokers::shared_endpoint::find_advertised_controller_port;
 use crate::diagnosis::rules::framework::*;
 use crate::image::BrokerList;
@@ -7,6 +8,7 @@ use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties, file_name};
 use crate::predict::partition_dirs::assigned_directory;
+use std::hash::Hash;
 use std::path::Path;
 
 pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check::State(check), {
@@ -51,7 +53,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut all: Vec<_> = certain.into_iter().map(Misconfiguration::from).collect();
     all.append(&mut conflicts);
     all.extend(doubtful.into_iter().map(Misconfiguration::from));
-    report(file, all, violations);
+    report(context, file, all, violations);
 }
 
 /// The mistakes in the file itself. Unless the release was given, the node may have been upgraded
@@ -119,24 +121,37 @@ fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<
     all.into_iter().flatten().collect()
 }
 
-fn report(file: &ServerProperties, all: Vec<Misconfiguration>, violations: &mut Violations<'_>) {
+fn report(
+    context: &Context<'_>,
+    file: &ServerProperties,
+    all: Vec<Misconfiguration>,
+    violations: &mut Violations<'_>,
+) {
     if all.iter().any(|it| it.is_refused) {
         violations.set_kafka_behavior("Kafka would refuse to start.");
     }
     let name = file_name(&file.path);
-    let keys = join_and(all.iter().map(|it| &it.key).unique());
-    violations.set_summary(format!("{name} has {} mistakes in {keys}", all.len()));
+    let keys: Vec<&String> = all.iter().map(|it| &it.key).unique().collect();
+    violations.set_summary(format!("{name} has {} mistakes in {}", all.len(), join_and(&keys)));
+    violations.identify_by((&name, &keys, all.len()));
 
-    for Misconfiguration { key, detail, fix, .. } in all {
+    // Where no node stands for the file, several may have the same name.
+    let label = if context.has_log_of_node { name } else { file.path.to_string_lossy() };
+    let mut reported = Vec::new();
+    for Misconfiguration { key, detail, fix, fingerprint, .. } in all {
         let place = match file.line(&key) {
-            Some(line) => format!("{name}, line {line}"),
-            None => name.to_string(),
+            Some(line) => format!("{label}, line {line}"),
+            None => label.to_string(),
         };
         let subject = Subject::new(SubjectId::Setting(key)).named(place);
         if violations.add_subject(subject, None, detail.clone()) {
             violations.set_full_summary_if_one(detail);
             violations.add_fix(fix);
+            reported.push(fingerprint);
         }
+    }
+    if let [only] = reported[..] {
+        violations.identify_by(only);
     }
 }
 
@@ -149,11 +164,20 @@ struct Misconfiguration {
     fix: String,
     /// Whether Kafka exits on startup, as opposed to running without a quorum.
     is_refused: bool,
+    fingerprint: Fingerprint,
 }
 
 impl Misconfiguration {
-    fn new(key: &str, detail: impl Into<String>, fix: impl Into<String>) -> Self {
-        Self { key: key.to_owned(), detail: detail.into(), fix: fix.into(), is_refused: false }
+    /// `facts` are the values that `detail` depends on, besides the key.
+    #[track_caller]
+    fn new(key: &str, detail: impl Into<String>, fix: impl Into<String>, facts: impl Hash) -> Self {
+        Self {
+            key: key.to_owned(),
+            detail: detail.into(),
+            fix: fix.into(),
+            is_refused: false,
+            fingerprint: Fingerprint::new((key, facts)),
+        }
     }
 
     fn refused(self) -> Self {
@@ -162,8 +186,8 @@ impl Misconfiguration {
 }
 
 impl From<Mistake> for Misconfiguration {
-    fn from(Mistake { key, certainty, fault, fix, .. }: Mistake) -> Self {
-        Self { key, detail: fault, fix, is_refused: certainty == Certainty::Certain }
+    fn from(Mistake { key, certainty, fault, fix, fingerprint, .. }: Mistake) -> Self {
+        Self { key, detail: fault, fix, is_refused: certainty == Certainty::Certain, fingerprint }
     }
 }
 
@@ -187,6 +211,7 @@ fn check_node_id(context: &Context<'_>, file: &ServerProperties) -> Option<Misco
                 "give node {configured} its own log directories; set node.id={owner} only if this \
              is node {owner}"
             ),
+            (configured, owner),
         )
         .refused(),
     )
@@ -220,18 +245,18 @@ fn check_missing_static_voters(
     let voters =
         last.voters.iter().map(|id| address(id).unwrap_or_else(|| format!("{id}@HOST:PORT")));
     let line = format!("{STATIC_VOTERS_KEY}={}", voters.collect::<Vec<_>>().join(","));
-    Some(Misconfiguration {
-        key: STATIC_VOTERS_KEY.to_owned(),
-        is_refused: false,
-        detail: format!(
+    Some(Misconfiguration::new(
+        STATIC_VOTERS_KEY,
+        format!(
             "the quorum is static, but the file has no {STATIC_VOTERS_KEY}: the node knows no \
              voter, and none is elected"
         ),
-        fix: format!(
+        format!(
             "put this line into the file of every node, as bootstrap servers do not replace it: \
              {line}"
         ),
-    })
+        (),
+    ))
 }
 
 /// Voters of a dynamic quorum look for each other at the addresses in the log.
@@ -262,19 +287,18 @@ fn check_voter_hosts_in_file(
     if listed.is_empty() || hosts().next().is_none() || hosts().any(|host| is_known(host)) {
         return None;
     }
-    Some(Misconfiguration {
-        key: BOOTSTRAP_SERVERS.to_owned(),
-        is_refused: false,
-        detail: format!(
+    Some(Misconfiguration::new(
+        BOOTSTRAP_SERVERS,
+        format!(
             "the voters look for each other at the addresses in the log, and none of these is in \
              the file: {}",
             hosts().join(", ")
         ),
-        fix: "make these names resolve to the controllers (DNS or /etc/hosts) until there is a \
+        "make these names resolve to the controllers (DNS or /etc/hosts) until there is a \
              leader: then each controller writes its new address by itself. If that is \
-             impossible, use `kraftlens recover`"
-            .to_owned(),
-    })
+             impossible, use `kraftlens recover`",
+        hosts().collect::<Vec<_>>(),
+    ))
 }
 
 /// SCRAM users are in the metadata log, which a controller reads only once there is a leader.
@@ -284,14 +308,14 @@ fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<M
     let has_sasl = controller_listener_and_protocol(file)
         .and_then(|(_, protocol)| protocol)
         .is_none_or(|p| p.contains("SASL"));
-    (has_sasl && has_other_voters(context, file)).then(|| Misconfiguration {
-        key: "sasl.mechanism.controller.protocol".to_owned(),
-        is_refused: false,
-        detail:
+    (has_sasl && has_other_voters(context, file)).then(|| {
+        Misconfiguration::new(
+            "sasl.mechanism.controller.protocol",
             "controllers log in to each other with SCRAM, which fails when none of them leads, \
-             because the users are in the metadata log"
-                .to_owned(),
-        fix: "use SASL/PLAIN or TLS client certificates between controllers".to_owned(),
+             because the users are in the metadata log",
+            "use SASL/PLAIN or TLS client certificates between controllers",
+            (),
+        )
     })
 }
 
@@ -332,7 +356,8 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
         return None;
     }
 
-    let (fault, fix) = if super_users.split([';', ',', ' ']).any(is_principal) {
+    let is_unseparated = super_users.split([';', ',', ' ']).any(is_principal);
+    let (fault, fix) = if is_unseparated {
         (
             format!("no semicolon separates {principal} from the rest of super.users"),
             "separate the entries of super.users with semicolons".to_owned(),
@@ -340,15 +365,15 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     } else {
         (format!("{principal} is not in super.users"), format!("add {principal} to super.users"))
     };
-    Some(Misconfiguration {
-        key: "super.users".to_owned(),
-        is_refused: false,
-        detail: format!(
+    Some(Misconfiguration::new(
+        "super.users",
+        format!(
             "{fault}, so the controllers refuse each other's votes: ACLs are loaded only once \
              there is a leader"
         ),
-        fix: format!("{fix} on every controller; an ACL cannot help, and do not format"),
-    })
+        format!("{fix} on every controller; an ACL cannot help, and do not format"),
+        (&principal, is_unseparated),
+    ))
 }
 
 /// The listener on which controllers reach each other, and its protocol if the file maps it.
@@ -377,12 +402,12 @@ fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<
     } else {
         return None;
     };
-    Some(Misconfiguration {
-        key: "process.roles".to_owned(),
-        is_refused: false,
-        detail: format!("node {node} {why}, but process.roles lacks {role}"),
-        fix: format!("add {role} to process.roles"),
-    })
+    Some(Misconfiguration::new(
+        "process.roles",
+        format!("node {node} {why}, but process.roles lacks {role}"),
+        format!("add {role} to process.roles"),
+        (node, role),
+    ))
 }
 
 /// The metadata log is in another log directory than the configured one. This may be a copy, so
@@ -404,8 +429,13 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
     let actual = redact_free_text(actual);
     let fault = format!("the metadata log is in {actual}, but the file expects it in {configured}");
     Some(
-        Misconfiguration::new("metadata.log.dir", fault, format!("set metadata.log.dir={actual}"))
-            .refused(),
+        Misconfiguration::new(
+            "metadata.log.dir",
+            fault,
+            format!("set metadata.log.dir={actual}"),
+            (&actual, &configured),
+        )
+        .refused(),
     )
 }
 
@@ -417,15 +447,15 @@ fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option
         .filter(|dir| !dir.is_reserved())
         .collect::<BTreeSet<_>>()
         .len();
-    (used > listed).then(|| Misconfiguration {
-        key: "log.dirs".to_owned(),
-        is_refused: false,
-        detail: format!(
-            "broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"
-        ),
-        fix:
-            "add the missing directories to log.dirs, or the broker recreates their replicas empty"
-                .to_owned(),
+    (used > listed).then(|| {
+        Misconfiguration::new(
+            "log.dirs",
+            format!(
+                "broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"
+            ),
+            "add the missing directories to log.dirs, or the broker recreates their replicas empty",
+            (node, used, listed),
+        )
     })
 }
 
@@ -461,17 +491,16 @@ fn check_voter_listener(
     }
 
     let first = endpoints.first()?;
-    Some(Misconfiguration {
-        key: "listeners".to_owned(),
-        is_refused: false,
-        detail: format!(
+    Some(Misconfiguration::new(
+        "listeners",
+        format!(
             "the other voters expect node {node} at {}://{}:{}, but the file has no such listener",
             first.name, first.host, first.port
         ),
-        fix: "restore that listener; change listeners on one node at a time, while the others \
-             have a leader"
-            .to_owned(),
-    })
+        "restore that listener; change listeners on one node at a time, while the others \
+             have a leader",
+        (node, &first.name, &first.host, first.port),
+    ))
 }
 
 /// An address of the quorum at which a broker is registered, or a different controller.
@@ -516,12 +545,12 @@ fn check_quorum_addresses(
             {
                 return None;
             }
-            Some(Misconfiguration {
-                key: key.to_owned(),
-                is_refused: false,
-                detail: format!("{key} has {entry}, but {role} {id} is registered at that address"),
-                fix: format!("correct the address in {key}"),
-            })
+            Some(Misconfiguration::new(
+                key,
+                format!("{key} has {entry}, but {role} {id} is registered at that address"),
+                format!("correct the address in {key}"),
+                (entry, role, id),
+            ))
         })
     })
 }
@@ -539,14 +568,11 @@ fn check_no_meta_properties(
     let log = context.log();
     let is_here = std::path::absolute(log.dir()?).ok()?.parent() == Some(log_dir);
     let is_reported = log.defects().counts().any(|(code, ..)| code == Code::NoMetaProperties);
-    (is_here && !is_reported && !log.storage().is_file(&log_dir.join("meta.properties"))).then(
-        || Misconfiguration {
-            key: "log.dirs".to_owned(),
-            is_refused: true,
-            detail: format!("{} has no meta.properties", log_dir.display()),
-            fix:
-                "recreate it with version=1 and the node's old node.id, cluster.id and directory.id"
-                    .to_owned(),
-        },
-    )
+    if !is_here || is_reported || log.storage().is_file(&log_dir.join("meta.properties")) {
+        return None;
+    }
+
+    let fault = format!("{} has no meta.properties", log_dir.display());
+    let fix = "recreate it with version=1 and the node's old node.id, cluster.id and directory.id";
+    Some(Misconfiguration::new("log.dirs", fault, fix, log_dir).refused())
 }

@@ -19,6 +19,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let detail = format!("ID {}, created {}", topic.id(), context.format_at(topic.record()));
         violations.add(Id::Topic(topic.id()), topic.record(), detail);
     }
+    violations.identify_by(());
     let delete = context.admin_command(AdminCommand::DeleteTopic("__cluster_metadata".to_owned()));
     violations.add_fix(
         Fix::new(

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::nodes::EventTime;
 
 pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Check::State(check), {
     title: "A controller that is no longer a voter",
@@ -41,6 +42,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let time = context.format_at(*record);
     violations
         .set_full_summary_if_one(format!("controller {node} was removed from the voters {time}"));
+    let removal = context.log().origin(*record).as_ref().map(EventTime::from);
+    violations.identify_by((node, removal));
     violations.add(Id::Voter(node.0), *record, format!("removed {time}"));
     let (reason, rejoin) = if is_dynamic {
         let add = Fix::start([node], "make sure that it is running, then run this command on it")

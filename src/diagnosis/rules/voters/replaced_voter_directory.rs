@@ -36,6 +36,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let owner = set.voters.iter().find(|other| Some(other.directory_id) == directory);
         let detail = format!("has {on_disk} on disk, but {} in the voter set", voter.directory_id);
         violations.add(Id::Voter(node.0), set.record, detail);
+        violations.identify_by((node, directory, owner.map(|owner| owner.id)));
         if let Some(owner) = owner {
             violations.set_summary_if_one(format!(
                 "node {node} cannot vote because it has voter {}'s metadata directory",

@@ -115,10 +115,14 @@ pub(super) fn check(checker: &mut Checker<'_>, roles: Roles) {
         let Some(value) = checker.number(key) else { continue };
         if value < min {
             let fault = format!("{key} is {value}, but must be {min} or more");
-            checker.refuse(Check::Limit, key, fault, format!("raise {key}, or remove it"));
+            checker
+                .refuse(Check::Limit, key, fault, format!("raise {key}, or remove it"))
+                .identified_by(value);
         } else if value > max {
             let fault = format!("{key} is {value}, but must be {max} or less");
-            checker.refuse(Check::Limit, key, fault, format!("lower {key}, or remove it"));
+            checker
+                .refuse(Check::Limit, key, fault, format!("lower {key}, or remove it"))
+                .identified_by(value);
         }
     }
     check_retention(checker);
@@ -137,10 +141,15 @@ fn check_limit(checker: &mut Checker<'_>, limit: Limit<'_>) {
     let relation = if limit.is_strict { "must be less than" } else { "must not exceed" };
     let fault =
         format!("{} {relation} {}", describe(checker, lower, low), describe(checker, upper, high));
+    let facts = (lower, low, upper, high, checker.is_set(upper));
     if checker.is_set(lower) {
-        checker.refuse(Check::Limit, lower, fault, format!("lower {lower}, or raise {upper}"));
+        checker
+            .refuse(Check::Limit, lower, fault, format!("lower {lower}, or raise {upper}"))
+            .identified_by(facts);
     } else {
-        checker.refuse(Check::Limit, upper, fault, format!("raise {upper}, or lower {lower}"));
+        checker
+            .refuse(Check::Limit, upper, fault, format!("raise {upper}, or lower {lower}"))
+            .identified_by(facts);
     }
 }
 
@@ -185,9 +194,10 @@ fn check_cleaner_buffer(checker: &mut Checker<'_>) {
             describe(checker, BUFFER, bytes),
             describe(checker, THREADS, threads)
         );
+        let facts = (bytes, threads, checker.is_set(THREADS));
         let key = if checker.is_set(BUFFER) { BUFFER } else { THREADS };
         let fix = format!("raise {BUFFER}, or lower {THREADS}");
-        checker.refuse(Check::CleanerBuffer, key, fault, fix);
+        checker.refuse(Check::CleanerBuffer, key, fault, fix).identified_by(facts);
     }
 }
 
@@ -205,7 +215,7 @@ fn check_connection_overrides(checker: &mut Checker<'_>) {
     if let Some(index) = entries.iter().position(|entry| !is_override(entry)) {
         let fault = format!("entry {} of {OVERRIDES} is not HOST:COUNT", index + 1);
         let fix = format!("write {OVERRIDES} like host1:100,10.0.0.7:200");
-        checker.refuse(Check::ConnectionOverrides, OVERRIDES, fault, fix);
+        checker.refuse(Check::ConnectionOverrides, OVERRIDES, fault, fix).identified_by(index);
     }
 }
 

@@ -94,7 +94,7 @@ fn parse_endpoints(checker: &mut Checker<'_>, key: &str) -> Option<Vec<Endpoint>
                 "write {key} like PLAINTEXT://host:9092,SSL://host:9094, with ports up to 65535 \
                  and without quotes or comments"
             );
-            checker.refuse(Check::ListenerSyntax, key, fault, fix);
+            checker.refuse(Check::ListenerSyntax, key, fault, fix).identified_by(index);
             return None;
         }
     }
@@ -102,7 +102,7 @@ fn parse_endpoints(checker: &mut Checker<'_>, key: &str) -> Option<Vec<Endpoint>
     for name in endpoints.iter().map(|endpoint| &endpoint.name).duplicates() {
         let fault = format!("listener {name} appears twice in {key}");
         let fix = format!("remove or rename one {name} entry in {key}");
-        checker.refuse(Check::RepeatedListener, key, fault, fix);
+        checker.refuse(Check::RepeatedListener, key, fault, fix).identified_by(name);
     }
     Some(endpoints.into_iter().unique_by(|endpoint| endpoint.name.clone()).collect())
 }
@@ -196,7 +196,7 @@ fn parse_protocol_map(
                 "write {PROTOCOL_MAP} like INTERNAL:SSL,CONTROLLER:SSL. The protocols are {}",
                 join_and(PROTOCOLS)
             );
-            checker.refuse(Check::MapSyntax, PROTOCOL_MAP, fault, fix);
+            checker.refuse(Check::MapSyntax, PROTOCOL_MAP, fault, fix).identified_by(index);
             return None;
         };
         protocols.insert(name.trim().to_uppercase(), known);
@@ -235,7 +235,9 @@ fn check_ports(checker: &mut Checker<'_>, bound: &[Endpoint]) {
         }
         let names = join_and(sharing.iter().map(|endpoint| &endpoint.name));
         let fault = format!("{names} share port {port} in listeners");
-        checker.refuse(Check::SharedPort, LISTENERS, fault, "give each listener its own port");
+        checker
+            .refuse(Check::SharedPort, LISTENERS, fault, "give each listener its own port")
+            .identified_by((port, names));
     }
 }
 
@@ -252,7 +254,7 @@ fn check_early_listeners(checker: &mut Checker<'_>, bound: &[Endpoint]) {
             let name = quote(KEY, name);
             let fault = format!("{KEY} has {name}, which is not in listeners");
             let fix = format!("remove {name} from {KEY}, or write a listener's name in upper case");
-            checker.refuse(Check::EarlyListener, KEY, fault, fix);
+            checker.refuse(Check::EarlyListener, KEY, fault, fix).identified_by(name);
             // Kafka stops here too. What follows a remark is no listener, and may be a secret.
             return;
         }
@@ -279,15 +281,17 @@ fn check_against_roles(
                 "{name} is in listeners and in {CONTROLLER_NAMES}, but the node is only a broker"
             );
             let fix = format!("remove {name} from listeners, or correct {CONTROLLER_NAMES}");
-            checker.refuse(Check::ControllerListener, LISTENERS, fault, fix);
+            checker.refuse(Check::ControllerListener, LISTENERS, fault, fix).identified_by(name);
         } else if roles.is_controller && !is_bound && bound_names.contains(upper.as_str()) {
             let fault = format!("{name} in {CONTROLLER_NAMES} is not in upper case");
             let fix = format!("write {upper} in {CONTROLLER_NAMES}");
-            checker.refuse(Check::ControllerNames, CONTROLLER_NAMES, fault, fix);
+            checker
+                .refuse(Check::ControllerNames, CONTROLLER_NAMES, fault, fix)
+                .identified_by(name);
         } else if roles.is_controller && !is_bound {
             let fault = format!("{name} is in {CONTROLLER_NAMES}, but not in listeners");
             let fix = format!("add {upper}://:PORT to listeners, with a port of its own");
-            checker.refuse(Check::ControllerListener, LISTENERS, fault, fix);
+            checker.refuse(Check::ControllerListener, LISTENERS, fault, fix).identified_by(name);
         }
     }
 
@@ -299,7 +303,7 @@ fn check_against_roles(
                  only controller"
             );
             let fix = format!("set listeners to controller listeners only, without {name}");
-            checker.refuse(Check::ControllerListener, LISTENERS, fault, fix);
+            checker.refuse(Check::ControllerListener, LISTENERS, fault, fix).identified_by(name);
         }
     }
 }
@@ -334,14 +338,16 @@ fn check_advertised(
                 let fault = format!("{name} is in {ADVERTISED}, but not in listeners");
                 let fix =
                     format!("add {name}://:PORT to listeners, or remove it from {ADVERTISED}");
-                checker.refuse(Check::AdvertisedListener, ADVERTISED, fault, fix);
+                checker
+                    .refuse(Check::AdvertisedListener, ADVERTISED, fault, fix)
+                    .identified_by(name);
             }
         } else if !checker.is_at_least(3, 9) {
             let fault = format!(
                 "{ADVERTISED} has {name} from {CONTROLLER_NAMES}, which needs Kafka 3.9 or later"
             );
             let fix = format!("remove {name} from {ADVERTISED}");
-            checker.refuse(Check::ControllerListener, ADVERTISED, fault, fix);
+            checker.refuse(Check::ControllerListener, ADVERTISED, fault, fix).identified_by(name);
         }
     }
 }
@@ -363,7 +369,9 @@ fn check_unroutable(
             continue;
         };
         let fix = format!("put {name}://HOST:{port} in {ADVERTISED}, with a reachable host");
-        checker.refuse(Check::UnroutableListener, ADVERTISED, fault, fix);
+        checker
+            .refuse(Check::UnroutableListener, ADVERTISED, fault, fix)
+            .identified_by((name, is_explicit));
     }
 
     // Kafka: 3.9.0 advertises a controller listener as it is bound (KAFKA-18281).
@@ -380,7 +388,9 @@ fn check_unroutable(
             );
             let fix = format!("write {name}://:{port} in listeners, or use Kafka 3.9.1 or later");
             let certainty = Certainty::SomeReleases;
-            checker.report(certainty, Check::UnroutableListener, LISTENERS, fault, fix);
+            checker
+                .report(certainty, Check::UnroutableListener, LISTENERS, fault, fix)
+                .identified_by(name);
         }
     }
 }
@@ -399,7 +409,9 @@ fn check_inter_broker(
             let fault =
                 format!("{name} is in {CONTROLLER_NAMES}, so it cannot be the {INTER_BROKER_NAME}");
             let fix = format!("set {INTER_BROKER_NAME} to a listener that controllers do not use");
-            checker.refuse(Check::InterBrokerListener, INTER_BROKER_NAME, fault, fix);
+            checker
+                .refuse(Check::InterBrokerListener, INTER_BROKER_NAME, fault, fix)
+                .identified_by(name);
         }
         return;
     }
@@ -418,7 +430,9 @@ fn check_inter_broker(
         )
     };
     let fix = format!("set {INTER_BROKER_NAME} to a listener in {list}, or add {name} there");
-    checker.refuse(Check::InterBrokerListener, INTER_BROKER_NAME, fault, fix);
+    checker
+        .refuse(Check::InterBrokerListener, INTER_BROKER_NAME, fault, fix)
+        .identified_by((name, is_named, list));
 }
 
 /// Each listener that is named anywhere needs a security protocol.
@@ -448,7 +462,9 @@ fn check_protocols(checker: &mut Checker<'_>, roles: Roles, listeners: &Listener
             let fix = format!(
                 "add {name}:PROTOCOL to {PROTOCOL_MAP}, where PROTOCOL is the one that it uses, such as PLAINTEXT or SSL"
             );
-            checker.refuse(Check::UnmappedListener, PROTOCOL_MAP, fault, fix);
+            checker
+                .refuse(Check::UnmappedListener, PROTOCOL_MAP, fault, fix)
+                .identified_by((name, key));
         }
     }
 }

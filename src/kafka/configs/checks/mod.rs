@@ -14,6 +14,7 @@ mod values;
 mod voters;
 
 use super::{Scope, exact_definition};
+use crate::base::problem::Fingerprint;
 use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
@@ -22,6 +23,7 @@ use crate::log::ServerProperties;
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hash;
 
 /// Older releases are checked like this one.
 pub(crate) const OLDEST_CHECKED_RELEASE: Release = Release::new(3, 5);
@@ -31,9 +33,6 @@ const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";
 const CONTROLLER_NAMES: &str = "controller.listener.names";
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
-
-/// What stands between the key and the rule in the fault of an invalid value.
-const INVALID_VALUE: &str = " has an invalid value: ";
 
 named! {
     /// What a mistake violates.
@@ -103,13 +102,16 @@ pub struct Mistake {
     pub fault: String,
     /// What to write instead, as an instruction.
     pub fix: String,
+    /// For an invalid value, the rule that it breaks, such as "it must be 1 or more".
+    pub(crate) value_rule: Option<String>,
+    /// Tells the same mistake in another file.
+    pub(crate) fingerprint: Fingerprint,
 }
 
 impl Mistake {
-    /// For an invalid value, the rule that it breaks, such as "it must be 1 or more".
-    pub(crate) fn value_rule(&self) -> Option<&str> {
-        let (_, rule) = self.fault.split_once(INVALID_VALUE)?;
-        Some(rule)
+    /// Adds the values that its `fault` depends on, besides its key.
+    fn identified_by(&mut self, facts: impl Hash) {
+        self.fingerprint = Fingerprint::new((self.fingerprint, facts));
     }
 }
 
@@ -168,6 +170,7 @@ impl<'a> Settings<'a> {
             if mistake.certainty == Certainty::Certain && !refused_keys.contains(&mistake.key) {
                 mistake.certainty = Certainty::SomeReleases;
                 mistake.fault = format!("on Kafka {oldest}, {}", mistake.fault);
+                mistake.identified_by(oldest);
             }
         }
         mistakes
@@ -192,7 +195,7 @@ impl<'a> Settings<'a> {
         voters::check(&mut checker, roles, &listeners);
         sasl::check(&mut checker, roles, &listeners);
         limits::check(&mut checker, roles);
-        checker.mistakes = checker.mistakes.into_iter().unique_by(|it| it.fault.clone()).collect();
+        checker.mistakes = checker.mistakes.into_iter().unique_by(|it| it.fingerprint).collect();
         checker
     }
 }
@@ -274,17 +277,20 @@ impl<'a> Checker<'a> {
         Some(if self.is_at_least(4, 2) { entries.unique().collect() } else { entries.collect() })
     }
 
-    /// Records a mistake that stops the node.
+    /// Records a mistake that stops the node. If `fault` has other values than `key`, pass them to
+    /// [`Mistake::identified_by`].
+    #[track_caller]
     fn refuse(
         &mut self,
         check: Check,
         key: &str,
         fault: impl Into<String>,
         fix: impl Into<String>,
-    ) {
-        self.report(Certainty::Certain, check, key, fault, fix);
+    ) -> &mut Mistake {
+        self.report(Certainty::Certain, check, key, fault, fix)
     }
 
+    #[track_caller]
     fn report(
         &mut self,
         certainty: Certainty,
@@ -292,7 +298,8 @@ impl<'a> Checker<'a> {
         key: &str,
         fault: impl Into<String>,
         fix: impl Into<String>,
-    ) {
+    ) -> &mut Mistake {
+        let index = self.mistakes.len();
         self.mistakes.push(Mistake {
             check,
             key: key.to_owned(),
@@ -300,7 +307,10 @@ impl<'a> Checker<'a> {
             certainty,
             fault: fault.into(),
             fix: fix.into(),
+            value_rule: None,
+            fingerprint: Fingerprint::new(key),
         });
+        &mut self.mistakes[index]
     }
 }
 

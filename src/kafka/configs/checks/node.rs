@@ -50,7 +50,9 @@ fn check_id(checker: &mut Checker<'_>) {
     match (number(NODE_ID), number(BROKER_ID)) {
         (Some(node), Some(broker)) if node != broker => {
             let fault = format!("broker.id is {broker}, but node.id is {node}");
-            checker.refuse(Check::NodeId, BROKER_ID, fault, "remove broker.id");
+            checker
+                .refuse(Check::NodeId, BROKER_ID, fault, "remove broker.id")
+                .identified_by((broker, node));
         }
         (Some(..0), _) => {
             let fix = "set node.id to 0 or more";
@@ -81,7 +83,7 @@ fn check_log_dirs(checker: &mut Checker<'_>, roles: Roles) {
     if needs_single_dir && dirs.len() > 1 && checker.is_enabled(TIERED) {
         let fault = format!("{TIERED} does not work with several directories in {key}");
         let fix = format!("upgrade to Kafka 3.8 or later, or set {TIERED}=false");
-        checker.refuse(Check::LogDirs, TIERED, fault, fix);
+        checker.refuse(Check::LogDirs, TIERED, fault, fix).identified_by(key);
     }
 
     if roles.is_broker && checker.is_at_least(4, 3) {
@@ -99,7 +101,7 @@ fn check_cordoned_dirs(checker: &mut Checker<'_>, dirs_key: &str, dirs: &[&str])
     if let Some(other) = cordoned.iter().find(|dir| !dirs.contains(dir)) {
         let fault = format!("{KEY} has {}, which is not in {dirs_key}", quote(KEY, other));
         let fix = format!("set {KEY} to entries of {dirs_key}, or to * alone");
-        checker.refuse(Check::CordonedDirs, KEY, fault, fix);
+        checker.refuse(Check::CordonedDirs, KEY, fault, fix).identified_by((other, dirs_key));
     }
 }
 

@@ -95,7 +95,8 @@ fn check_is_enabled(
     }
 
     let shown = quote(key, mechanism);
-    let origin = if checker.is_unset(key) { " by default" } else { "" };
+    let is_default = checker.is_unset(key);
+    let origin = if is_default { " by default" } else { "" };
     let fault = format!("{key} is {shown}{origin}, which is not in {enabled_key}");
     let fix = match enabled.first() {
         Some(first) if !checker.is_unset(&enabled_key) => {
@@ -103,7 +104,8 @@ fn check_is_enabled(
         }
         _ => format!("add {shown} to {enabled_key}"),
     };
-    checker.report(certainty, Check::SaslMechanism, key, fault, fix);
+    let facts = (mechanism, is_default, enabled_key);
+    checker.report(certainty, Check::SaslMechanism, key, fault, fix).identified_by(facts);
     false
 }
 
@@ -131,12 +133,16 @@ fn check_login(
             "set {source} to the mechanism that you use. For Kerberos, set {SERVICE_NAME} unless \
              the JAAS file has a serviceName"
         );
-        checker.report(Certainty::Doubtful, Check::Kerberos, source, fault, fix);
+        checker
+            .report(Certainty::Doubtful, Check::Kerberos, source, fault, fix)
+            .identified_by((listener, mechanism));
     } else if logins.has_jaas_setting {
         let key = format!("{prefix}.{}.sasl.jaas.config", shown.to_lowercase());
         let fault = format!("{usage}, but {key} is not set");
         let fix = format!("set {key}, unless the node's JAAS file has a KafkaServer entry");
-        checker.report(Certainty::Doubtful, Check::Jaas, &key, fault, fix);
+        checker
+            .report(Certainty::Doubtful, Check::Jaas, &key, fault, fix)
+            .identified_by((listener, mechanism, source));
     } else {
         checker.needs_jaas_file = true;
     }

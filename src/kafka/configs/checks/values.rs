@@ -1,6 +1,6 @@
 //! Each value by itself: its type, its range, and the class that it names.
 
-use super::{Certainty, Check, Checker, INVALID_VALUE, ROLES};
+use super::{Certainty, Check, Checker, ROLES};
 use crate::base::sort::sort_by_key;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::valid_values::static_value_error;
@@ -52,7 +52,9 @@ pub(super) fn check_value(checker: &mut Checker<'_>, key: &str, known: &ConfigKe
         }
         _ => format!("correct {key}"),
     };
-    checker.refuse(check, key, format!("{key}{INVALID_VALUE}{reason}"), fix);
+    let mistake = checker.refuse(check, key, format!("{key} has an invalid value: {reason}"), fix);
+    mistake.identified_by(&reason);
+    mistake.value_rule = Some(reason);
     checker.unusable_keys.insert(key.to_owned());
 }
 
@@ -134,5 +136,8 @@ fn check_authorizer(checker: &mut Checker<'_>) {
         _ => return,
     };
     let fix = format!("set {AUTHORIZER}={STANDARD_AUTHORIZER}");
-    checker.report(certainty, Check::Class, AUTHORIZER, format!("{AUTHORIZER} {fault}"), fix);
+    let facts = (class, checker.is_at_least(4, 0));
+    checker
+        .report(certainty, Check::Class, AUTHORIZER, format!("{AUTHORIZER} {fault}"), fix)
+        .identified_by(facts);
 }

@@ -24,7 +24,7 @@ pub(super) fn check(checker: &mut Checker<'_>, roles: Roles, listeners: &Listene
         if *host == ANY_ADDRESS && checker.is_at_least(3, 8) {
             let fault = format!("{VOTERS} has {ANY_ADDRESS} as the host of voter {id}");
             let fix = format!("write {id}@HOST:{port} in {VOTERS}, with a reachable host");
-            checker.refuse(Check::UnroutableVoter, VOTERS, fault, fix);
+            checker.refuse(Check::UnroutableVoter, VOTERS, fault, fix).identified_by(id);
         }
     }
     if let Some(id) = node::id(checker) {
@@ -53,7 +53,7 @@ fn check_bootstrap_servers(checker: &mut Checker<'_>) {
     if let Some(index) = entries.iter().position(|it| parse_quorum_address(checker, it).is_none()) {
         let fault = format!("entry {} of {BOOTSTRAP} is not HOST:PORT", index + 1);
         let fix = format!("write {BOOTSTRAP} like host1:9093,host2:9093, without node IDs");
-        checker.refuse(Check::QuorumSyntax, BOOTSTRAP, fault, fix);
+        checker.refuse(Check::QuorumSyntax, BOOTSTRAP, fault, fix).identified_by(index);
     }
 }
 
@@ -65,7 +65,7 @@ fn parse_voters<'a>(checker: &mut Checker<'a>) -> Option<Voters<'a>> {
         let Some((id, address)) = parse_voter(checker, entry.trim()) else {
             let fault = format!("entry {} of {VOTERS} is not ID@HOST:PORT", index + 1);
             let fix = format!("write {VOTERS} like 1@host1:9093,2@host2:9093");
-            checker.refuse(Check::QuorumSyntax, VOTERS, fault, fix);
+            checker.refuse(Check::QuorumSyntax, VOTERS, fault, fix).identified_by(index);
             return None;
         };
         voters.insert(id, address);
@@ -100,14 +100,14 @@ fn check_role(checker: &mut Checker<'_>, roles: Roles, id: i32, voters: &Voters<
             "add node {id} to {VOTERS} if it is a voter. Otherwise, correct node.id or remove \
              controller from {ROLES}"
         );
-        checker.refuse(Check::VoterRole, VOTERS, fault, fix);
+        checker.refuse(Check::VoterRole, VOTERS, fault, fix).identified_by(id);
     } else if roles.is_only_broker() && is_voter {
         let fault = format!("{VOTERS} has node.id {id}, but {ROLES} lacks controller");
         let fix = format!(
             "add controller to {ROLES} if node {id} is a voter. Otherwise, correct node.id or \
              remove it from {VOTERS}"
         );
-        checker.refuse(Check::VoterRole, ROLES, fault, fix);
+        checker.refuse(Check::VoterRole, ROLES, fault, fix).identified_by(id);
     }
 }
 
@@ -126,7 +126,9 @@ fn check_own_port(checker: &mut Checker<'_>, listeners: &Listeners, id: i32, vot
     let fault =
         format!("{VOTERS} has port {port} for this node, which belongs to listener {}", first.name);
     let fix = format!("use the port of the controller listener for node {id} in {VOTERS}");
-    checker.report(Certainty::Doubtful, Check::VoterPort, VOTERS, fault, fix);
+    checker
+        .report(Certainty::Doubtful, Check::VoterPort, VOTERS, fault, fix)
+        .identified_by((port, &first.name));
 }
 
 fn check_auto_join(checker: &mut Checker<'_>, roles: Roles) {

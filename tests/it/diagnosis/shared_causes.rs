@@ -1,0 +1,48 @@
+//! One fault on several nodes is one cause, unless its heading would be false of a node.
+
+use crate::assessed::assess_path;
+use crate::recover::Drill;
+use std::fs;
+
+/// The IDs of the nodes of each cause with a code.
+fn nodes_by_cause(drill: &Drill, code: &str) -> Vec<Vec<i32>> {
+    let answer = assess_path(drill.root());
+    let mut all = Vec::new();
+    for cause in answer.diagnosis.causes.iter().filter(|it| it.problem.code.as_str() == code) {
+        all.push(cause.node_ids(&answer.cluster).iter().map(|id| id.0).collect());
+    }
+    all.sort();
+    all
+}
+
+#[test]
+fn damaged_files_share_a_cause_only_if_the_damage_is_the_same() {
+    let drill = Drill::startable();
+    for (node, content) in [("controller-1", ""), ("controller-2", "{"), ("controller-3", "")] {
+        let file = drill.path(node).join("data/__cluster_metadata-0/quorum-state");
+        fs::write(file, content).unwrap();
+    }
+
+    assert_eq!(nodes_by_cause(&drill, "bad-side-file"), [vec![1, 3], vec![2]]);
+}
+
+#[test]
+fn settings_share_a_cause_only_if_the_mistake_is_the_same() {
+    let drill = Drill::startable();
+    for (node, listener) in [("broker-4", "ONE"), ("broker-5", "ONE"), ("broker-6", "TWO")] {
+        let file = format!("{node}/server.properties");
+        drill.edit(&file, |text| format!("{text}\nearly.start.listeners={listener}\n"));
+    }
+
+    assert_eq!(nodes_by_cause(&drill, "server-properties"), [vec![4, 5], vec![6]]);
+}
+
+#[test]
+fn directories_share_a_cause_only_if_they_have_the_same_name() {
+    let drill = Drill::startable();
+    for (node, name) in [("broker-4", "backup"), ("broker-5", "old"), ("broker-6", "old")] {
+        fs::create_dir(drill.path(node).join("data").join(name)).unwrap();
+    }
+
+    assert_eq!(nodes_by_cause(&drill, "unexpected-directory"), [vec![4], vec![5, 6]]);
+}
