@@ -5,7 +5,7 @@ use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};
 use crate::base::problem::{
-    Code, DataLoss, Defect, DefectSpecialCase, Defects, Severity, StartupEffect,
+    Code, DataLoss, Defect, DefectSpecialCase, Defects, Fingerprint, Severity, StartupEffect,
 };
 use crate::base::text::Rfc3339;
 use crate::log::FileKind;
@@ -146,6 +146,7 @@ fn adjust_for_snapshot(defect: &mut Defect, tail_reads_as_eof: bool) {
     }
     if defect.code == Code::CrcMismatch {
         "a batch of the snapshot failed its CRC check".clone_into(&mut defect.summary);
+        defect.fingerprint = Some(Fingerprint::new(()));
     }
 
     let ends_snapshot = defect.code == Code::TruncatedBatch

@@ -46,3 +46,19 @@ fn directories_share_a_cause_only_if_they_have_the_same_name() {
 
     assert_eq!(nodes_by_cause(&drill, "unexpected-directory"), [vec![4], vec![5, 6]]);
 }
+
+#[test]
+fn bad_crc_in_a_snapshot_is_one_cause_whichever_batch_has_it() {
+    const SNAPSHOT: &str = "data/__cluster_metadata-0/00000000000000000496-0000000005.checkpoint";
+    let drill = Drill::startable();
+    let intact = fs::read(drill.path("controller-1").join(SNAPSHOT)).unwrap();
+
+    // These bytes are in the first batch and in the last.
+    for (node, position) in [("controller-1", 70), ("controller-2", intact.len() - 3)] {
+        let mut bytes = intact.clone();
+        bytes[position] ^= 0xff;
+        fs::write(drill.path(node).join(SNAPSHOT), bytes).unwrap();
+    }
+
+    assert_eq!(nodes_by_cause(&drill, "crc-mismatch"), [vec![1, 2]]);
+}

@@ -107,7 +107,7 @@ impl Report for TooNewRecord {
             "the log contains a record from Kafka {needed}, but {names} {verb} an older release"
         );
 
-        Problem::without_advice(Defect { summary, ..self.defect.clone() })
+        Problem::without_advice(Defect { summary, fingerprint: None, ..self.defect.clone() })
             .severity(Severity::Warning)
             .note(to_sentence(&self.defect.summary))
             .kafka_behavior(
