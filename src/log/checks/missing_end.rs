@@ -95,8 +95,11 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
 
     // Which message it is, and the offsets that this one names.
     let reached = former_end.map(|(former_end, _)| former_end);
-    let lost_segment = index.filter(|_| reached.is_none()).map(|(base, _)| base);
-    let named_end = (!lacks_segments || reached.is_none()).then_some(end);
+    let lost_segment = match (reached, index) {
+        (None, Some((base, _))) => Some(base),
+        _ => None,
+    };
+    let named_end = if lacks_segments && reached.is_some() { None } else { Some(end) };
     let facts = (is_log_missing, lacks_segments, named_end, reached, lost_segment, file == dir);
     let mut defect = Defect::new(Code::MissingLogEnd, Location::file(file), message)
         .identified_by(facts)

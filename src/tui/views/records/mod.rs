@@ -142,7 +142,7 @@ impl RecordsView {
     fn build_visible_rows(&mut self, ctx: &Context, width: usize, height: usize) {
         let log = log(ctx);
         let shown = self.rows.iter().skip(self.list.top()).take(height);
-        let today = ctx.time_with_obvious_date().filter(|_| width < MIN_WIDTH_FOR_DATE);
+        let today = if width < MIN_WIDTH_FOR_DATE { ctx.time_with_obvious_date() } else { None };
         let lines = shown.map(|row| {
             let (status, texts) = status_and_cells(ctx, self.topic_names.get(), *row, today);
             let record = row.record_ref.and_then(|record_ref| log.record(record_ref));
