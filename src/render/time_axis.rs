@@ -103,9 +103,9 @@ impl TimeWindow {
 
 /// The time of day, with as much of the date as differs from `reference_time`.
 pub(crate) fn short_time(time: Timestamp, reference_time: Option<Timestamp>) -> String {
-    match WallTime::new(time).zip(reference_time.and_then(WallTime::new)) {
-        Some((time, today)) if time.is_on_day_of(today) => time.clock(),
-        Some((time, today)) if time.is_in_year_of(today) => {
+    match (WallTime::new(time), reference_time.and_then(WallTime::new)) {
+        (Some(time), Some(today)) if time.is_on_day_of(today) => time.clock(),
+        (Some(time), Some(today)) if time.is_in_year_of(today) => {
             format!("{} {}", time.month_and_day(), time.clock())
         }
         _ => BareTime(time).to_string(),

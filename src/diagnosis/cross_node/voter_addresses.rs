@@ -65,7 +65,10 @@ pub(in crate::diagnosis) fn check_ports(
         let is_served = |(id, ..): &ControllerAddress| {
             endpoints.iter().any(|(other, _, known_port)| other == id && *known_port == port)
         };
-        (!endpoints.iter().filter(is_meant).any(is_served)).then_some((host, port, id, actual))
+        if endpoints.iter().filter(is_meant).any(is_served) {
+            return None;
+        }
+        Some((host, port, id, actual))
     });
     let (host, port, id, actual) = wrong.next()?;
     let summary = format!("{key} has {host}:{port}, but controller {id} listens on port {actual}");

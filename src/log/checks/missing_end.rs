@@ -6,7 +6,43 @@ use crate::base::ids::Offset;
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::log::Log;
 use crate::log::file::{file_name, split_digits};
+use std::fmt;
 use std::path::{Path, PathBuf};
+
+/// How much of a log is gone.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Missing {
+    Log,
+    Segments,
+    RecordsFrom(Offset),
+}
+
+impl Missing {
+    /// `end` is the end of what remains.
+    fn kafka_behavior(self, end: Offset) -> String {
+        match self {
+            Self::Log => "Kafka would silently start an empty cluster, and treat all topic \
+                          partitions as strays."
+                .to_owned(),
+            Self::Segments => format!("Kafka would silently begin an empty log at offset {end}."),
+            Self::RecordsFrom(_) => {
+                "Kafka would open the remaining log without noticing the loss.".to_owned()
+            }
+        }
+    }
+}
+
+impl fmt::Display for Missing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Log => f.write_str("the metadata log is missing"),
+            Self::Segments => f.write_str("the metadata log segments are missing"),
+            Self::RecordsFrom(end) => {
+                write!(f, "the metadata log is missing its records from offset {end} onward")
+            }
+        }
+    }
+}
 
 /// The file with one of these extensions that has the greatest offset in its name.
 fn highest_offset_file<'a>(
@@ -38,22 +74,12 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.snapshot_end()));
     let end = ends.max().unwrap_or_default();
     let lacks_segments = segments.is_empty() || were_segments_emptied(log, end);
-    let is_log_missing = end == Offset(0);
-    let (missing, kafka) = if is_log_missing {
-        let kafka = "Kafka would silently start an empty cluster, and treat all topic partitions \
-                     as strays.";
-        ("the metadata log is missing".to_owned(), kafka.to_owned())
+    let missing = if end == Offset(0) {
+        Missing::Log
     } else if lacks_segments {
-        (
-            "the metadata log segments are missing".to_owned(),
-            format!("Kafka would silently begin an empty log at offset {end}."),
-        )
+        Missing::Segments
     } else {
-        let kafka = "Kafka would open the remaining log without noticing the loss.";
-        (
-            format!("the metadata log is missing its records from offset {end} onward"),
-            kafka.to_owned(),
-        )
+        Missing::RecordsFrom(end)
     };
 
     // The leader of an epoch writes its first record where the epoch begins, as soon as it can.
@@ -75,37 +101,38 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     // A log directory that has nothing but meta.properties was formatted, and may have no log yet.
     let is_log_dir =
         side_files.meta_properties.as_ref().is_some_and(|file| file.path.parent() == Some(dir));
-    let (file, message) = match (former_end, index, startup_file) {
+
+    let defect_in = |file: &Path, message: String| {
+        Defect::new(Code::MissingLogEnd, Location::file(file), message)
+            .kafka_behavior(missing.kafka_behavior(end))
+    };
+    let mut defect = match (former_end, index, startup_file) {
         (Some((former_end, file)), ..) => {
-            (file, format!("{missing} (it had reached at least offset {})", former_end.plus(-1)))
+            let reached = former_end.plus(-1);
+            let message = format!("{missing} (it had reached at least offset {reached})");
+            defect_in(file, message).identified_by((missing, reached))
         }
         (_, Some((base, file)), _) => {
-            (file, format!("the segment at offset {base} is missing, although its index exists"))
+            let message =
+                format!("the segment at offset {base} is missing, although its index exists");
+            defect_in(file, message).identified_by(base)
         }
         _ if !lacks_segments => return None,
-        (.., Some(file)) if is_log_missing => (file, missing),
+        (.., Some(file)) if missing == Missing::Log => {
+            defect_in(file, missing.to_string()).identified_by(())
+        }
         (.., Some(file)) => {
-            (file, format!("{missing} (the log may have continued past offset {end})"))
+            let message = format!("{missing} (the log may have continued past offset {end})");
+            defect_in(file, message).identified_by((missing, end))
         }
         _ if log.snapshot().is_none() && !is_log_dir => {
-            (dir, "the metadata directory is empty".to_owned())
+            defect_in(dir, "the metadata directory is empty".to_owned()).identified_by(())
         }
         _ => return None,
     };
 
-    // Which message it is, and the offsets that this one names.
-    let reached = former_end.map(|(former_end, _)| former_end);
-    let lost_segment = match (reached, index) {
-        (None, Some((base, _))) => Some(base),
-        _ => None,
-    };
-    let named_end = if lacks_segments && reached.is_some() { None } else { Some(end) };
-    let facts = (is_log_missing, lacks_segments, named_end, reached, lost_segment, file == dir);
-    let mut defect = Defect::new(Code::MissingLogEnd, Location::file(file), message)
-        .identified_by(facts)
-        .kafka_behavior(kafka);
     defect.lost = former_end.map(|(former_end, _)| DataLoss::from_offsets(end..former_end));
-    if defect.lost.is_none() && !is_log_missing {
+    if defect.lost.is_none() && missing != Missing::Log {
         defect.severity = Severity::Warning;
     }
     Some(match find_misnamed_next_segment(log.storage(), paths, end) {

@@ -32,10 +32,17 @@ pub struct IgnoredFile {
     pub reason: String,
     /// Whether the user may expect it to be read, unlike an older snapshot or Kafka's leftovers.
     pub(crate) needs_note: bool,
-    /// Whether it is a segment of a topic.
-    pub(crate) is_topic_data: bool,
-    /// Whether it is a snapshot that was later than the requested offset when the log was opened.
-    pub(crate) was_after_cutoff: bool,
+    pub(crate) cause: IgnoreCause,
+}
+
+/// The reasons for ignoring a file that later decisions depend on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum IgnoreCause {
+    /// It is a segment of a topic.
+    TopicData,
+    /// It is a snapshot that was later than the requested offset when the log was opened.
+    AfterCutoff,
+    Other,
 }
 
 impl IgnoredFile {
@@ -54,8 +61,7 @@ impl IgnoredFile {
             kind: kind.into(),
             reason: reason.into(),
             needs_note: false,
-            is_topic_data: false,
-            was_after_cutoff: false,
+            cause: IgnoreCause::Other,
         }
     }
 
@@ -64,20 +70,25 @@ impl IgnoredFile {
     }
 
     pub(crate) fn topic_data(path: &Path) -> Self {
-        Self { is_topic_data: true, ..Self::new(path, &UnreadReason::TopicData.to_string()) }
+        let reason = UnreadReason::TopicData.to_string();
+        Self { cause: IgnoreCause::TopicData, ..Self::new(path, &reason) }
     }
 
     pub(crate) fn after_cutoff(path: &Path) -> Self {
-        Self { was_after_cutoff: true, ..Self::new(path, Self::REASON_AFTER_CUTOFF) }
+        Self { cause: IgnoreCause::AfterCutoff, ..Self::new(path, Self::REASON_AFTER_CUTOFF) }
     }
 
     pub(crate) fn is_snapshot(&self) -> bool {
         self.kind == "checkpoint"
     }
 
+    pub(crate) fn is_topic_data(&self) -> bool {
+        self.cause == IgnoreCause::TopicData
+    }
+
     /// Updates the reason for a new last offset of the state.
     pub(crate) fn update_cutoff_reason(&mut self, cutoff: Option<Offset>) {
-        if self.was_after_cutoff {
+        if self.cause == IgnoreCause::AfterCutoff {
             let end =
                 FileKind::find_in_name(&file_name(&self.path)).and_then(FileKind::snapshot_end);
             let is_later = cutoff.is_some_and(|until| end > Some(until.plus(1)));

@@ -27,7 +27,7 @@ pub(super) fn no_usable_files_error(
     let Some(first) = rejected.first() else {
         return Error::new(ErrorKind::NoMetadata, Location::file(dir));
     };
-    if rejected.iter().all(|file| file.is_topic_data) {
+    if rejected.iter().all(IgnoredFile::is_topic_data) {
         return not_metadata_error(storage, dir, FileContent::DataTopicLog);
     }
     let hint = if !first.is_snapshot()

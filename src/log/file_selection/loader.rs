@@ -159,8 +159,10 @@ impl LogLoader {
                 self.log
                     .defects
                     .push(defect.identified_by((wanted, &reason)).kafka_behavior(kafka));
-                let is_topic_data = unread == Some(&UnreadReason::TopicData);
-                let file = IgnoredFile { is_topic_data, ..IgnoredFile::new(path, &reason) };
+                let file = match unread {
+                    Some(UnreadReason::TopicData) => IgnoredFile::topic_data(path),
+                    _ => IgnoredFile::new(path, &reason),
+                };
                 self.log.ignored_files.push(file);
                 return Ok(LoadOutcome::Ignored);
             }

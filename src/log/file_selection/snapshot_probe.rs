@@ -29,7 +29,7 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
         BatchHeader::parse(head).is_ok_and(|header| header.magic == 2 && header.is_control())
     };
     let probed = probe();
-    let error_kind = probed.as_ref().err().map(io::Error::kind);
+    let read_error = probed.as_ref().err().map(without_errno);
     let (code, position, message) = match probed {
         Ok(((head, 1..), _)) if !is_control(&head) => {
             (Code::NoHeader, Some(0), "does not begin with its header".into())
@@ -51,7 +51,7 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
     let location = Location { position: position.map(Position), ..Location::file(path) };
     let message = format!("an older snapshot {message}");
     let defect =
-        Defect::new(code, location, message).identified_by(error_kind).severity(Severity::Warning);
+        Defect::new(code, location, message).identified_by(read_error).severity(Severity::Warning);
     Some(defect.kafka_behavior("Kafka would ignore it and load the newer one."))
 }
 

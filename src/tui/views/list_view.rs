@@ -392,7 +392,10 @@ impl View for ListView {
         }
 
         parts.retain(|part| !part.is_empty());
-        (!parts.is_empty()).then(|| TitleSummary::Text(escape(&parts.join(" · ")).into_owned()))
+        if parts.is_empty() {
+            return None;
+        }
+        Some(TitleSummary::Text(escape(&parts.join(" · ")).into_owned()))
     }
 
     fn unfiltered_height(&self) -> usize {

@@ -308,15 +308,17 @@ fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<M
     let has_sasl = controller_listener_and_protocol(file)
         .and_then(|(_, protocol)| protocol)
         .is_none_or(|p| p.contains("SASL"));
-    (has_sasl && has_other_voters(context, file)).then(|| {
-        Misconfiguration::new(
-            "sasl.mechanism.controller.protocol",
-            "controllers log in to each other with SCRAM, which fails when none of them leads, \
-             because the users are in the metadata log",
-            "use SASL/PLAIN or TLS client certificates between controllers",
-            (),
-        )
-    })
+    if !has_sasl || !has_other_voters(context, file) {
+        return None;
+    }
+
+    Some(Misconfiguration::new(
+        "sasl.mechanism.controller.protocol",
+        "controllers log in to each other with SCRAM, which fails when none of them leads, \
+         because the users are in the metadata log",
+        "use SASL/PLAIN or TLS client certificates between controllers",
+        (),
+    ))
 }
 
 /// ACLs are in the metadata log, too. Until it is loaded, only super users may ask for a vote.
@@ -447,16 +449,18 @@ fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option
         .filter(|dir| !dir.is_reserved())
         .collect::<BTreeSet<_>>()
         .len();
-    (used > listed).then(|| {
-        Misconfiguration::new(
-            "log.dirs",
-            format!(
-                "broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"
-            ),
-            "add the missing directories to log.dirs, or the broker recreates their replicas empty",
-            (node, used, listed),
-        )
-    })
+    if used <= listed {
+        return None;
+    }
+
+    Some(Misconfiguration::new(
+        "log.dirs",
+        format!(
+            "broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"
+        ),
+        "add the missing directories to log.dirs, or the broker recreates their replicas empty",
+        (node, used, listed),
+    ))
 }
 
 /// The directory of each replica of a broker.

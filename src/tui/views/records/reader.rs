@@ -277,9 +277,9 @@ pub(super) fn format_cells(
         (true, _) => "-".to_owned(),
     };
     let written = record.origin_time();
-    let time = match WallTime::new(written).zip(today.and_then(WallTime::new)) {
+    let time = match (WallTime::new(written), today.and_then(WallTime::new)) {
         _ if written.0 < 0 => "-".to_owned(),
-        Some((time, today)) if time.is_on_day_of(today) => time.clock(),
+        (Some(time), Some(today)) if time.is_on_day_of(today) => time.clock(),
         _ => BareTime(written).to_string(),
     };
     let type_name = record_type_label(record);
