@@ -317,7 +317,7 @@ impl View for TimelineView {
         let filter = if self.matcher.is_empty() {
             String::new()
         } else {
-            format!(", with {}", escape(self.matcher.text()))
+            format!(", filtered by {}", escape(self.matcher.text()))
         };
         Some(TitleSummary::Text(format!(
             "{events} in {}{zoom}{filter}",
