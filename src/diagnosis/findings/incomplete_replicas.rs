@@ -293,7 +293,12 @@ impl IncompleteReplicas {
                     "{brokers} {has} outdated data for {partitions}, as if restored from a backup"
                 )
             }
-            ReplicaFault::NoDirectory => format!("{brokers} {has} no directory for {partitions}"),
+            ReplicaFault::NoDirectory => {
+                // A directory of that name may exist, with the log of another topic.
+                let replicas =
+                    if self.replicas().count() == 1 { "its replica" } else { "replicas" };
+                format!("{brokers} {lacks} {replicas} of {partitions}")
+            }
             ReplicaFault::NoTopicId => {
                 format!("{brokers} {has} no partition.metadata for {partitions}")
             }
