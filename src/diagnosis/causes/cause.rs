@@ -4,6 +4,7 @@ use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Problem, Severity, SubjectId};
 use crate::base::text::to_sentence;
 use crate::diagnosis::findings::{Finding, IncompleteReplicas};
+use crate::diagnosis::rule_runner::is_node_rule;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Impact, describe_consequences, subjects};
 use crate::evidence::{Cluster, NodeIndex};
@@ -184,8 +185,9 @@ impl Cause {
             return !finding.names_nodes(cluster);
         }
 
-        // A rule names its subjects, which is enough unless another copy has that ID too.
-        let is_about_nodes = matches!(self.problem.code, Code::Rule(_))
+        // A rule about a node's disks names that node, which is enough unless another copy has
+        // that ID too.
+        let is_about_nodes = is_node_rule(self.problem.code)
             && self.problem.subjects.ids().all(|id| matches!(id, SubjectId::Node(_)));
         !(is_about_nodes && matches!(self.nodes[..], [node] if cluster.has_unique_id(node)))
     }

@@ -57,6 +57,9 @@ impl CauseCard {
         if let Some(place) = verbose_place_row(problem, dir) {
             card.background.push(Row::new("Location", place.text));
         }
+        for place in other_line_rows(cause) {
+            card.background.push(Row::new("Location", place.text));
+        }
         for row in subject_rows(problem, MAX_VERBOSE_ITEMS) {
             // An explanation has already said what the list would.
             if is_explained(problem) {
@@ -91,7 +94,7 @@ impl Page {
         let shows_loss = assessment.only_cause_of_loss() == Some(index);
         let impact = assessment.diagnosis.impact_of(cause);
 
-        let mut rows = Vec::from_iter(place_row(&cause.problem));
+        let mut rows = place_rows(cause);
         rows.extend(describe_consequences(&cause.problem, 0).map(sentence_row));
         let is_loss_stated = shows_loss || impact.names_loss;
         if shows_loss && !repeats_loss_list(assessment, cause) {
@@ -117,6 +120,7 @@ impl Page {
         let dir = only_metadata_dir(assessment, cause);
 
         let mut rows = Vec::from_iter(verbose_place_row(problem, dir));
+        rows.extend(other_line_rows(cause));
         rows.extend(effect_rows(problem, &assessment.diagnosis.impact_of(cause)));
         rows.extend(subject_rows(problem, MAX_VERBOSE_ITEMS));
         rows.extend(finding_rows(problem, dir));
@@ -216,7 +220,7 @@ fn behavior_and_loss_rows(assessment: &Assessment, cause: &Cause) -> Vec<Row> {
 
 /// What Kafka would do about a cause, and the evidence. The consequences are left to the caller.
 pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
-    let mut rows = Vec::from_iter(place_row(&cause.problem));
+    let mut rows = place_rows(cause);
     rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
     rows.extend(detail_rows(cause, false));
     rows
@@ -228,10 +232,27 @@ pub(super) fn evidence_below_headline(cause: &Cause, impact: &Impact) -> Vec<Row
         Some(replicas) if replicas.lost_messages.is_some() => Some(replicas.kafka_behavior()),
         _ => cause.problem.kafka_behavior.as_deref(),
     };
-    let mut rows = Vec::from_iter(place_row(&cause.problem));
+    let mut rows = place_rows(cause);
     rows.extend(behavior.map(sentence_row));
     rows.extend(detail_rows(cause, impact.names_loss));
     rows
+}
+
+fn place_rows(cause: &Cause) -> Vec<Row> {
+    let mut rows = Vec::from_iter(place_row(&cause.problem));
+    rows.extend(other_line_rows(cause));
+    rows
+}
+
+/// The other lines on which the nodes of a cause have the same mistake in `server.properties`.
+fn other_line_rows(cause: &Cause) -> Vec<Row> {
+    if cause.problem.code != Code::SERVER_PROPERTIES {
+        return Vec::new();
+    }
+
+    let on_other_nodes = cause.symptoms.iter().filter(|it| it.is_same_fault(&cause.problem));
+    let rows = std::iter::once(&cause.problem).chain(on_other_nodes).filter_map(place_row);
+    rows.unique_by(|row| row.text.clone()).skip(1).collect()
 }
 
 /// `--> 00000000000000000112.log, byte 2652`

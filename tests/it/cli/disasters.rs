@@ -102,6 +102,26 @@ fn codes_about_quorums_and_log_directories_read_as_reviewed() {
 }
 
 #[test]
+fn mistakes_in_several_configs_name_each_node_and_line() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir =
+        unpack(&project().join("tests/drills/clusters.tar.zst"), "topic-deleted", temp.path());
+    let edit = |node: &str, change: fn(String) -> String| {
+        let file = dir.join(node).join("server.properties");
+        let text = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(file, change(text)).unwrap();
+    };
+
+    edit("broker-4", |text| format!("queued.max.requests=0\n{text}"));
+    edit("broker-5", |text| format!("queued.max.requests=0\n{text}"));
+    edit("broker-6", |text| format!("# A comment\nqueued.max.requests=0\n{text}"));
+    edit("broker-4", |text| text.replace(",3@controller-3.example:9303", ""));
+    edit("broker-5", |text| text.replace(",2@controller-2.example:9302", ""));
+
+    assert_reviewed("configs_of_several_nodes", &audit(&dir, &[]));
+}
+
+#[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn saved_disasters_fit_the_schema() {
     let mut dirs = Vec::from_iter(CASES.map(|(_, name)| case(name)));

@@ -38,6 +38,30 @@ fn settings_share_a_cause_only_if_the_mistake_is_the_same() {
 }
 
 #[test]
+fn lists_of_mistakes_share_a_cause_only_if_each_is_the_same() {
+    let drill = Drill::startable();
+    for (node, listener) in [("broker-4", "ONE"), ("broker-5", "ONE"), ("broker-6", "TWO")] {
+        let mistakes = format!("early.start.listeners={listener}\nqueued.max.requests=0\n");
+        drill.edit(&format!("{node}/server.properties"), |text| mistakes + &text);
+    }
+
+    assert_eq!(nodes_by_cause(&drill, "server-properties"), [vec![4, 5], vec![6]]);
+}
+
+#[test]
+fn voter_lists_share_a_cause_only_if_they_lack_the_same_voter() {
+    const VOTER_2: &str = ",2@controller-2.example:9302";
+    const VOTER_3: &str = ",3@controller-3.example:9303";
+    let drill = Drill::startable();
+    for (node, voter) in [("broker-4", VOTER_3), ("broker-5", VOTER_2), ("broker-6", VOTER_3)] {
+        drill.edit(&format!("{node}/server.properties"), |text| text.replace(voter, ""));
+    }
+
+    // The missing voter is a subject too.
+    assert_eq!(nodes_by_cause(&drill, "static-voters"), [vec![2, 5], vec![3, 4, 6]]);
+}
+
+#[test]
 fn directories_share_a_cause_only_if_they_have_the_same_name() {
     let drill = Drill::startable();
     for (node, name) in [("broker-4", "backup"), ("broker-5", "old"), ("broker-6", "old")] {

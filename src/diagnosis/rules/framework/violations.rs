@@ -318,8 +318,8 @@ impl<'a> Violations<'a> {
         self.is_summary_full = true;
     }
 
-    /// For a rule that runs on each node: the values that its summary depends on, besides the
-    /// number of objects.
+    /// For a rule that runs on each node: the values that its summary and its list of objects
+    /// depend on. Nodes that share a heading also share that list.
     #[track_caller]
     pub(crate) fn identify_by(&mut self, facts: impl Hash) {
         self.fingerprint = Some(Fingerprint::new(facts));

@@ -133,7 +133,10 @@ fn report(
     let name = file_name(&file.path);
     let keys: Vec<&String> = all.iter().map(|it| &it.key).unique().collect();
     violations.set_summary(format!("{name} has {} mistakes in {}", all.len(), join_and(&keys)));
-    violations.identify_by((&name, &keys, all.len()));
+
+    // Several mistakes are a list, which has the detail and the line of each.
+    let listed: Vec<_> = all.iter().map(|it| (it.fingerprint, file.line(&it.key))).collect();
+    violations.identify_by((&name, listed));
 
     // Where no node stands for the file, several may have the same name.
     let label = if context.has_log_of_node { name } else { file.path.to_string_lossy() };

@@ -46,7 +46,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_summary_template(SummaryTemplate::WithCount(
             "voter(s) {differs|differ} between controller.quorum.voters and the log",
         ));
-        violations.identify_by(());
+        violations.identify_by((&in_list, &voters));
         violations.set_kafka_behavior(
             "Older releases would refuse to start, and newer ones could elect two leaders.",
         );
