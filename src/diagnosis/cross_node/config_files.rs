@@ -11,6 +11,7 @@ use crate::diagnosis::rules::static_configs::{
     client_push_policy, client_push_size, config_mismatch, static_config_drift,
     tiered_storage_mismatch, unread_config,
 };
+use crate::diagnosis::rules::voters::static_voters;
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
@@ -91,6 +92,50 @@ pub(super) fn check_files_without_nodes(
     problems
 }
 
+/// Compares the voters in files without their nodes with those in the log: at most one problem for
+/// each list.
+pub(super) fn check_voters_without_nodes(
+    files: &[ServerProperties],
+    state: &State,
+    options: &AuditOptions,
+) -> Vec<Problem> {
+    // Today's files do not show who the voters were meant to be at an earlier time.
+    if options.overrides.is_past_state {
+        return Vec::new();
+    }
+
+    let mut problems = Vec::new();
+    for (voters, files) in group_by_voters(files) {
+        let mut options = options.clone();
+        options.overrides.static_voters = None;
+        options.set_server_properties(Some(files[0].clone()));
+
+        for mut problem in run_state_rules(&[&static_voters::RULE], state, &options) {
+            problem.summary = format!("in {}, {}", join_paths(&files), problem.summary);
+            problem.location = Location::file(&*files[0].path);
+            problem.add_identifying_facts(&voters);
+            problems.push(problem);
+        }
+    }
+    problems
+}
+
+/// The files that have static voters, by their IDs. A host may have several names.
+fn group_by_voters(files: &[ServerProperties]) -> BTreeMap<BTreeSet<i32>, Vec<&ServerProperties>> {
+    let mut files_by_voters: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for file in files {
+        let voters = BTreeSet::from_iter(file.static_voters().unwrap_or_default());
+        if !voters.is_empty() {
+            files_by_voters.entry(voters).or_default().push(file);
+        }
+    }
+    files_by_voters
+}
+
+fn join_paths(files: &[&ServerProperties]) -> String {
+    join_and(files.iter().map(|file| file.path.display()))
+}
+
 /// A warning, since the files may be for different clusters.
 fn check_distinct_ids(files: &[ServerProperties]) -> Option<Problem> {
     let id = files.iter().filter_map(ServerProperties::node_id).duplicates().next()?;
@@ -103,23 +148,16 @@ fn check_distinct_ids(files: &[ServerProperties]) -> Option<Problem> {
     Some(problem.about_setting("node.id").severity(Severity::Warning).fix(fix))
 }
 
-/// Only the IDs are compared, because a host may have several names. A warning, since a dynamic
-/// quorum ignores the list.
+/// A warning, since a dynamic quorum ignores the list.
 fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
-    let mut paths_by_voters: BTreeMap<BTreeSet<i32>, Vec<String>> = BTreeMap::new();
-    for file in files {
-        let voters: BTreeSet<i32> = file.static_voters().unwrap_or_default().into_iter().collect();
-        if !voters.is_empty() {
-            paths_by_voters.entry(voters).or_default().push(file.path.display().to_string());
-        }
-    }
-    if paths_by_voters.len() < 2 {
+    let files_by_voters = group_by_voters(files);
+    if files_by_voters.len() < 2 {
         return None;
     }
 
-    let lists = paths_by_voters
+    let lists = files_by_voters
         .iter()
-        .map(|(voters, paths)| format!("{} in {}", voters.iter().join(","), join_and(paths)))
+        .map(|(voters, files)| format!("{} in {}", voters.iter().join(","), join_paths(files)))
         .join(", but ");
     let summary = format!("{STATIC_VOTERS_KEY} has the IDs {lists}");
     let fix = Fix::new("list the same voters on every node, and check one cluster at a time");

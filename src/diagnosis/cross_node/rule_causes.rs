@@ -1,7 +1,7 @@
 //! The problems that rules find: in the state of the copy to keep, and in what only the other nodes
 //! have, such as their `server.properties` and `quorum-state`.
 
-use super::config_files::check_files_without_nodes;
+use super::config_files::{check_files_without_nodes, check_voters_without_nodes};
 use super::undeleted_topic::explain_failed_starts;
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Problem, Severity};
@@ -122,7 +122,8 @@ fn check_configs_of_absent_nodes(cluster: &Cluster, options: &DiagnoseOptions) -
 
     let audit_options = options_for_cluster(cluster, options);
     let state = cluster.best_node().state();
-    let problems = check_files_without_nodes(&cluster.other_configs, state, &audit_options);
+    let mut problems = check_files_without_nodes(&cluster.other_configs, state, &audit_options);
+    problems.extend(check_voters_without_nodes(&cluster.other_configs, state, &audit_options));
     problems.into_iter().map(|problem| Cause::new(problem, Scope::State, [])).collect()
 }
 

@@ -123,6 +123,27 @@ fn files_alone_are_checked_against_each_other() {
     }
 }
 
+/// The quorum of this real cluster is static, and controller 3003 has replaced 3000.
+#[test]
+fn the_voters_in_a_file_are_checked_without_its_node() {
+    let temp = tempfile::tempdir().unwrap();
+    let log = project().join("sample-snapshots/decommissioned-by-fork/marked");
+    let count_problems = |voters: &str, more: &[&str]| {
+        for id in [1, 2] {
+            let changes = format!("node.id={id} | controller.quorum.voters={voters}");
+            write(temp.path(), &format!("{id}.properties"), &edited("broker", &changes));
+        }
+        let args = ["audit", arg(&log), "--server-properties", arg(temp.path())];
+        let cluster = only_cluster(&[&args, more].concat());
+        codes(&cluster).into_iter().filter(|code| *code == "static-voters").count()
+    };
+
+    let current = "3001@a:1,3002@b:1,3003@c:1";
+    assert_eq!(count_problems("3000@z:1,3001@a:1,3002@b:1", &[]), 1);
+    assert_eq!(count_problems(current, &[]), 0);
+    assert_eq!(count_problems(current, &["--at", "16"]), 0);
+}
+
 /// The check and the certainty of each mistake in a broker's file, for Kafka 4.4.
 fn mistakes_with(changes: &str) -> Vec<(Check, Certainty)> {
     let text = edited("broker", changes);
