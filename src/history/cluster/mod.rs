@@ -59,12 +59,14 @@ pub struct Interval {
     pub end: PointInTime,
     /// Set if it began in a gap between two copies, at some point from this time to `start`.
     pub not_before: Option<Timestamp>,
-    /// Whether it was already the case where the log begins.
+    /// Whether it was already the case where the log begins, or resumes after a gap.
     pub began_before_log: bool,
     /// Whether the files lack the state of older partitions, so that a total is a lower bound.
     pub(crate) may_miss_partitions: bool,
     /// Whether it is still the case where the log ends.
     pub is_ongoing: bool,
+    /// Whether it is still the case at `end`, where a gap in the records begins.
+    pub ends_at_gap: bool,
 }
 
 /// What was the case during an interval.
@@ -99,8 +101,7 @@ pub enum IntervalKind {
     },
     /// Partitions whose reassignments began together, and were completed or canceled together.
     Reassignment(Box<Reassignment>),
-    /// Records are missing, or there was no leader for long. Other intervals that span this time
-    /// assume no change.
+    /// Records are missing, or there was no leader for long.
     ClusterStateUnknown,
 }
 
@@ -142,13 +143,22 @@ impl AffectedPartitions {
 
 impl Interval {
     pub(crate) fn duration(&self) -> Elapsed {
-        Elapsed { ms: self.end.millis_since(self.start), is_ongoing: self.is_ongoing }
+        let ms = self.end.millis_since(self.start);
+        Elapsed { ms, is_ongoing: self.is_ongoing, ends_at_gap: self.ends_at_gap }
     }
 
-    /// Notes that the outage is over for one of its partitions, after this many milliseconds.
-    pub(super) fn note_recovery_after(&mut self, ms: i64) {
+    /// Cuts it off at the last record before a gap.
+    pub(super) fn end_at_gap(&mut self, last: PointInTime) {
+        self.end = last;
+        self.is_ongoing = false;
+        self.ends_at_gap = true;
+    }
+
+    /// Notes that the outage is over for one of its partitions.
+    pub(super) fn note_recovery_after(&mut self, Elapsed { ms, ends_at_gap, .. }: Elapsed) {
         if let IntervalKind::PartitionsOffline(affected) | IntervalKind::WritesRefused(affected) =
             &mut self.kind
+            && !ends_at_gap
         {
             affected.shortest_ms = Some(affected.shortest_ms.unwrap_or(ms).min(ms));
         }
@@ -209,6 +219,7 @@ impl Interval {
         let has_ended_for_some =
             self.affected_partitions().is_some_and(|it| it.shortest_ms.is_some());
         match (self.is_ongoing, has_ended_for_some) {
+            (false, _) if self.ends_at_gap => ", end unknown",
             (false, _) => "",
             (true, false) => ", ongoing",
             (true, true) => ", ongoing for some",

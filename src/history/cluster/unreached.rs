@@ -94,7 +94,9 @@ impl ClusterHistory {
             }
         }
         for mut interval in lasting {
-            interval.is_ongoing &= last.offset >= end;
+            if interval.is_ongoing && last.offset < end {
+                interval.end_at_gap(last);
+            }
             self.intervals.push(interval);
         }
         self.intervals.extend(ended);

@@ -22,11 +22,13 @@ fn rounded_duration(ms: i64) -> HumanDuration {
     HumanDuration(if ms < 1000 { ms } else { ms - ms % 1000 })
 }
 
-/// `for 6m`, or `for 48m so far`; with `{:#}` the duration alone.
+/// `for 6m`, `for 48m so far` or `for at least 12s`; with `{:#}` the duration alone.
 impl fmt::Display for Elapsed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match rounded_duration(self.ms) {
             span if f.alternate() => write!(f, "{span}"),
+            HumanDuration(..1000) if self.ends_at_gap => write!(f, "for an unknown time"),
+            span if self.ends_at_gap => write!(f, "for at least {span}"),
             HumanDuration(..1000) if self.is_ongoing => write!(f, "as of the last record"),
             span if self.is_ongoing => write!(f, "for {span} so far"),
             span => write!(f, "for {span}"),
@@ -39,6 +41,9 @@ impl fmt::Display for Durations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.are_alike() {
             return write!(f, "{}", self.longest);
+        }
+        if self.longest.ends_at_gap {
+            return write!(f, "{}", Elapsed::until_gap(self.shortest.ms));
         }
         let so_far = if self.longest.is_ongoing { " so far" } else { "" };
         write!(f, "for up to {:#}{so_far}", self.longest)
@@ -85,7 +90,7 @@ impl ClusterEvent {
         let is_shutdown = matches!(self.kind, Kind::Broker(_, BrokerChange::ShuttingDown));
         let shortest = if is_shutdown { 30_000 } else { 1_000 };
         self.title_with_duration(
-            self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.is_ongoing),
+            self.duration.filter(|elapsed| elapsed.ms >= shortest || elapsed.is_lower_bound()),
         )
     }
 
@@ -175,9 +180,14 @@ impl ClusterEvent {
                     .children
                     .iter()
                     .all(|other| other.duration.is_some_and(|its| its.is_ongoing));
+                let reaches_gap = group
+                    .children
+                    .iter()
+                    .any(|other| other.duration.is_some_and(|its| its.ends_at_gap));
                 let longest = group.children.iter().map(|other| other.duration).max().flatten();
                 match longest.filter(|longest| longest.ms >= 1000 || longest.is_ongoing) {
                     _ if is_repeated => format!("{title} {count} times, until {until}"),
+                    _ if reaches_gap => title,
                     Some(longest) if are_ongoing => format!("{title} {longest}"),
                     Some(longest) if !longest.is_ongoing => {
                         format!("{title} for up to {longest:#}")
@@ -393,7 +403,7 @@ impl PartitionEffects {
     /// ` for 6m`, or nothing if the effect has no duration.
     fn describe_duration(&self, effect: Effect) -> String {
         match self.durations(effect) {
-            Some(durations) if self.is_summed(effect) && !durations.longest.is_ongoing => {
+            Some(durations) if self.is_summed(effect) && !durations.longest.is_lower_bound() => {
                 format!(" {durations} at a time")
             }
             Some(durations) => format!(" {durations}"),
@@ -498,7 +508,7 @@ impl Interval {
             _ => self.affected_partitions().and_then(|affected| affected.shortest_ms),
         };
         if let Some(ms) = shortest_ms {
-            durations.add(Elapsed { ms, is_ongoing: false }.into());
+            durations.add(Elapsed::ended(ms).into());
         }
         durations
     }

@@ -35,6 +35,23 @@ pub struct Elapsed {
     /// Whether it had not ended when the log ends, so that `ms` is a lower bound.
     pub is_ongoing: bool,
     pub ms: i64,
+    /// Whether it had not ended where a gap in the records begins. `ms` is the time until then.
+    pub ends_at_gap: bool,
+}
+
+impl Elapsed {
+    pub(crate) fn ended(ms: i64) -> Self {
+        Self { is_ongoing: false, ms, ends_at_gap: false }
+    }
+
+    pub(crate) fn until_gap(ms: i64) -> Self {
+        Self { is_ongoing: false, ms, ends_at_gap: true }
+    }
+
+    /// Whether the records end before it does, at the end of the log or at a gap.
+    pub(crate) fn is_lower_bound(self) -> bool {
+        self.is_ongoing || self.ends_at_gap
+    }
 }
 
 /// Something that happened to a cluster, with its effects on partitions.

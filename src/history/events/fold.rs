@@ -76,8 +76,7 @@ fn aggregate(kind: Kind, children: Vec<ClusterEvent>) -> ClusterEvent {
     for child in children {
         folded.add_child(child);
     }
-    folded.duration =
-        last.map(|last| Elapsed { ms: last.millis_since(folded.start), is_ongoing: false });
+    folded.duration = last.map(|last| Elapsed::ended(last.millis_since(folded.start)));
     folded
 }
 
@@ -102,6 +101,11 @@ fn fold_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
     let mut restarts = Vec::new();
     for (index, event) in events.iter().enumerate() {
         let Kind::Broker(id, change) = event.kind else { continue };
+        // The steps on both sides of a gap may belong to different restarts.
+        if event.duration.is_some_and(|lasted| lasted.ends_at_gap) {
+            in_progress.remove(&id);
+            continue;
+        }
         match (change, in_progress.remove(&id)) {
             (B::ShuttingDown, _) => drop(in_progress.insert(id, (event, vec![index]))),
             (B::StoppedCleanly | B::Started, Some((first, mut steps))) => {

@@ -4,7 +4,7 @@ use super::HistoryRecorder;
 use super::effects::Effect;
 use super::index::StepKind;
 use crate::base::ids::Uuid;
-use crate::history::{Elapsed, PointInTime};
+use crate::history::PointInTime;
 use crate::image::Partition;
 use crate::model::availability::ReplicaSet;
 use crate::record::{Array, MetadataRecord};
@@ -99,15 +99,14 @@ impl HistoryRecorder {
         }
 
         self.index_step(key.0, key.1, record, StepKind::RejoinedIsr { broker });
-        let ms = self.log_point_of(record).millis_since(absence.start);
-        let effects = &mut self.events[absence.event_index].effects;
-        effects.add_duration(Effect::LeftIsr(broker), Elapsed { ms, is_ongoing: false });
+        let elapsed = self.elapsed(absence.start, self.log_point_of(record), false);
+        self.events[absence.event_index].effects.add_duration(Effect::LeftIsr(broker), elapsed);
     }
 
     /// Notes how long those have been out that are still out at `end`.
     pub(super) fn finish_isr_absences(&mut self, end: PointInTime) {
         for (broker, absence) in std::mem::take(&mut self.isr_absences).into_values().flatten() {
-            let elapsed = Elapsed { ms: end.millis_since(absence.start), is_ongoing: true };
+            let elapsed = self.elapsed(absence.start, end, true);
             self.events[absence.event_index].effects.add_duration(Effect::LeftIsr(broker), elapsed);
         }
     }

@@ -1,10 +1,10 @@
 //! Turns the changes of a replay into the events and intervals of a [`ClusterHistory`].
 
-mod copies;
 pub(crate) mod describe;
 pub(super) mod effects;
 pub(crate) mod event;
 pub(crate) mod fold;
+mod gaps;
 pub(super) mod index;
 mod isr_absences;
 pub(super) mod node_changes;
@@ -17,7 +17,7 @@ pub(super) mod unseen;
 
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::log_events::missing_offset_ranges;
-use super::{Coverage, EventSubject};
+use super::{Coverage, EventSubject, Stretch};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::base::problem::Defect;
 use crate::diff::{
@@ -108,6 +108,8 @@ pub(crate) struct HistoryRecorder {
     has_seen_no_op: bool,
     /// The ranges of missing offsets that are still ahead.
     upcoming_offset_gaps: VecDeque<(Offset, Offset)>,
+    /// Empty if the log has no gaps.
+    stretches: Vec<Stretch>,
     nodes: NodeTracker,
     partitions: PartitionTracker,
     reassignments: ReassignmentTracker,
@@ -142,6 +144,7 @@ impl HistoryRecorder {
             upcoming_offset_gaps: missing_offset_ranges(log)
                 .map(|(first, last, _)| (first, last))
                 .collect(),
+            stretches: gaps::find_stretches(log),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
             reassignments: ReassignmentTracker::default(),
@@ -187,7 +190,9 @@ impl HistoryRecorder {
         self.add_refusals_to_events(Some(end));
         self.finish_isr_absences(end);
         self.finish_nodes(end);
-        self.finish_offline_counts(end)
+        let offline_counts = self.finish_offline_counts(end);
+        self.split_intervals_at_gaps();
+        offline_counts
     }
 
     fn into_history(
@@ -350,6 +355,7 @@ impl HistoryRecorder {
             began_before_log: self.is_loading_initial_state,
             may_miss_partitions: self.lacks_earlier_records,
             is_ongoing: true,
+            ends_at_gap: false,
         });
         self.intervals.len() - 1
     }
@@ -361,8 +367,9 @@ impl HistoryRecorder {
 
     /// Sets how long the state lasted that an event led to.
     fn set_duration(&mut self, index: Option<usize>, end: PointInTime, is_ongoing: bool) {
-        if let Some(event) = index.map(|index| &mut self.events[index]) {
-            event.duration = Some(Elapsed { ms: end.millis_since(event.start), is_ongoing });
+        if let Some(index) = index {
+            let elapsed = self.elapsed(self.events[index].start, end, is_ongoing);
+            self.events[index].duration = Some(elapsed);
         }
     }
 
@@ -380,7 +387,7 @@ impl HistoryRecorder {
             let mut event =
                 ClusterEvent::new(ClusterEventKind::MissingOffsets { first, last }, start);
             event.extend_to(start, end);
-            event.duration = Some(Elapsed { ms: end.millis_since(start), is_ongoing: false });
+            event.duration = Some(Elapsed::ended(end.millis_since(start)));
             self.events.push(event);
             let unknown = self.open_interval(IntervalKind::ClusterStateUnknown, start);
             self.close_interval(unknown, end);
@@ -520,6 +527,12 @@ impl Observer for HistoryRecorder {
             None => self.has_seen_no_op = self.has_seen_no_op || is_no_op_batch(batch),
         }
         self.previous_batch_end = self.current_batch_end.replace(now);
+        // A gap is no silence.
+        if let Some(previous) = self.previous_batch_end
+            && self.gaps_between(previous, now).next().is_some()
+        {
+            self.previous_batch_end = None;
+        }
         if self.partitions.has_expired_transitions(now) {
             self.flush_transitions();
         }

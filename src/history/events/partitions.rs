@@ -12,8 +12,7 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
 use crate::diff::{ReplicaChange, SelectionTerm};
 use crate::history::{
-    AffectedPartitions, BrokerChange, ClusterEventKind, Elapsed, IntervalKind, PointInTime,
-    TopicChange,
+    AffectedPartitions, BrokerChange, ClusterEventKind, IntervalKind, PointInTime, TopicChange,
 };
 use crate::image::{Change, Partition, Topic};
 use crate::model::availability::ElectionLoss;
@@ -552,17 +551,17 @@ impl HistoryRecorder {
         let Outage { event_index, interval_index, still_offline } = *outage;
 
         self.add_offline_duration(event_index, point, false);
-        let interval = &mut self.intervals[interval_index];
-        interval.note_recovery_after(point.millis_since(interval.start));
+        let elapsed = self.elapsed(self.intervals[interval_index].start, point, false);
+        self.intervals[interval_index].note_recovery_after(elapsed);
         if still_offline == 0 {
             self.close_interval(interval_index, point);
         }
     }
 
     fn add_offline_duration(&mut self, event: Option<usize>, end: PointInTime, is_ongoing: bool) {
-        if let Some(event) = event.map(|index| &mut self.events[index]) {
-            let duration = Elapsed { ms: end.millis_since(event.start), is_ongoing };
-            event.effects.add_duration(Effect::WentOffline, duration);
+        if let Some(index) = event {
+            let elapsed = self.elapsed(self.events[index].start, end, is_ongoing);
+            self.events[index].effects.add_duration(Effect::WentOffline, elapsed);
         }
     }
 

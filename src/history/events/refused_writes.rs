@@ -48,8 +48,8 @@ struct Refusal {
     partition: i32,
     interval_index: usize,
     start: PointInTime,
-    /// In milliseconds. `None` until it has ended.
-    duration_ms: Option<i64>,
+    /// `None` until it has ended.
+    duration: Option<Elapsed>,
 }
 
 impl RefusalTracker {
@@ -188,7 +188,7 @@ impl HistoryRecorder {
             partition: number,
             interval_index: index,
             start,
-            duration_ms: None,
+            duration: None,
         });
         *self.refusals.count_by_interval.entry(index).or_default() += 1;
         if let IntervalKind::WritesRefused(affected) = &mut self.intervals[index].kind {
@@ -220,12 +220,11 @@ impl HistoryRecorder {
         self.index_step(topic, number, record, StepKind::RefusesWrites(false));
 
         let end = self.log_point_of(record);
-        let refusal = &mut self.refusals.all[position];
-        let ms = end.millis_since(refusal.start);
-        refusal.duration_ms = Some(ms);
+        let Refusal { start, interval_index: index, .. } = self.refusals.all[position];
+        let elapsed = self.elapsed(start, end, false);
+        self.refusals.all[position].duration = Some(elapsed);
 
-        let index = refusal.interval_index;
-        self.intervals[index].note_recovery_after(ms);
+        self.intervals[index].note_recovery_after(elapsed);
         let count = self.refusals.count_by_interval.entry(index).or_insert(1);
         *count -= 1;
         if *count == 0 {
@@ -243,18 +242,16 @@ impl HistoryRecorder {
             return;
         }
 
-        let events = &mut self.events[self.emitted_event_count..];
-        let finder = EventFinder::new(events);
+        let finder = EventFinder::new(&self.events[self.emitted_event_count..]);
         for refusal in new.iter().filter(|it| !self.intervals[it.interval_index].began_before_log) {
             let Some(index) = finder.find(refusal.start.offset) else { continue };
-            let effects = &mut events[index].effects;
+            let so_far = log_end.map(|end| self.elapsed(refusal.start, end, true));
+
+            let effects = &mut self.events[self.emitted_event_count + index].effects;
             let name = || self.partitions.known_topic_name(refusal.topic);
             effects.record(Effect::RefusedWrites, refusal.topic, refusal.partition, name);
-
-            let so_far = log_end.map(|end| end.millis_since(refusal.start));
-            if let Some(ms) = refusal.duration_ms.or(so_far) {
-                let is_ongoing = refusal.duration_ms.is_none();
-                effects.add_duration(Effect::RefusedWrites, Elapsed { ms, is_ongoing });
+            if let Some(elapsed) = refusal.duration.or(so_far) {
+                effects.add_duration(Effect::RefusedWrites, elapsed);
             }
         }
     }

@@ -67,8 +67,8 @@ struct Bar<'a> {
 
 impl LaneInterval {
     pub(super) fn duration_text(&self) -> String {
-        let is_cut = self.interval.is_ongoing || self.interval.began_before_log;
-        let bound = if !self.interval.durations().are_alike() {
+        let is_cut = self.interval.duration().is_lower_bound() || self.interval.began_before_log;
+        let bound = if !self.interval.durations().are_alike() && !self.interval.ends_at_gap {
             "up to "
         } else if is_cut {
             "≥ "
@@ -150,6 +150,7 @@ impl Timeline {
                 Some(last) => {
                     last.interval.end = interval.end;
                     last.interval.is_ongoing = interval.is_ongoing;
+                    last.interval.ends_at_gap = interval.ends_at_gap;
                     if severity > last.severity
                         || matches!(
                             last.interval.kind,
@@ -173,6 +174,7 @@ impl Timeline {
                 began_before_log: false,
                 may_miss_partitions: false,
                 is_ongoing: false,
+                ends_at_gap: false,
             };
             lanes.entry(Lane::AccessChanges).or_default().push(LaneInterval {
                 severity: BarSeverity::AccessChange,

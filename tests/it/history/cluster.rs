@@ -374,7 +374,7 @@ fn silence_and_missing_records_are_unknown_intervals() {
             ["leader", 1000],
             ["no-leader", 1_000_000],
             ["unknown", 1_000_000],
-            ["leader", 94_000],
+            ["leader", 0],
             ["unknown", 94_000]
         ])
     );

@@ -205,7 +205,7 @@ fn build_page(
                 _ => String::new(),
             };
             let earlier = if interval.began_before_log {
-                "; began before the log".to_owned()
+                "; began earlier".to_owned()
             } else if interval.not_before.is_some() {
                 format!("; began {}", interval.start_time())
             } else {

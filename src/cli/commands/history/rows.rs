@@ -5,8 +5,8 @@ use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::export::tables::ColumnSpec;
 use crate::history::{
-    ClusterEvent, ClusterEventKind, EventSubject, Gap, Interval, IntervalKind, ObjectEvent,
-    ObjectEventKind,
+    ClusterEvent, ClusterEventKind, Elapsed, EventSubject, Gap, Interval, IntervalKind,
+    ObjectEvent, ObjectEventKind,
 };
 use crate::image::State;
 use crate::model::{FieldType as T, Value};
@@ -81,7 +81,7 @@ pub(crate) struct EventRow<'a> {
     severity: Option<Severity>,
     /// How long the broker was down, the leader led, or the restart took.
     duration_ms: Option<i64>,
-    /// Whether that had not ended when the log ends.
+    /// Whether that had not ended where the records end: at the end of the log, or at a gap.
     ongoing: bool,
     /// Got another leader.
     moved: u64,
@@ -89,7 +89,7 @@ pub(crate) struct EventRow<'a> {
     offline: u64,
     /// How long it took until none of these was offline.
     offline_ms: Option<i64>,
-    /// Whether some of these are still offline when the log ends.
+    /// Whether some of these are still offline where the records end.
     still_offline: bool,
     /// Got a leader after being offline.
     online: u64,
@@ -217,11 +217,11 @@ fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 summary: event.summary(),
                 severity: event.severity(),
                 duration_ms: event.duration.map(|lasted| lasted.ms),
-                ongoing: event.duration.is_some_and(|lasted| lasted.is_ongoing),
+                ongoing: event.duration.is_some_and(Elapsed::is_lower_bound),
                 moved: effects.leader_changes,
                 offline: effects.went_offline,
                 offline_ms: effects.offline_duration().map(|lasted| lasted.ms),
-                still_offline: effects.offline_duration().is_some_and(|lasted| lasted.is_ongoing),
+                still_offline: effects.offline_duration().is_some_and(Elapsed::is_lower_bound),
                 online: effects.back_online,
                 unclean: effects.unclean_elections,
                 directory_moves: effects.directory_moves,
@@ -276,7 +276,7 @@ pub(crate) struct IntervalRow {
     not_before: Option<Timestamp>,
     /// Whether it began before the log does.
     began_earlier: bool,
-    /// Whether it had not ended when the log ends.
+    /// Whether it had not ended where its records end: at the end of the log, or at a gap.
     ongoing: bool,
     /// The `event` with which it began.
     cause: Option<String>,
@@ -366,7 +366,7 @@ impl IntervalRow {
             duration_ms: Some(interval.duration().ms),
             not_before: interval.not_before,
             began_earlier: interval.began_before_log,
-            ongoing: interval.is_ongoing,
+            ongoing: interval.duration().is_lower_bound(),
             cause: cause.map(ClusterEvent::kind_name),
             cause_object: cause.and_then(ClusterEvent::selector_text),
             summary: interval.title(),

@@ -1,7 +1,7 @@
 //! The events that no record has, and that only copies from different times show.
 
-use super::HistoryRecorder;
 use crate::diff::server_properties_differences;
+use crate::history::events::HistoryRecorder;
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryOptions, PointInTime,
 };
@@ -10,7 +10,10 @@ use std::collections::HashMap;
 
 impl HistoryRecorder {
     /// Adds what changed in a node's `server.properties` from each of its copies to the next.
-    pub(super) fn add_server_properties_changes(&self, history: &mut ClusterHistory) {
+    pub(in crate::history::events) fn add_server_properties_changes(
+        &self,
+        history: &mut ClusterHistory,
+    ) {
         let point = |copy: &DatedProperties| PointInTime { offset: copy.offset, time: copy.time };
         let mut previous_by_node = HashMap::new();
         for copy in self.log().dated_properties() {
@@ -38,7 +41,7 @@ impl HistoryRecorder {
     }
 
     /// Puts the history of the former log, and the reset, in place of all that precedes the reset.
-    pub(super) fn prepend_former_log(&self, history: &mut ClusterHistory) {
+    pub(in crate::history::events) fn prepend_former_log(&self, history: &mut ClusterHistory) {
         let Some(FormerLog { reset, log }) = self.log().former() else { return };
         let start = PointInTime { offset: reset.first_offset, time: reset.to };
         history.coverage = Coverage::with_former_logs(self.log());
@@ -53,8 +56,8 @@ impl HistoryRecorder {
         let Some(bounds) = self.options.bounds.before_reset(reset) else { return };
         let options = HistoryOptions { bounds, ..self.options.clone() };
         let Some(mut former) = ClusterHistory::replay(log, &options, &()) else { return };
-        for interval in &mut former.intervals {
-            interval.is_ongoing = false;
+        for interval in former.intervals.iter_mut().filter(|it| it.is_ongoing) {
+            interval.end_at_gap(interval.end);
         }
 
         // A reset can change any object, so no selection leaves it out.
