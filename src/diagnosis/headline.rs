@@ -8,6 +8,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanTime, Thousands, counted, join_and, join_with_noun};
 use crate::evidence::Cluster;
 use crate::kafka::releases::NEWEST_RELEASE;
+use crate::log::Break;
 use crate::predict::{AdminObject, Loss, MessageLoss, Outcome, ReplicaFate};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
@@ -17,6 +18,9 @@ impl Diagnosis {
     /// The answer: the worst problem, or the situation. The first line has at most two sentences.
     pub(crate) fn headline_lines(&self, cluster: &Cluster) -> Vec<String> {
         let Some(first) = self.actionable_causes().next() else {
+            if let Some(lines) = self.unknown_health_lines() {
+                return lines.to_vec();
+            }
             if let Some(lines) = &self.unchecked_data_lines {
                 return lines.to_vec();
             }
@@ -37,7 +41,30 @@ impl Diagnosis {
         if let Some(unchecked) = &self.unchecked_data_lines {
             lines.push(unchecked.join(" "));
         }
+
+        // Damage to the files comes first, and says itself what is missing.
+        if let Some(unknown) = self.unknown_health_lines()
+            && !first.is_error_on_disk()
+        {
+            lines.splice(0..0, unknown);
+        }
         lines
+    }
+
+    /// That the files cannot show the cluster's health, and then what to do about it.
+    pub(crate) fn unknown_health_lines(&self) -> Option<[String; 2]> {
+        let reason = self.broken_by?;
+        let advice = match reason {
+            Break::LeftOut(..) | Break::DetachedAfter(_) => {
+                "Pass the entire __cluster_metadata-0 directory."
+            }
+            Break::Lost(..) | Break::DamagedSnapshot => "Pass the metadata of another node too.",
+            Break::DamagedArchive => "Copy it again.",
+        };
+        Some([
+            format!("These files cannot show the cluster's health, because {reason}."),
+            format!("{advice} For the events that they do show, run `kraftlens history`."),
+        ])
     }
 
     /// What a start would cost the cluster, for a headline about a cause. Empty for all but the
@@ -134,6 +161,9 @@ impl Diagnosis {
 
     /// What is worth saying instead of "No problems found", although no action is needed.
     pub fn no_problem_caveat(&self) -> Option<String> {
+        if let Some(lines) = self.unknown_health_lines() {
+            return Some(lines.join(" "));
+        }
         if let Some(lines) = &self.unchecked_data_lines {
             return Some(lines.join(" "));
         }

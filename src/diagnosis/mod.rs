@@ -33,6 +33,7 @@ use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snap
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
 use crate::image::{Progress, State};
+use crate::log::Break;
 use crate::model::availability::AvailabilityCounts;
 use crate::predict::{Outcome, QuorumElection, Scenario, Verdict};
 pub(crate) use causes::start_verdict::needs_absent_votes;
@@ -47,12 +48,12 @@ use findings::{
     NotPermitted, OldLastRecord, StrayedTopics, TooNewRecord, UnsafeStart,
 };
 pub(crate) use headline::{Impact, count_strayed_messages};
-use itertools::Itertools as _;
 use node_files::{liveness, metadata_files};
 pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::cmp::Reverse;
+use std::sync::Arc;
 
 /// What a diagnosis takes besides the evidence.
 #[derive(Clone, Debug, Default)]
@@ -87,6 +88,8 @@ impl DiagnoseOptions {
 pub struct Diagnosis {
     /// Whether it ran, was stopped, or never started, according to the copy to keep.
     pub situation: Situation,
+    /// Set if the files cannot show how healthy the cluster was at their last record.
+    pub broken_by: Option<Break>,
     /// The changes that have begun and not ended.
     pub operations: Operations,
     /// A sentence about the nodes that were seen to run, if there are any.
@@ -174,6 +177,7 @@ pub fn diagnose(
     let shutdown = audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found);
     let mut diagnosis = Diagnosis {
         situation,
+        broken_by: cluster.find_break(),
         operations: audit.operations.clone(),
         running_nodes_summary: describe_running_nodes(cluster),
         causes,
@@ -237,6 +241,15 @@ fn check_nodes(
         let node = &cluster.nodes[index];
         let start = &outcome.nodes[index];
 
+        // Whatever else seems wrong with the contents of such an archive may be fine on the node.
+        if let Some(damage) = node.log.archive_damage() {
+            let cause = Cause::new(damage.clone().into(), Scope::Files, []).with_subjects(cluster);
+            if !causes.contains(&cause) {
+                causes.push(cause);
+            }
+            continue;
+        }
+
         let mut in_files = if index == cluster.best_node_index {
             metadata_files::check_files(node, start, replayed, options)
         } else if node.has_shared_log {
@@ -279,7 +292,9 @@ fn audit_longest_replay(
         }
     }
     let audit = rule_runner::audit_with_progress(&node.log, options, progress)?;
-    node.cache_state(&audit.state);
+    if Arc::ptr_eq(audit.state.image().log(), &node.log) {
+        node.cache_state(&audit.state);
+    }
     Some((audit, replayed))
 }
 
@@ -313,7 +328,9 @@ impl Diagnosis {
     /// The operations to mention besides the problems. One that is stuck is a problem or has been
     /// given up, and the situation covers a stopped cluster.
     pub(crate) fn operations_in_progress(&self) -> Vec<&Operation> {
-        if !matches!(self.situation, Situation::Running { .. } | Situation::SingleFile { .. }) {
+        let is_running =
+            matches!(self.situation, Situation::Running { .. } | Situation::SingleFile { .. });
+        if !is_running || self.broken_by.is_some() {
             return Vec::new();
         }
         self.operations.iter().filter(|operation| !operation.is_stuck()).collect()
@@ -327,15 +344,6 @@ impl Diagnosis {
     /// Whether a problem with this code was found, as a cause or as a symptom.
     pub fn has_code(&self, code: Code) -> bool {
         self.causes.iter().flat_map(Cause::problems).any(|problem| problem.code == code)
-    }
-
-    /// Whether the files have errors, and copying running nodes one by one would explain them all.
-    pub(crate) fn may_be_due_to_copying(&self) -> bool {
-        let errors = self.causes.iter().filter(|cause| cause.is_error_on_disk());
-        errors
-            .map(|cause| cause.finding().is_some_and(Finding::may_be_due_to_copying))
-            .all_equal_value()
-            == Ok(true)
     }
 
     /// The number of partitions without a leader, not counting those of a shutdown.

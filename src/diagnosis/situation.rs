@@ -9,7 +9,6 @@ use crate::history::PointInTime;
 use crate::history::shutdown::{NodeExit, StopKind, restarted_combined_nodes};
 use crate::log::{FileKind, Log, METADATA_DIR, SINGLE_FILES_SUFFIX, file_name};
 use serde::Serialize;
-use std::path::Path;
 
 /// What state a cluster was in when its log ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -38,7 +37,8 @@ pub enum Situation {
     BootstrapFileOnly,
     /// Started, but it has received no record yet. The other voters may not have been started.
     AwaitingLeader,
-    /// A single file or only a snapshot, which does not show whether the cluster was running.
+    /// Loose files, only a snapshot, or a log with a gap. These do not show whether the cluster was
+    /// running.
     #[serde(rename = "part-of-it")]
     SingleFile {
         /// The last record that it represents.
@@ -95,25 +95,23 @@ impl Situation {
         if audit.rule_problems.iter().any(|problem| problem.code.has(Property::MeansNoLeader)) {
             return Self::NoLeader { last: known };
         }
+        if log.find_break().is_some() {
+            return Self::SingleFile { last };
+        }
         // The end offset of a renamed snapshot is unknown.
         let is_unnamed = matches!(
             log.snapshot().map(|file| file.kind),
             Some(FileKind::SnapshotWithoutId { .. })
         );
         if provenance.offset < Offset(0) && !is_unnamed {
-            let has_log = |dir: &Path| {
-                let is_bundled = file_name(dir).ends_with(SINGLE_FILES_SUFFIX);
-                is_bundled
-                    || dir.ends_with(METADATA_DIR)
-                    || log.storage().is_dir(&dir.join(METADATA_DIR))
-            };
-            let is_renamed = log.snapshot().is_some_and(|file| {
-                file.kind == FileKind::Bootstrap && !file.path.ends_with("bootstrap.checkpoint")
+            // Only a log directory that has nothing else shows that its node never ran.
+            let is_alone_in_log_dir = log.snapshot().is_none_or(|file| {
+                let dir = file.path.parent().unwrap_or(&file.path);
+                file.path.ends_with("bootstrap.checkpoint")
+                    && !file_name(dir).ends_with(SINGLE_FILES_SUFFIX)
+                    && !log.storage().is_dir(&dir.join(METADATA_DIR))
             });
-            if log.dir().is_none()
-                && log.segments().is_empty()
-                && (is_renamed || log.path().parent().is_some_and(has_log))
-            {
+            if log.dir().is_none() && log.segments().is_empty() && !is_alone_in_log_dir {
                 return Self::BootstrapFileOnly;
             }
             // Formatting writes neither a segment nor quorum-state.

@@ -5,7 +5,7 @@ use super::running::NewPartitions;
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::lazy::get_or_init_racing;
-use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::problem::{Code, Defects, Severity};
 use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
 use crate::evidence::snapshots_and_epochs::{check_epochs, check_startup_files};
 use crate::history::shutdown::NodeExit;
@@ -57,8 +57,6 @@ pub struct Node {
     pub(crate) new_partitions: Arc<NewPartitions>,
     /// When the bundle that it came in was made.
     pub(super) bundled_at: Option<Timestamp>,
-    /// How the bundle that it came in differs from its manifest.
-    pub(super) bundle_defect: Option<Defect>,
     /// Whether `log` has the files of another node. Its own were checked, and found equal.
     pub(crate) has_shared_log: bool,
     state: OnceLock<State>,
@@ -76,7 +74,6 @@ impl Node {
             sighting: None,
             new_partitions: Arc::default(),
             bundled_at: None,
-            bundle_defect: None,
             has_shared_log: false,
             state: OnceLock::new(),
             defects: OnceLock::new(),
@@ -134,6 +131,20 @@ impl Node {
             bundled_at: self.bundled_at,
             ..Self::load(metadata.as_deref(), log_dirs, options)?
         })
+    }
+
+    /// The contents of a damaged archive are never a node, because any file may be missing. Only
+    /// their records are kept, as loose files.
+    pub(super) fn reduce_if_archive_is_damaged(&mut self) {
+        if self.log.archive_damage().is_some() {
+            *self = Self::from_log(Arc::new(self.log.as_loose_files()));
+        }
+    }
+
+    /// Whether it is only segments and snapshots, and not a node: Kafka cannot start on it, and
+    /// what it lacks may just have been left out.
+    pub(crate) fn is_loose(&self) -> bool {
+        self.log.dir().is_none() && self.log_dirs.is_empty()
     }
 
     /// Takes a later reading of the same metadata.
@@ -218,6 +229,11 @@ impl Node {
         configured.any(|dir| dir.is_absolute() && storage.canonical(dir) == place)
     }
 
+    /// Whether these are certain to be the files that the node runs on, and all of them.
+    pub(crate) fn has_original_files(&self) -> bool {
+        self.is_running() || (!self.is_loose() && self.is_in_place())
+    }
+
     /// Whether its first log directory has the name that its `server.properties` gives it.
     pub(crate) fn has_configured_name(&self) -> bool {
         let Some(config) = &self.config else { return false };
@@ -293,7 +309,6 @@ impl Node {
         get_or_init_racing(&self.defects, || {
             let mut defects = self.state().defects().clone();
             defects.extend(check_startup_files(&self.log));
-            self.bundle_defect.iter().for_each(|defect| defects.push(defect.clone()));
             defects
         })
     }

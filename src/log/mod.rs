@@ -34,6 +34,7 @@ pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;
 pub(crate) use batch::torn_tail::Tail;
+pub use checks::stretch::Break;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::listing::{DirListing, has_kafka_name, is_log_file};
@@ -371,6 +372,11 @@ impl Log {
         let mut log = self.clone();
         log.side_files.meta_properties = identity;
         log
+    }
+
+    /// The same files, as if they were not in a node's metadata directory.
+    pub(crate) fn as_loose_files(&self) -> Self {
+        Self { dir: None, ..self.clone() }
     }
 
     /// This directory with the segments and the snapshot of `other`, which must give the same

@@ -48,8 +48,8 @@ impl Step {
     /// for a terminal.
     pub fn describe(&self, cluster: &Cluster) -> String {
         let action = self.action.describe(cluster);
-        match self.describe_condition() {
-            Some(condition) => with_condition(&condition, &action),
+        match self.condition(cluster) {
+            Some(condition) => with_condition(&condition.describe(), &action),
             None => action,
         }
     }
@@ -235,7 +235,10 @@ impl Condition {
                     join_all_with_noun("node", nodes)
                 )
             }
-            Self::NotCopies => "if these are the nodes' own files and not copies".to_owned(),
+            Self::NotCopies => {
+                "if you passed the node's own files, or a complete copy made after it stopped"
+                    .to_owned()
+            }
             Self::NoLeader => When::NoLeader.clause().to_owned(),
             Self::Dangerous { clause } | Self::Other { clause } => (*clause).to_owned(),
         }
@@ -273,8 +276,6 @@ impl Assessment {
         if sentences.is_empty() {
             return None;
         }
-
-        sentences.extend(self.plan.running_cluster_note().map(str::to_owned));
         Some(sentences.join(" "))
     }
 
@@ -369,17 +370,6 @@ enum Preserved {
 }
 
 impl Plan {
-    /// The answer for the cluster, if the steps are only for starting Kafka on what may be copies.
-    pub(crate) fn running_cluster_note(&self) -> Option<&'static str> {
-        let note = "If these files are copies of a cluster that is still running, this loss does \
-                    not affect that cluster.";
-        self.may_be_for_copies().then_some(note)
-    }
-
-    fn may_be_for_copies(&self) -> bool {
-        self.steps.iter().any(|step| step.only_if == Some(Condition::NotCopies))
-    }
-
     /// What the steps achieve, and whether the warning not to start has to come before that.
     fn describe_prospect(&self, cluster: &Cluster, has_warning: bool) -> (bool, Option<String>) {
         let Some(is_lossless) = self.is_recovery_lossless() else {
@@ -405,9 +395,6 @@ impl Plan {
 
     /// The line above the steps.
     pub(crate) fn steps_heading(&self, cluster: &Cluster) -> &'static str {
-        if self.may_be_for_copies() {
-            return "To start Kafka on these files:";
-        }
         match self.is_recovery_lossless() {
             Some(_) if self.has_step_for_running_cluster() => return "Next steps:",
             Some(true) => return "To recover without loss:",
@@ -447,9 +434,6 @@ impl Plan {
             format_node_ids(cluster, nodes)
         };
         let yet = if self.safety == Safety::DoNotStart { "" } else { " yet" };
-        if self.may_be_for_copies() {
-            return Some(format!("Do not start Kafka on these files{yet}."));
-        }
         Some(format!("Do not start {stopped}{yet}."))
     }
 

@@ -125,10 +125,7 @@ impl Step {
     /// Whether it may not be needed at all. Having to wait for a leader does not make it so.
     fn is_alternative(&self) -> bool {
         let Some(condition) = &self.only_if else { return false };
-        !matches!(
-            condition,
-            Condition::HasLeader | Condition::LeaderHasOffset { .. } | Condition::NotCopies
-        )
+        !matches!(condition, Condition::HasLeader | Condition::LeaderHasOffset { .. })
     }
 
     /// Its edit, and the node on which to make it.

@@ -59,7 +59,7 @@ pub struct Plan {
 pub struct Step {
     /// What to do.
     pub action: Action,
-    /// `None` if the step is always taken.
+    /// Its own condition. [`Step::condition`] adds the one that the files call for.
     pub only_if: Option<Condition>,
 }
 
@@ -316,8 +316,7 @@ pub enum Condition {
         /// Their node ids.
         nodes: Vec<NodeId>,
     },
-    /// Kafka is to be started on these very files. They may be copies of a cluster that is still
-    /// running, whose nodes must not be stopped.
+    /// These are the node's own files, or a complete copy made after it stopped.
     NotCopies,
     /// The quorum has no leader, so a node that starts takes part in the election.
     NoLeader,
@@ -413,19 +412,12 @@ pub fn assess(
 
 /// Every pass over a finished plan. The planner knows only steps by hand, on stopped nodes.
 fn revise_plan(assessment: &mut Assessment) {
-    if let Some(plan) = planner::damaged_archive::plan(assessment) {
-        assessment.plan = plan;
-        return;
-    }
-
     // Whether `recover` does better is only known once the steps by hand have been simulated.
     repair::offer_repair(assessment);
     // If it cannot, a search for a better copy would be the last step.
     assessment.plan.add_way_on_without_copy();
     // `whatif` has to see all the steps that stop a running node, and `recover` is one of them.
     running::keep_cluster_running(assessment);
-    // The nodes that are still to be stopped may be running elsewhere, if these files are copies.
-    running::spare_copied_cluster(assessment);
     // Only now is it known whether the answer says "Do not start".
     assessment.grade_reason_not_to_start();
 }

@@ -96,6 +96,9 @@ impl Premises {
     /// Why nothing can be predicted from a state that lacks records, in a sentence. Any node or
     /// partition that would change the answer may be among them.
     pub(crate) fn describe_incomplete_state(assessment: &Assessment) -> Option<String> {
+        if let Some([reason, _]) = assessment.diagnosis.unknown_health_lines() {
+            return Some(reason);
+        }
         let state = assessment.cluster.best_node().state();
         if !state.image().is_incomplete() {
             return None;

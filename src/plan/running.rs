@@ -1,7 +1,7 @@
 //! The answer for a cluster that runs: its problems are seen twice, and no step stops a node
 //! that `whatif` says it cannot do without.
 
-use super::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step};
+use super::{Action, Assessment, FileEdit, Plan, Safety, Step};
 use crate::base::problem::{Code, Fix, FixAction, Timing};
 use crate::diagnosis::{Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, NodeIndex, reread_mismatches};
@@ -45,19 +45,6 @@ fn find_mismatches(assessment: &Assessment) -> BTreeSet<(Code, Option<Arc<Path>>
     let in_files =
         causes.filter(|it| it.scope != Scope::State && it.problem.code != Code::NotPermitted);
     in_files.map(|cause| (cause.problem.code, cause.problem.location.file.clone())).collect()
-}
-
-/// Makes sure that no step stops a node if its files may only have been copied in turn. The copies
-/// of a healthy cluster look exactly like disks that were restored from snapshots.
-pub(super) fn spare_copied_cluster(Assessment { cluster, diagnosis, plan }: &mut Assessment) {
-    if cluster.has_running_node() || !diagnosis.may_be_due_to_copying() {
-        return;
-    }
-    for step in &mut plan.steps {
-        if matches!(step.action, Action::Stop { .. }) {
-            step.only_if.get_or_insert(Condition::NotCopies);
-        }
-    }
 }
 
 /// Adapts steps that were planned for stopped nodes.

@@ -22,12 +22,14 @@ pub(super) fn lacks_all_segments(cluster: &Cluster, loss: &Loss) -> bool {
     had_messages || has_only_metadata_indexes(cluster)
 }
 
-/// Whether every node is an entire log directory whose metadata log has left its indexes behind.
+/// Whether every node's metadata log has left its indexes behind. A controller by itself may really
+/// have lost its segments, and can fetch them again.
 fn has_only_metadata_indexes(cluster: &Cluster) -> bool {
+    let is_whole_quorum = cluster.nodes.len() > 1 && !cluster.may_have_absent_voters();
     cluster.nodes.iter().all(|node| {
         let Some(dir) = node.log.dir() else { return false };
         let files = node.log.storage().list(dir).unwrap_or_default();
-        has_broker_files(&node.log)
+        (is_whole_quorum || has_broker_files(&node.log))
             && files.iter().any(|file| file.extension().is_some_and(|end| end == "index"))
     })
 }

@@ -204,6 +204,13 @@ impl DirClassifications {
                 _ if is_changing(node, dir) => {
                     classification(DirClass::Changing, DirStartupAction::Unknown)
                 }
+                // ZooKeeper mode needs no topic IDs, and Kafka wrote none before 2.8.
+                _ if node.uses_zookeeper()
+                    && !node.has_kraft_config()
+                    && dir.topic_id == TopicIdFile::Missing =>
+                {
+                    classification(DirClass::Unclassified, DirStartupAction::Unknown)
+                }
                 Some((image, id)) => classify(dir, disk.directory_id(), image, id.0),
                 None => classify_without_metadata(dir),
             });

@@ -21,6 +21,11 @@ pub fn verdict(outcome: &Outcome) -> Verdict {
     if context.has_unfinished_recovery {
         return Verdict::UnfinishedRecovery;
     }
+    if let Some(unknown) = context.blind_spot
+        && !context.has_nodes
+    {
+        return Verdict::Unknown(unknown);
+    }
     if outcome.lacks_all_segments {
         return Verdict::Unknown(Unknown::NoSegments);
     }
@@ -248,6 +253,8 @@ impl Unknown {
 #[derive(Clone, Debug)]
 pub(super) struct StartContext {
     has_unfinished_recovery: bool,
+    /// Whether there is more than loose files.
+    has_nodes: bool,
     /// Whether any node has metadata.
     has_records: bool,
     /// Whether there was a log, and no voter can be elected with it.
@@ -289,6 +296,7 @@ impl StartContext {
 
         Self {
             has_unfinished_recovery: original.has_unfinished_recovery(),
+            has_nodes: !original.one_copy_per_node().is_empty(),
             has_records: original.best_node().has_records(),
             lacks_usable_log: had_log && !has_leader,
             may_have_absent_voters,
@@ -301,7 +309,8 @@ impl StartContext {
 }
 
 fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
-    if !original.denied_paths.is_empty() || original.has_unreadable_input {
+    let has_damaged_archive = original.nodes.iter().any(|node| node.log.archive_damage().is_some());
+    if !original.denied_paths.is_empty() || original.has_unreadable_input || has_damaged_archive {
         return Some(Unknown::UnreadablePaths);
     }
     if original.is_series() || !original.outdated_bundles.is_empty() {
@@ -312,7 +321,7 @@ fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
     }
 
     let best = &edited.nodes[original.best_node_index];
-    if best.metadata_dir().is_none() && best.has_records() && !best.log.is_recovery_plan() {
+    if best.is_loose() && best.has_records() && !best.log.is_recovery_plan() {
         return Some(Unknown::SingleFiles);
     }
     if best.defects().counts().any(|(code, ..)| code == Code::MissingLogEnd) {

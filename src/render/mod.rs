@@ -256,6 +256,10 @@ impl Block {
 const LABEL_WIDTH_RANGE: (usize, usize) = (10, 40);
 
 impl Page {
+    pub(crate) fn has_row(&self, row: &Row) -> bool {
+        self.blocks.iter().any(|block| matches!(block, Block::Rows(_, rows) if rows.contains(row)))
+    }
+
     /// A sentence across the page.
     pub(crate) fn line(&mut self, text: impl Into<String>, tone: impl Into<Option<Tone>>) {
         self.blocks.push(Block::Text(text.into(), tone.into()));

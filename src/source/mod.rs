@@ -19,7 +19,7 @@ mod storage;
 
 pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, Outlined, RetainDecision,
-    UnreadReason, decompress_head, decompressed_name, is_compressed_stream,
+    UnreadReason, decompress_head, decompressed_name, is_archive, is_compressed_stream,
 };
 pub(crate) use budget::{
     BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget,

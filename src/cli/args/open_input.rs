@@ -13,7 +13,7 @@ use crate::evidence::{
 use crate::history::Gap;
 use crate::image::State;
 use crate::log::writer::segment_name;
-use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
+use crate::log::{BaseSnapshot, Break, Log, LogOptions, Moment};
 use crate::model::Kind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
@@ -290,6 +290,9 @@ pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<Path
                     cluster.node_name(cluster.best_node_index),
                     path.display()
                 ));
+            }
+            if let Some(reason @ Break::DetachedAfter(_)) = cluster.find_break() {
+                global.queue_note(format!("this is not the latest state, because {reason}"));
             }
             read_errors.iter().for_each(|error| global.queue_note(format!("not read: {error}")));
             for error in &non_kafka_path_errors {

@@ -4,8 +4,8 @@ use super::global::GlobalArgs;
 use super::input_path;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::history::ObjectName;
-use crate::log::{has_kafka_name, is_log_file, may_be_config, may_be_log_file};
-use crate::source::Storage;
+use crate::log::{discover, has_kafka_name, is_log_file, may_be_config, may_be_log_file};
+use crate::source::{Storage, is_archive};
 use std::path::{Path, PathBuf};
 
 /// Splits the operands after PATH into more paths, and at most one OBJECT. Returns
@@ -59,5 +59,17 @@ pub(crate) fn is_path(operand: &Path) -> bool {
         && (!is_bare_word
             || may_be_log_file(operand)
             || may_be_config(operand)
-            || is_log_file(&Storage::Disk, operand))
+            || holds_metadata(operand))
+}
+
+/// Whether a word names a segment, a snapshot, an archive, or a directory with Kafka's files.
+pub(crate) fn holds_metadata(operand: &Path) -> bool {
+    // `/` and `.` are also paths in the tree.
+    if operand.file_name().is_none() {
+        return false;
+    }
+    if Storage::Disk.is_dir(operand) {
+        return discover(&Storage::Disk, operand).is_ok_and(|found| found.has_kafka_data());
+    }
+    is_log_file(&Storage::Disk, operand) || is_archive(operand)
 }

@@ -85,8 +85,7 @@ impl Cause {
 
     /// Whether the files do not show what is on the disks because of it.
     pub(crate) fn may_explain_anything(&self) -> bool {
-        self.problem.code == Code::BadArchive
-            || self.finding().is_some_and(Finding::may_explain_anything)
+        self.finding().is_some_and(Finding::may_explain_anything)
     }
 
     /// Whether it is a warning or an error.

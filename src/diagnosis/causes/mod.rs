@@ -25,7 +25,7 @@ pub(super) fn group(cluster: &Cluster, of_cluster: Vec<Cause>, of_nodes: Vec<Cau
                 let is_elsewhere = cause.scope == Scope::Files && !cause.nodes.contains(&index);
                 is_elsewhere
                     || cause.lists_denied_paths()
-                    || matches!(cause.problem.code, Code::PartlyAppliedPlan | Code::BadArchive)
+                    || cause.problem.code == Code::PartlyAppliedPlan
             });
         }
     }

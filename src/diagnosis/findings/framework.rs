@@ -57,11 +57,6 @@ pub(super) trait Report {
     fn restates(&self, _symptom: Code) -> bool {
         false
     }
-
-    /// Whether a healthy cluster would show it too, if its nodes were copied one by one.
-    fn may_be_due_to_copying(&self) -> bool {
-        false
-    }
 }
 
 /// A finding that compares the nodes of a cluster.
@@ -210,10 +205,6 @@ macro_rules! findings {
 
             pub(crate) fn restates(&self, symptom: Code) -> bool {
                 match self { $(Self::$name(it) => it.restates(symptom),)+ }
-            }
-
-            pub(super) fn may_be_due_to_copying(&self) -> bool {
-                match self { $(Self::$name(it) => it.may_be_due_to_copying(),)+ }
             }
         }
 

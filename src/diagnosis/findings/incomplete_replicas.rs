@@ -260,10 +260,6 @@ impl Report for IncompleteReplicas {
             _ => false,
         }
     }
-
-    fn may_be_due_to_copying(&self) -> bool {
-        self.replicas().all(|replica| replica.may_be_earlier_copy)
-    }
 }
 
 impl IncompleteReplicas {

@@ -26,8 +26,8 @@ pub(crate) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
     let earliest = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?;
     // On a running node, both replays must still end at the same record.
     let earliest = earliest.without_batches_after(log);
-    (base(&earliest) != base(log) && !earliest.defects().has_damaged_records())
-        .then(|| Arc::new(earliest))
+    let is_intact = !earliest.defects().has_damaged_records() && earliest.find_break().is_none();
+    (base(&earliest) != base(log) && is_intact).then(|| Arc::new(earliest))
 }
 
 /// Runs all checks of a node's metadata directory. `full_replay` is its state as read from
@@ -70,7 +70,7 @@ pub(crate) fn check_files(
     }
 
     let mut problems: Problems = problems.into_problems();
-    if node.metadata_dir().is_none() {
+    if node.is_loose() {
         problems.update_each(advise_on_single_file);
     }
     problems
@@ -103,9 +103,6 @@ pub(crate) fn apply_startup_effects(
 ) -> Vec<Problem> {
     let mut all = problems.stored().to_vec();
     sort_by_key(&mut all, |problem| Reverse(problem.severity));
-    // A file that is damaged in the archive may be fine on the node.
-    let in_archive: Vec<Problem> =
-        all.iter().filter(|problem| problem.code == Code::BadArchive).cloned().collect();
     let mut first: Vec<Problem> = Vec::new();
     for event in election.startups[node].harmful_events(problems.stored()) {
         let here = all.iter().enumerate().filter(|(_, problem)| problem.location == event.location);
@@ -160,14 +157,6 @@ pub(crate) fn apply_startup_effects(
     }
     first.extend(all);
     for problem in &mut first {
-        let damage = in_archive
-            .iter()
-            .find(|damage| damage.location.file == problem.location.file && *damage != problem);
-        if let Some(damage) = damage
-            && problem.code != Code::BadArchive
-        {
-            problem.caused_by = Some(CausedBy::defect(damage));
-        }
         downgrade_if_refetchable(problem, election, node);
         let is_truncated = problem.startup_effect == Some(StartupEffect::Truncates)
             && problem.severity == Severity::Error;
@@ -175,7 +164,6 @@ pub(crate) fn apply_startup_effects(
             problem.notes.extend(at_risk_objects_fact(&election.cluster.nodes[node], from));
         }
     }
-    sort_by_key(&mut first, |problem| problem.code != Code::BadArchive);
     first
 }
 

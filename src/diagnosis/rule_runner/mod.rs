@@ -2,6 +2,9 @@
 //!
 //! Each rule has its own file in `rules` and yields at most one problem, which counts all violating
 //! objects and lists the first few. All rules share a single pass over the partitions.
+//!
+//! The rules are given an [`UnbrokenState`], so none has to allow for missing records. Only the few
+//! that are about a single node also run on other states.
 
 mod baseline;
 mod counted_partitions;
@@ -25,7 +28,7 @@ use crate::base::problem::{Code, ConsequenceKind, Defect, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
-use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State};
+use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State, UnbrokenState};
 use crate::log::{BaseSnapshot, Log, may_be_log_file};
 use crate::model::access::AclSet;
 use crate::model::availability::AvailabilityCounts;
@@ -43,7 +46,7 @@ pub struct Audit {
     pub shutdown_and_prior_state: Option<(Shutdown, State)>,
     /// Set if the files do not show that state, so that another one stands in for it.
     pub(crate) unknown_prior_state: Option<UnknownPriorState>,
-    /// The partitions of the audited state. `None` if the state before a shutdown is unknown.
+    /// The partitions of the audited state. `None` if the files do not show them.
     pub(crate) partition_counts: Option<AvailabilityCounts>,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
@@ -99,7 +102,7 @@ pub(crate) fn run_log_dir_rules(
     is_metadata_log_dir: bool,
 ) -> Vec<Problem> {
     let options = AuditOptions::default();
-    let mut context = options.new_context(state, state.image().provenance().time);
+    let mut context = options.new_context_for_node_rules(state);
     context.node_and_directory_id = Some(identity);
     let selected = RULES.iter().filter(|rule| {
         rule.has(Property::OfLogDir)
@@ -110,13 +113,13 @@ pub(crate) fn run_log_dir_rules(
 
 /// Runs the rule about a node's `server.properties`, without a pass over the partitions.
 pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> Option<Problem> {
-    let context = options.new_context(state, state.image().provenance().time);
+    let context = options.new_context_for_node_rules(state);
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
 /// Like [`check_server_properties`], for a file whose node's directories were not passed.
 pub(super) fn check_file_without_node(state: &State, options: &AuditOptions) -> Option<Problem> {
-    let mut context = options.new_context(state, state.image().provenance().time);
+    let mut context = options.new_context_for_node_rules(state);
     context.has_log_of_node = false;
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
@@ -127,7 +130,8 @@ pub(super) fn run_state_rules(
     state: &State,
     options: &AuditOptions,
 ) -> Vec<Problem> {
-    let context = options.new_context(state, state.image().provenance().time);
+    let Some(state) = state.unbroken() else { return Vec::new() };
+    let context = options.new_context(state);
     rules
         .iter()
         .filter_map(|rule| run_state_rule(rule, &context, options)?.into_problem())
@@ -136,7 +140,7 @@ pub(super) fn run_state_rules(
 
 /// Runs the rule about a node's own quorum-state, of which no other copy knows.
 pub(crate) fn check_failed_elections(state: &State, options: &AuditOptions) -> Option<Problem> {
-    let context = options.new_context(state, state.image().provenance().time);
+    let context = options.new_context(state.unbroken()?);
     run_state_rule(&super::rules::quorum::failed_elections::RULE, &context, options)?.into_problem()
 }
 
@@ -148,17 +152,14 @@ pub(crate) fn check_other_copy(
     options: &AuditOptions,
 ) -> Vec<Problem> {
     use super::rules::{metadata_log::missing_snapshot, voters::static_voters};
-    let mut problems = Vec::new();
-    for (rule, state) in [(&missing_snapshot::RULE, copy), (&static_voters::RULE, current)] {
-        let context = options.new_context(state, state.image().provenance().time);
-        problems.extend(run_state_rule(rule, &context, options).and_then(Violations::into_problem));
-    }
+    let mut problems = run_state_rules(&[&missing_snapshot::RULE], copy, options);
+    problems.extend(run_state_rules(&[&static_voters::RULE], current, options));
     problems
 }
 
 /// Runs the rules on a state without its history, such as one that no log has yet.
 pub(crate) fn check_state(state: &State, options: &AuditOptions) -> Vec<Problem> {
-    run_rules(state, None, &LogRuleObserver::new(), options).problems
+    judge(state, None, &LogRuleObserver::new(), options).problems
 }
 
 /// Runs a rule, if it needs only the final state.
@@ -186,15 +187,17 @@ pub(crate) fn audit_with_progress(
 /// the log alone.
 fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> Audit {
     let log = audit.state.image().log();
+    if log.find_break().is_some() {
+        return audit;
+    }
     let Some(found) = detect_shutdown(log).filter(|found| found.began_before_snapshot(log)) else {
         return audit;
     };
     let earlier =
         log.reopen(log.cutoff_offset(), BaseSnapshot::NewestUpTo(found.start_offset)).ok();
     let damage = earlier.as_ref().and_then(find_damaged_file).cloned();
-    let earlier = earlier.filter(|earlier| {
-        earlier.find_record_loss_defect().is_none() && !found.began_before_snapshot(earlier)
-    });
+    let earlier = earlier
+        .filter(|earlier| earlier.find_break().is_none() && !found.began_before_snapshot(earlier));
     if let Some(earlier) = earlier {
         let earlier = audit_in_one_pass(&Arc::new(earlier), options);
         if earlier.shutdown_and_prior_state.is_some() {
@@ -282,6 +285,7 @@ fn replay_and_run_rules(
     options: &AuditOptions,
     progress: &dyn Progress,
 ) -> Option<Audit> {
+    let log = &log.without_detached_records().map_or_else(|| Arc::clone(log), Arc::new);
     let mut pass = ReplayPass::new(log, LogRuleObserver::new());
     let mut batch_index = 0;
     let mut shutdown = None;
@@ -303,8 +307,8 @@ fn replay_and_run_rules(
     let (mut state, watchers) = pass.finish_with_observer();
     state.add_defects(check_epochs(&state));
     let mut results = match &shutdown {
-        Some((shutdown, before)) => run_rules(before, Some(shutdown), &watchers, options),
-        None => run_rules(&state, None, &watchers, options),
+        Some((shutdown, before)) => judge(before, Some(shutdown), &watchers, options),
+        None => judge(&state, None, &watchers, options),
     };
     if let Some((shutdown, _)) = &shutdown {
         results.operations.add_shutdown(shutdown);
@@ -313,24 +317,45 @@ fn replay_and_run_rules(
         state,
         shutdown_and_prior_state: shutdown,
         unknown_prior_state: None,
-        partition_counts: Some(results.partition_counts),
+        partition_counts: results.partition_counts,
         rule_problems: results.problems,
         operations: results.operations,
         baselined_count: results.baselined_count,
     })
 }
 
+#[derive(Default)]
 struct RuleResults {
     problems: Vec<Problem>,
-    partition_counts: AvailabilityCounts,
+    partition_counts: Option<AvailabilityCounts>,
     operations: Operations,
     /// How many objects the baseline accepted.
     baselined_count: u64,
 }
 
-/// With a `shutdown`, `state` is the one before it.
-fn run_rules(
+/// Runs the rules that `state` can be given to. With a `shutdown`, it is the state before that.
+fn judge(
     state: &State,
+    shutdown: Option<&Shutdown>,
+    observer: &LogRuleObserver,
+    options: &AuditOptions,
+) -> RuleResults {
+    if let Some(unbroken) = state.unbroken() {
+        return run_rules(unbroken, shutdown, observer, options);
+    }
+
+    let context = options.new_context_for_node_rules(state);
+    let mut results = RuleResults::default();
+    for rule in RULES.iter().filter(|rule| is_node_rule(rule.code())) {
+        let Some(violations) = run_state_rule(rule, &context, options) else { continue };
+        results.baselined_count += violations.baselined_count();
+        results.problems.extend(violations.into_problem());
+    }
+    results
+}
+
+fn run_rules(
+    state: UnbrokenState<'_>,
     shutdown: Option<&Shutdown>,
     observer: &LogRuleObserver,
     options: &AuditOptions,
@@ -348,14 +373,18 @@ fn run_rules(
 }
 
 fn run_rules_once(
-    state: &State,
+    state: UnbrokenState<'_>,
     shutdown: Option<&Shutdown>,
     observer: &LogRuleObserver,
     options: &AuditOptions,
 ) -> RuleResults {
-    let now = shutdown.map_or(state.image().provenance().time, |it| it.last_event.time);
-    let mut context = options.new_context(state, now);
-    context.is_before_shutdown = shutdown.is_some();
+    let mut context = options.new_context(state);
+    if let Some(shutdown) = shutdown {
+        context.now = options.now.unwrap_or(shutdown.last_event.time);
+        context.is_before_shutdown = true;
+    }
+
+    let state = state.get();
     let scan = partition_scan::scan(&context, options);
     context.partition_counts_by_broker = scan.partition_counts_by_broker;
     context.degraded_partitions = scan.degraded_partitions;
@@ -379,10 +408,6 @@ fn run_rules_once(
     if state.image().features().distribution().is_some() {
         all.retain(|it| !it.rule.has(Property::ApacheKafkaOnly));
     }
-    // What these rules miss may be in the records that were not read.
-    if context.missing_records_defect.is_some() {
-        all.retain(|it| !it.rule.has(Property::ReliesOnAbsence));
-    }
     let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> =
         all.into_iter().filter_map(Violations::into_problem).collect();
@@ -396,7 +421,7 @@ fn run_rules_once(
     sort_by_key(&mut rule_problems, |problem| rank(problem.code));
     RuleResults {
         problems: demote_rule_symptoms(rule_problems, state.defects()),
-        partition_counts: scan.counts,
+        partition_counts: Some(scan.counts),
         operations: context.operations,
         baselined_count: accepted,
     }

@@ -4,7 +4,7 @@ use crate::base::ids::{NodeId, Timestamp};
 use crate::diagnosis::rule_runner::Baseline;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rules::framework::{Context, Rule, Violations};
-use crate::image::{Image, State};
+use crate::image::{Image, State, UnbrokenState};
 use crate::log::{QuorumState, ServerProperties};
 use crate::predict::upgrade::{ClusterOverrides, VoterSource};
 use std::collections::BTreeMap;
@@ -73,18 +73,19 @@ impl AuditOptions {
         self.server_properties = config;
     }
 
-    /// The input of the rules. `default_now` counts as the current time unless one was given.
-    pub(super) fn new_context<'a>(
-        &'a self,
-        state: &'a State,
-        default_now: Timestamp,
-    ) -> Context<'a> {
+    /// The input of the rules.
+    pub(super) fn new_context<'a>(&'a self, state: UnbrokenState<'a>) -> Context<'a> {
+        self.new_context_for_node_rules(state.get())
+    }
+
+    /// The input of the rules about one node, which has to start on whatever records it has.
+    pub(super) fn new_context_for_node_rules<'a>(&'a self, state: &'a State) -> Context<'a> {
         let mut context = Context::new(
             state,
             &self.overrides,
             self.server_properties.as_ref(),
             &self.node_configs,
-            self.now.unwrap_or(default_now),
+            self.now.unwrap_or(state.image().provenance().time),
         );
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
         context.stopped_nodes = &self.stopped_nodes;

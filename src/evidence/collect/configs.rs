@@ -3,6 +3,7 @@
 use super::Collector;
 use crate::base::error::Error;
 use crate::base::ids::NodeId;
+use crate::base::text::counted;
 use crate::evidence::NodeProfile;
 use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, Node};
@@ -135,16 +136,19 @@ impl Collector<'_> {
         if nodes.is_empty() {
             return configs;
         }
-        let are_all_loose = nodes.iter().all(|node| node.metadata_dir().is_none());
+        let are_all_loose = nodes.iter().all(Node::is_loose);
         if are_all_loose && unclaimed.iter().map(ServerProperties::node_id).all_unique() {
             configs.append(&mut unclaimed);
         }
-        for file in unclaimed {
-            let reason =
-                "no log directory here is known to use it; pass it with --server-properties";
-            self.evidence
-                .non_kafka_path_errors
-                .push(Error::io(io::Error::other(reason), &file.path));
+        if let Some((first, others)) = unclaimed.split_first() {
+            let mut reason =
+                "no log directory here is known to use it; pass it with --server-properties"
+                    .to_owned();
+            if !others.is_empty() {
+                reason += &format!(" (likewise {})", counted(others.len(), "other", "others"));
+            }
+            let error = Error::io(io::Error::other(reason), &first.path);
+            self.evidence.non_kafka_path_errors.push(error);
         }
         configs
     }
@@ -314,7 +318,7 @@ fn redact_nonexistent_suffix(storage: &Storage, path: &Path) -> PathBuf {
 /// evidently that of another.
 pub(super) fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
     let is_only =
-        nodes.len() == 1 && configs.len() == 1 && !is_for_other_role(&configs[0], &nodes[0]);
+        nodes.len() == 1 && configs.len() == 1 && !is_for_other_node(&configs[0], &nodes[0]);
     for node in nodes {
         let id = node.id().map(|id| id.0);
         let config = configs
@@ -326,10 +330,11 @@ pub(super) fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
     }
 }
 
-/// Whether a file is that of a registered broker and the node is a controller, or the reverse.
-/// Between nodes of one role, the disks may well have been swapped.
-fn is_for_other_role(config: &ServerProperties, node: &Node) -> bool {
-    let Some(id) = node.id().filter(|id| config.node_id() != Some(id.0)) else { return false };
+/// Whether a file names another node that is registered, and nothing ties it to this directory.
+fn is_for_other_node(config: &ServerProperties, node: &Node) -> bool {
+    if node.id().is_none_or(|id| config.node_id() == Some(id.0)) {
+        return false;
+    }
 
     // Kafka opens what is at that very path, even the disk of another node.
     let storage = node.log.storage();
@@ -338,9 +343,11 @@ fn is_for_other_role(config: &ServerProperties, node: &Node) -> bool {
         return false;
     }
 
-    let image = node.state().image();
-    let profile = NodeProfile::from_metadata(image, id);
-    is_registered(config, image) && config.is_controller() != profile.is_controller
+    let is_beside = node
+        .config
+        .as_ref()
+        .is_some_and(|found| storage.canonical(&found.path) == storage.canonical(&config.path));
+    !is_beside && is_registered(config, node.state().image())
 }
 
 /// Whether the metadata has the node of a file, in the role that the file gives it.

@@ -10,7 +10,7 @@ use super::bundle_manifest::{Manifest, open_unless_damaged_bundle};
 use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluster};
 use super::{Cluster, Node, Sighting, running};
 use crate::base::error::{Error, ErrorKind, Location};
-use crate::base::problem::{Code, Defect};
+use crate::base::problem::{Code, Defect, Defects};
 use crate::base::sort::sort_by;
 use crate::base::text::parse_time;
 use crate::evidence::log_dirs::LogDir;
@@ -51,6 +51,7 @@ impl Evidence {
         let configs = Vec::from_iter(configs);
         let mut nodes = [Node::from_log(log)];
         configs::assign_configs(&mut nodes, &configs);
+        nodes[0].reduce_if_archive_is_damaged();
 
         let mut clusters = vec![Cluster::new(nodes.map(Arc::new).into())];
         configs::assign_other_configs(&mut clusters, &configs);
@@ -113,6 +114,9 @@ fn collect_with(
         node.rule_out_partial_copy();
     }
     disks::remove_claimed_disks(&mut nodes);
+    for node in &mut nodes {
+        node.reduce_if_archive_is_damaged();
+    }
     collector.remove_nodes_with_denied_metadata(&mut nodes);
     running::observe(&mut nodes, options);
     if options.partition_depth > ReadDepth::Listing {
@@ -333,7 +337,8 @@ impl Collector<'_> {
                     Err(message) => {
                         let location = Location::file(&**path);
                         let defect = Defect::new(Code::BadArchive, location, message);
-                        node.bundle_defect = Some(defect.identified_by(message));
+                        let defects = Defects::from_iter([defect.identified_by(message)]);
+                        node.replace_log(node.log.with_more_defects(defects));
                     }
                 }
             }

@@ -77,6 +77,8 @@ impl Cluster {
     }
 
     fn has_intact_records(&self, node: NodeIndex) -> bool {
-        self.nodes[node].has_reliable_records() && !self.damaged_headers.contains_key(&node)
+        self.nodes[node].has_reliable_records()
+            && self.nodes[node].log.find_break().is_none()
+            && !self.damaged_headers.contains_key(&node)
     }
 }

@@ -39,7 +39,7 @@ impl Cluster {
     pub fn one_copy_per_node(&self) -> Vec<NodeIndex> {
         let mut by_id: BTreeMap<Option<NodeId>, NodeIndex> = BTreeMap::new();
         for (index, node) in self.nodes.iter().enumerate() {
-            if node.metadata_dir().is_none() || self.outdated_bundles.contains(&index) {
+            if node.is_loose() || self.outdated_bundles.contains(&index) {
                 continue;
             }
             let chosen = by_id.entry(node.id()).or_insert(index);

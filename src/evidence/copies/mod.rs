@@ -17,7 +17,7 @@ use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
 use crate::evidence::divergence::damaged_header::find_damaged_header;
 use crate::evidence::divergence::fork::{Fork, find_fork};
 use crate::evidence::divergence::overlap::overlap;
-use crate::log::ServerProperties;
+use crate::log::{Break, ServerProperties};
 use itertools::Itertools;
 use rayon::prelude::*;
 use serde::Serialize;
@@ -185,6 +185,22 @@ impl Cluster {
         &self.nodes[self.best_node_index]
     }
 
+    /// Why the copy to keep does not show the cluster as of the last record of all the files: it
+    /// is broken, or loose files have later records that no state leads up to.
+    pub(crate) fn find_break(&self) -> Option<Break> {
+        let best = self.best_node();
+        if let Some(found) = best.log.find_break() {
+            return Some(found);
+        }
+
+        let loose = self.nodes.iter().filter(|node| node.is_loose());
+        let mut later = loose.filter(|node| node.log_end() > best.log_end());
+        later.find_map(|node| match node.log.find_break()? {
+            Break::LeftOut(..) => Some(Break::DetachedAfter(best.log_end().1.plus(-1))),
+            other => Some(other),
+        })
+    }
+
     /// The cluster.id of the copy to keep, or of another one if that is better formed.
     pub fn id(&self) -> Option<&str> {
         let nodes = std::iter::once(self.best_node()).chain(self.nodes.iter().map(Arc::as_ref));
@@ -262,7 +278,7 @@ impl Cluster {
     /// The voters of which no disk is here, or only an outdated bundle. They are unknown, not lost.
     pub(crate) fn absent_voters(&self) -> Vec<NodeId> {
         let mut ids = self.voters().ids;
-        for index in self.node_indexes().filter(|index| !self.outdated_bundles.contains(index)) {
+        for index in self.one_copy_per_node() {
             ids.retain(|id| self.nodes[index].id() != Some(*id));
         }
         ids

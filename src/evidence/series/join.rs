@@ -332,7 +332,7 @@ fn open_intact_snapshot(reader: &CopyReader, paths: &[Arc<Path>]) -> Option<Log>
 }
 
 pub(super) fn is_intact_snapshot(log: &Log) -> bool {
-    log.snapshot().is_some_and(|file| file.has_footer) && log.find_record_loss_defect().is_none()
+    log.snapshot().is_some_and(|file| file.has_footer) && log.find_break().is_none()
 }
 
 /// Goes forward through the stretches: a snapshot or offset 0, and the records that follow it.

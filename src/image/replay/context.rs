@@ -79,8 +79,10 @@ impl ReplayContext<'_> {
         }
         self.observer.on_conflict(handle, &defect, applied);
 
-        // If files were only left out, the node has the record that this one refers to.
-        if missing_before.is_none() || self.log.dir().is_some() {
+        // If files were only left out, the node has the records that this one follows from.
+        let resumed_at = self.result.history_missing_before;
+        let follows_gap = resumed_at.is_some() && defect.location.offset >= resumed_at;
+        if !follows_gap || self.log.dir().is_some() {
             self.result.record_defects.push(defect);
         }
     }

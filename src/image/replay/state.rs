@@ -32,6 +32,17 @@ pub struct State {
     newer_kafka_records: NewerKafkaRecords,
 }
 
+/// A state that the cluster really had, because it was built from one unbroken stretch of the log.
+/// Only such a state shows how healthy the cluster was. [`State::unbroken`] alone makes one.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct UnbrokenState<'a>(&'a State);
+
+impl<'a> UnbrokenState<'a> {
+    pub(crate) fn get(self) -> &'a State {
+        self.0
+    }
+}
+
 impl State {
     /// Reads all of a log.
     pub fn read(log: Arc<Log>) -> Self {
@@ -72,6 +83,11 @@ impl State {
     /// The brokers, topics and other objects.
     pub fn image(&self) -> &Image {
         &self.image
+    }
+
+    /// `None` if it was built across a [`Break`](crate::log::Break).
+    pub(crate) fn unbroken(&self) -> Option<UnbrokenState<'_>> {
+        self.image.log().find_break().is_none().then_some(UnbrokenState(self))
     }
 
     /// Transactions in the order they began; one that is open comes last.

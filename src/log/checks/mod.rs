@@ -7,3 +7,4 @@ mod missing_records;
 mod record_frames;
 pub(crate) mod segments;
 pub(crate) mod snapshot;
+pub(super) mod stretch;

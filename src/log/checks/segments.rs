@@ -6,6 +6,7 @@ use crate::base::error::Location;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, StartupEffect};
 use crate::log::batch::scan::ScannedFile;
+use crate::log::batch::torn_tail::Tail;
 use crate::log::file::{file_name, segment_name};
 use std::ops::Range;
 
@@ -83,19 +84,11 @@ pub(crate) fn check_empty_last_segment(
     })
 }
 
-/// Reports the offsets before the first segment that no snapshot covers. Unless a whole directory
-/// was read, they may only have been left out.
-pub(crate) fn check_log_start(
-    first: &ScannedFile,
-    snapshot_end: Option<Offset>,
-    is_dir_input: bool,
-) -> Option<Defect> {
+/// Reports the offsets before the first segment of a directory that no snapshot covers.
+pub(crate) fn check_log_start(first: &ScannedFile, snapshot_end: Option<Offset>) -> Option<Defect> {
     let from = snapshot_end.unwrap_or_default();
     let start = first.kind.base_offset().filter(|start| *start > from)?;
     let location = Location::new(&first.path, Position(0), start);
-    if !is_dir_input {
-        return Some(partial_log_defect(location, from..start));
-    }
 
     let defect = |message: String| {
         Defect::new(Code::NoBaseSnapshot, location, message)
@@ -118,13 +111,42 @@ pub(crate) fn check_log_start(
     })
 }
 
-/// The note about `offsets`, whose files were not given. `location` is where the log resumes.
-pub(crate) fn partial_log_defect(location: Location, offsets: Range<Offset>) -> Defect {
-    let message = format!(
-        "offsets {}-{} are in files that were not given",
-        offsets.start,
-        offsets.end.plus(-1)
-    );
+/// Checks segments that are not in a metadata directory. Whatever lies before or between them may
+/// only have been left out, so that is no damage, and each run of segments is checked by itself.
+pub(crate) fn check_loose_segments(
+    snapshot_end: Option<Offset>,
+    segments: &[ScannedFile],
+    defects: &mut Defects,
+) {
+    let mut next = snapshot_end.unwrap_or_default();
+    for run in segments.chunk_by(|file, next| Some(end_of_segment(file)) >= next.kind.base_offset())
+    {
+        let Some(first) = run.first() else { continue };
+        if let Some(start) = first.kind.base_offset().filter(|start| *start > next) {
+            let location = Location::new(&first.path, Position(0), start);
+            defects.push(partial_log_defect(location, next..start));
+        }
+
+        check_segments(run, defects);
+        next = run.iter().map(end_of_segment).fold(next, Offset::max);
+    }
+}
+
+/// The offset after the last batch of a segment. If it is empty or ends in damage, that explains
+/// any offset that follows it.
+fn end_of_segment(file: &ScannedFile) -> Offset {
+    match file.entries.last() {
+        Some(last) if last.is_valid_v2() && matches!(file.tail, Tail::None | Tail::Zeros) => {
+            last.next_offset()
+        }
+        _ => Offset(i64::MAX),
+    }
+}
+
+/// The note about `offsets`, which no loose file has. `location` is where the log resumes.
+fn partial_log_defect(location: Location, offsets: Range<Offset>) -> Defect {
+    let last = offsets.end.plus(-1);
+    let message = format!("offsets {}-{last} are not in these files", offsets.start);
     Defect::new(Code::PartialLog, location, message)
         .identified_by(&offsets)
         .lost(DataLoss::from_offsets(offsets))

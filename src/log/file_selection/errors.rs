@@ -1,6 +1,7 @@
 //! The errors for a path that has no usable metadata, each with a hint about what to open instead.
 
 use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::problem::Defect;
 use crate::base::text::shell_quote;
 use crate::log::IgnoredFile;
 use crate::log::discovery::file_type::{
@@ -10,6 +11,7 @@ use crate::log::discovery::file_type::{
 use crate::log::discovery::search::contains_metadata;
 use crate::log::file::{FileKind, METADATA_DIR, file_name};
 use crate::source::{Archive, Storage, default_to_current_dir};
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
@@ -66,6 +68,20 @@ pub(super) fn no_metadata_dir_error(archive: &Archive, path: &Path, files: &[Pat
     };
     let actual_content = format!("{} without a metadata directory in it", archive.description());
     Error::new(ErrorKind::NotMetadata { actual_content, hint }, Location::file(path))
+}
+
+/// For an archive of which no log can be read.
+pub(super) fn damaged_archive_error(damage: &Defect) -> Error {
+    let message = format!("{} ({})", damage.summary, damage.code);
+    Error::new(ErrorKind::Io(io::Error::other(message)), damage.location.clone())
+        .with_hint("copy it again. The original may be complete".to_owned())
+}
+
+/// For loose segments that overlap.
+pub(super) fn mixed_nodes_error(overlap: &Defect) -> Error {
+    let message = "this segment overlaps the one before it, so they may be from different nodes";
+    Error::new(ErrorKind::Io(io::Error::other(message)), overlap.location.clone())
+        .with_hint("put the files of each node in a folder of its own".to_owned())
 }
 
 fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) -> String {

@@ -12,12 +12,11 @@ use crate::log::batch::table::chunked_list::ChunkedList;
 use crate::log::checks::continuity::OFFSET_OVERFLOW_BEHAVIOR;
 use crate::log::checks::file_names::check_missing_meta_properties;
 use crate::log::checks::segments::{
-    check_empty_last_segment, check_log_start, check_segments, partial_log_defect,
+    check_empty_last_segment, check_log_start, check_loose_segments, check_segments,
 };
 use crate::log::checks::snapshot::{check_and_find_replay_start, check_snapshot};
 use crate::log::discovery::file_type::{FileContent, classify, kind_of_snapshot};
-use crate::log::file::{file_name, segment_name};
-use crate::log::file_selection::file_groups::is_bundled_single_file;
+use crate::log::file::file_name;
 use crate::log::plan_container::{PLAN_MAGIC, PlanContainer, PlanIdentity};
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
@@ -247,9 +246,6 @@ impl LogLoader {
 
     /// Adds what the other files mean for offsets that are missing before the log.
     fn explain_missing_start(&self, mut defect: Defect) -> Defect {
-        if defect.code != Code::NoBaseSnapshot {
-            return defect;
-        }
         let Some(start) = defect.location.offset else { return defect };
 
         if self.log.options.at.is_some() {
@@ -275,29 +271,20 @@ impl LogLoader {
         defect
     }
 
-    /// A gap between two segments that were given one by one is no damage if the directory has the
-    /// segment that fills it. A bundle does not show that.
-    fn excuse_gaps_between_given_files(&mut self) {
-        let Log { defects, storage, .. } = &mut self.log;
-        defects.update_each(|defect| {
-            let Some((first, last)) = defect.lost_offsets() else { return };
-            let Some(path) = &defect.location.file else { return };
-            let is_between_files = defect.code == Code::OffsetGap
-                && defect.location.position.is_none_or(|position| position == Position(0));
-            if !is_between_files {
-                return;
-            }
+    /// Kafka reads all segments of a directory as one log, so a gap between them is damage.
+    fn check_segments_of_dir(&mut self, snapshot_end: Option<Offset>, segments: &[ScannedFile]) {
+        check_segments(segments, &mut self.log.defects);
+        if let Some(defect) = check_empty_last_segment(snapshot_end, segments) {
+            // A zero tail in the same file would be a duplicate report.
+            self.log.defects.retain_stored(|other| {
+                other.code != Code::ZeroTail || other.location.file != defect.location.file
+            });
+            self.log.defects.push(defect);
+        }
 
-            // A segment that was emptied fills nothing, whether or not it was given.
-            let left_out = path.with_file_name(segment_name(first));
-            let is_left_out = *left_out != **path
-                && storage.is_file(&left_out)
-                && storage.size(&left_out) > Some(0);
-            if is_left_out || is_bundled_single_file(path) {
-                let location = Location::new(path, Position(0), last.plus(1));
-                *defect = partial_log_defect(location, first..last.plus(1));
-            }
-        });
+        let missing_start = segments.first().and_then(|first| check_log_start(first, snapshot_end));
+        let missing_start = missing_start.map(|defect| self.explain_missing_start(defect));
+        self.log.defects.push_all(missing_start);
     }
 
     /// Checks the files against each other, and builds the log.
@@ -310,23 +297,12 @@ impl LogLoader {
             mark_applicable_in_file(file, self.log.options.trust, false);
             check_snapshot(file, &mut self.log.defects);
         }
-        check_segments(&segments, &mut self.log.defects);
         let snapshot_end = snapshot.as_ref().and_then(|file| file.kind.snapshot_end());
-        if let Some(defect) = check_empty_last_segment(snapshot_end, &segments) {
-            // A zero tail in the same file would be a duplicate report.
-            self.log.defects.retain_stored(|other| {
-                other.code != Code::ZeroTail || other.location.file != defect.location.file
-            });
-            self.log.defects.push(defect);
-        }
         if self.log.dir.is_none() {
-            self.excuse_gaps_between_given_files();
+            check_loose_segments(snapshot_end, &segments, &mut self.log.defects);
+        } else {
+            self.check_segments_of_dir(snapshot_end, &segments);
         }
-        let missing_start = segments
-            .first()
-            .and_then(|first| check_log_start(first, snapshot_end, self.log.dir.is_some()));
-        let missing_start = missing_start.map(|defect| self.explain_missing_start(defect));
-        self.log.defects.push_all(missing_start);
         let mut log = self.log;
         log.first_applied_offset = match &snapshot {
             Some(snapshot) => check_and_find_replay_start(snapshot, &segments, &mut log.defects),

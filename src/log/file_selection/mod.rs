@@ -47,14 +47,10 @@ impl Log {
 
         let storage = options.open_storage(path)?;
         open_in_storage(&storage, path, options).map_err(|error| {
-            match storage
-                .archive_defects(path)
-                .stored()
-                .iter()
-                .find(|defect| defect.severity == Severity::Error)
-            {
-                Some(damage) => error
-                    .with_hint(format!("{}; the log may be in the missing part", damage.summary)),
+            // What seems wrong with the contents of a damaged archive follows from that.
+            let defects = storage.archive_defects(path);
+            match defects.stored().iter().find(|defect| defect.severity == Severity::Error) {
+                Some(damage) => errors::damaged_archive_error(damage),
                 None => error,
             }
         })
@@ -205,7 +201,17 @@ fn open_loose_files(
     }
 
     let loader = compressed_files::loader_for(storage, path, &mut listing, options)?;
-    load_files(loader, &mut listing)
+    let log = load_files(loader, &mut listing)?;
+
+    // One node never has an offset in two segments.
+    let mut defects = log.defects.stored().iter();
+    let overlap = defects.find(|defect| {
+        defect.code == Code::OffsetOverlap && defect.location.position == Some(Position(0))
+    });
+    match overlap {
+        Some(defect) if options.needs_state => Err(errors::mixed_nodes_error(defect)),
+        _ => Ok(log),
+    }
 }
 
 fn open_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {

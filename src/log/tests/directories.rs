@@ -190,7 +190,6 @@ fn non_metadata_files_are_described() {
         (times, "a time index"),
         (topic, "the log of a data topic"),
         (b"\x89PNG\r\n\x1a\n....".to_vec(), "a PNG image"),
-        (b"PK\x03\x04........".to_vec(), "a zip archive without a metadata directory in it"),
         (b"0\n1\n1 0\n".to_vec(), "a leader-epoch-checkpoint file"),
         (b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ\n".to_vec(), "a partition.metadata file"),
         (b"{\"leaderId\":1,\"leaderEpoch\":1,\"data_version\":0}".to_vec(), "a quorum-state file"),

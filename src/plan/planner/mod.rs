@@ -6,7 +6,7 @@
 
 mod absent_voters;
 mod advice;
-pub(super) mod damaged_archive;
+mod guard;
 mod identity;
 mod late_brokers;
 mod restart;
@@ -136,7 +136,8 @@ impl Planner<'_> {
     fn may_need_edits(&self, cause: &Cause) -> bool {
         let code = cause.problem.code;
         match cause.scope {
-            Scope::Quorum | Scope::Files => true,
+            Scope::Quorum => true,
+            Scope::Files => cause.nodes.iter().any(|&node| !self.cluster.nodes[node].is_loose()),
             Scope::Node if code == Code::REPLACED_VOTER_DIRECTORY => {
                 cause.nodes.iter().any(|&node| !self.cluster.nodes[node].has_records())
             }
@@ -279,8 +280,11 @@ impl Planner<'_> {
 
 // Adding steps.
 impl Planner<'_> {
-    /// Adds a step, unless it has nothing to act on.
-    fn push(&mut self, action: Action, only_if: Option<Condition>) {
+    /// Adds a step, unless it has nothing to act on. Loose files are no node to stop or to start.
+    fn push(&mut self, mut action: Action, only_if: Option<Condition>) {
+        if let Action::Stop { nodes } | Action::Start { nodes } = &mut action {
+            nodes.retain(|&node| !self.cluster.nodes[node].is_loose());
+        }
         let is_empty = match &action {
             Action::Stop { nodes } | Action::Start { nodes } => nodes.is_empty(),
             Action::Backup { paths } => paths.is_empty(),

@@ -86,12 +86,6 @@ pub(crate) fn collect_notes(
 ) -> Vec<Note> {
     let mut all = Vec::new();
     let mut add = |name, message| all.push(Note { name, message });
-    if let Some(missing) = image.log().find_record_loss_defect() {
-        let location = &missing.location;
-        let message =
-            format!("missing records may change the answer ({location}: {})", missing.summary);
-        add("records-missing", message + "; check a complete copy");
-    }
     let current_level = MetadataVersionText(cluster.metadata_version.unwrap_or(0));
     let (min, max) = supported_range(&cluster.active_controller.supported_ranges, METADATA_VERSION);
     if cluster.metadata_version.is_some_and(|level| !(min..=max).contains(&level)) {

@@ -301,7 +301,10 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
 
     let mut sentences = Vec::new();
     for (fix, condition) in assessment.fixes_for_cause(0) {
-        if fix.command_to_run().is_some() || condition.is_some() {
+        if fix.command_to_run().is_some()
+            || condition.is_some()
+            || assessment.is_guarded_fix(0, fix)
+        {
             break;
         }
         sentences.push(to_sentence(&fix.text()));
@@ -313,6 +316,9 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
 /// What happens next in a cluster without problems.
 fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
     let Assessment { cluster, diagnosis, plan } = assessment;
+    if diagnosis.broken_by.is_some() {
+        return None;
+    }
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = if plan.steps.len() == 1 { assessment.next_step() } else { None };
         let agreement = super::verify::describe_agreement(cluster);
@@ -465,9 +471,7 @@ fn describe_node(node: &Node, profile: NodeProfile) -> String {
         (Some(id), []) => format!("node {id}"),
         (Some(id), roles) => format!("node {id} ({})", roles.join(" and ")),
         (None, _) if node.log.is_recovery_plan() => "the state after the recovery plan".to_owned(),
-        (None, _) if is_snapshot || node.metadata_dir().is_none() => {
-            describe_given_files(&node.log)
-        }
+        (None, _) if is_snapshot || node.is_loose() => describe_given_files(&node.log),
         (None, _) => "node ID unknown (cannot read meta.properties)".to_owned(),
     };
     if is_snapshot {
@@ -542,7 +546,8 @@ fn describe_voters(image: &Image, audited: &Image) -> String {
     // A combined node is one process, so its voter is down with its broker.
     let brokers = audited.cluster().brokers();
     let up = voters.iter().filter(|id| brokers.get(&id.0).is_none_or(|broker| !broker.fenced));
-    if voters.len() > 1 && up.count() == voters.len() / 2 + 1 {
+    let is_known = audited.log().find_break().is_none();
+    if is_known && voters.len() > 1 && up.count() == voters.len() / 2 + 1 {
         text += "; losing any running voter would stop the quorum";
     }
     text
@@ -550,6 +555,9 @@ fn describe_voters(image: &Image, audited: &Image) -> String {
 
 /// `2 up, 1 down`.
 fn describe_brokers(image: &Image, diagnosis: &Diagnosis) -> String {
+    if let Some(reason) = image.log().find_break() {
+        return format!("unknown, because {reason}");
+    }
     let brokers = image.cluster().brokers();
     if brokers.is_empty() {
         return if image.is_incomplete() { "unknown" } else { "none registered" }.to_owned();

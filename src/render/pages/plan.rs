@@ -1,7 +1,7 @@
 //! A plan as people read it: what it loses, then its steps.
 
 use crate::base::problem::FixAction;
-use crate::plan::{Assessment, Instruction, InstructionOptions, Safety, with_condition};
+use crate::plan::{Assessment, Condition, Instruction, InstructionOptions, Safety, with_condition};
 use crate::render::{Row, Tone};
 
 /// What starting the nodes could lose, as a list of its own.
@@ -35,6 +35,14 @@ pub(crate) fn marked_step_rows(
     alternative_marker: &str,
 ) -> Vec<Row> {
     let mut rows = Vec::new();
+    if assessment.has_guarded_step() {
+        let mut condition = original_files_row();
+        if alternative_marker.is_empty() {
+            condition.label.clear();
+        }
+        rows.push(condition);
+    }
+
     let mut number = 0;
     let mut last_alternative = None;
     for Instruction { alternative, text, commands, .. } in assessment.instructions(options) {
@@ -52,6 +60,14 @@ pub(crate) fn marked_step_rows(
         last_alternative = alternative;
     }
     rows
+}
+
+/// The condition of the steps that stop a node or change its files. It stands once, above them all.
+pub(super) fn original_files_row() -> Row {
+    let condition = Condition::NotCopies.describe();
+    Row::note(&format!(
+        "only continue {condition}. Otherwise, run `kraftlens audit` on the node itself"
+    ))
 }
 
 /// The advice for one cause, each fix with its condition.
@@ -72,6 +88,10 @@ pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: us
         if fix.as_note().is_some() {
             continue;
         }
+        if assessment.is_guarded_fix(cause_index, fix) && !rows.contains(&original_files_row()) {
+            rows.push(original_files_row());
+        }
+
         let text = match condition {
             Some(condition) => with_condition(&condition.describe(), &fix.text()),
             None => match fix.action {

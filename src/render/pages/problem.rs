@@ -1,6 +1,6 @@
 //! A problem as people read it: what is wrong, what follows, what helps.
 
-use super::plan::{fix_rows, help_rows, loss_on_start_rows, loss_rows};
+use super::plan::{fix_rows, help_rows, loss_on_start_rows, loss_rows, original_files_row};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
@@ -143,6 +143,11 @@ impl Page {
         self.add_cause_heading(assessment, cause);
         if assessment.plan.has_only_advice_steps() || !cause.needs_action() {
             rows.extend(fix_rows(assessment, index));
+        }
+
+        let condition = original_files_row();
+        if self.has_row(&condition) {
+            rows.retain(|row| *row != condition);
         }
         self.rows(rows);
     }

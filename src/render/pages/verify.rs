@@ -13,8 +13,13 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     let best = cluster.best_node();
     let is_one_node =
         best.id().is_some() && cluster.nodes.iter().all(|node| node.id() == best.id());
-    let repeats = cluster.nodes.iter().filter_map(|node| node.id()).counts().into_values();
-    let node_count = count - repeats.map(|copies| copies - 1).sum::<usize>();
+
+    // Nothing says whose files are without an ID. They may be two downloads from one node.
+    let ids: Option<Vec<_>> = cluster.nodes.iter().map(|node| node.id()).collect();
+    let compared = match ids {
+        Some(ids) => format!("{} nodes", ids.iter().unique().count()),
+        None => format!("{count} copies"),
+    };
     if !best.has_records() {
         "None of these nodes has any records.".to_owned()
     } else if is_one_node && cluster.nodes.iter().all(|node| node.log_end() == best.log_end()) {
@@ -29,11 +34,11 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     } else if !cluster.non_overlapping_pairs.is_empty() {
         "Some of these files do not overlap, so they were not compared.".to_owned()
     } else if cluster.forks.is_empty() {
-        format!("The metadata is consistent across {node_count} nodes.")
+        format!("The metadata is consistent across {compared}.")
     } else {
         format!(
-            "The metadata is consistent across {node_count} nodes, except for an uncommitted tail \
-             that Kafka would truncate."
+            "The metadata is consistent across {compared}, except for an uncommitted tail that \
+             Kafka would truncate."
         )
     }
 }

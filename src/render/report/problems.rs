@@ -49,7 +49,11 @@ pub(super) fn to_html(
     }
 
     html! {
-        @if problems.is_empty() { p.empty { "No problems found in the files that were read." } }
+        @if let Some([unknown, _]) = assessment.diagnosis.unknown_health_lines() {
+            p.empty { (unknown) }
+        } @else if problems.is_empty() {
+            p.empty { "No problems found in the files that were read." }
+        }
         @for index in problems.iter().take(MAX_ROWS) { (card(assessment, *index, plan_id)) }
         (truncation_note(problems.len(), "kraftlens audit -v"))
         @if !losses.is_empty() || !steps.is_empty() {

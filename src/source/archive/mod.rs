@@ -178,7 +178,7 @@ fn is_tar(bytes: &[u8]) -> bool {
 }
 
 /// Whether a file is an archive that can be opened, by its content.
-pub(super) fn is_archive(path: &Path) -> bool {
+pub(crate) fn is_archive(path: &Path) -> bool {
     let mut head = Vec::new();
     let read = open_regular(path, Links::FollowIfPermitted)
         .and_then(|(f, _)| super::checked(f.take(SNIFF_BYTES as u64).read_to_end(&mut head)));

@@ -215,12 +215,13 @@ fn check_of_a_damaged_state_does_not_pass() {
     let without_damage = ["audit", arg(&node), "--ignore", "crc-mismatch", "--quiet"];
     let output = kraftlens(without_damage);
     assert_eq!(output.status, 2);
-    assert!(output.err.contains(arg(&segment)), "{}", output.err);
+    assert!(output.err.contains("missing or damaged"), "{}", output.err);
     assert_ne!(status(&[&without_damage[..], &["--include-damaged"]].concat()), 2);
 
     let baseline = temp.path().join("baseline");
     kraftlens(["audit", arg(&node), "--write-baseline", arg(&baseline)]);
-    assert_eq!(status(&[&nightly[..], &["--baseline", arg(&baseline)]].concat()), 0);
+    // Accepting the damage does not make the rules run.
+    assert_eq!(status(&[&nightly[..], &["--baseline", arg(&baseline)]].concat()), 2);
     assert_eq!(status(&["audit", arg(&node), "--fail-on", "never"]), 0);
     assert_eq!(status(&["info", arg(&node)]), 0);
 }
@@ -231,7 +232,7 @@ fn segment_without_its_snapshot_passes_only_verify() {
     let segment = segment.join("00000000000000482185.log");
     let check = ["audit", arg(&segment), "--only", "single-rack"];
     assert_eq!(status(&check), 2);
-    assert_eq!(status(&[&check[..], &["--include-damaged"]].concat()), 0);
+    assert_eq!(status(&[&check[..], &["--include-damaged"]].concat()), 2);
     assert_eq!(status(&["verify", arg(&segment)]), 0);
     assert_ne!(status(&["info", arg(&segment), "--fail-on", "error"]), 0);
 }

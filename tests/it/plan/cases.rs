@@ -428,6 +428,9 @@ fn suggested_commands_keep_the_server_properties() {
     let drill = Drill::healthy();
     let dir = drill.path("broker-5/data");
     let file = drill.path("broker-4/server.properties");
+    // An ID that no node has is a problem, for which `info` suggests an audit.
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, text.replace("node.id=4", "node.id=44")).unwrap();
     let flag = format!("--server-properties {}", arg(&file));
     for (command, count) in [("whatif", 1), ("info", 1)] {
         let ran = kraftlens([command, arg(&dir), "--server-properties", arg(&file)]);

@@ -5,8 +5,7 @@ use crate::base::problem::{Code, Defect};
 use crate::base::text::Escaped;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::exit_status::Failure;
-use crate::diagnosis::rule_runner::{RULES, UnknownPriorState};
-use crate::diagnosis::rules::Property;
+use crate::diagnosis::rule_runner::UnknownPriorState;
 use crate::plan::Assessment;
 use std::collections::BTreeSet;
 
@@ -17,8 +16,11 @@ pub(super) fn find_failure(report: &CheckReport<'_>) -> Option<Failure> {
     }
 
     for assessment in &report.clusters {
-        if let Some(failure) = find_skipped_rule(report, assessment) {
-            return Some(failure);
+        if let Some(reason) = assessment.diagnosis.broken_by
+            && report.request.command != CheckCommand::Verify
+        {
+            let message = format!("the cluster's health could not be checked, because {reason}");
+            return Some(Failure::Other { message, hint: None });
         }
 
         let damage = damage_to_judged_state(assessment, report.request.command);
@@ -28,35 +30,13 @@ pub(super) fn find_failure(report: &CheckReport<'_>) -> Option<Failure> {
         }
 
         let reason = format!("{}: {}", first.location, first.summary);
-        let advice = if first.code == Code::PartialLog {
-            "pass the entire metadata directory"
-        } else {
-            "check another node"
-        };
+        let hint = "check another node, or add --include-damaged to judge what can be read";
         return Some(Failure::Other {
             message: format!("the check is incomplete: {}", Escaped(&reason)),
-            hint: Some(format!("{advice}, or add --include-damaged to judge what can be read")),
+            hint: Some(hint.to_owned()),
         });
     }
     None
-}
-
-/// Fails if `--only` names a rule that is skipped on damaged files.
-fn find_skipped_rule(report: &CheckReport<'_>, assessment: &Assessment) -> Option<Failure> {
-    let damage = assessment.diagnosis.audited_state.image().log().find_record_loss_defect()?;
-    let skipped = RULES.iter().find(|rule| {
-        rule.has(Property::ReliesOnAbsence)
-            && report.request.filter.only_codes.contains(rule.code().as_str())
-    })?;
-    if is_in_baseline(report, assessment, &[damage]) {
-        return None;
-    }
-
-    let reason = format!("{}: {}", damage.location, damage.summary);
-    Some(Failure::Other {
-        message: format!("{} could not be checked: {}", skipped.code(), Escaped(&reason)),
-        hint: Some("check a complete and intact metadata directory".to_owned()),
-    })
 }
 
 fn damage_to_judged_state(assessment: &Assessment, command: CheckCommand) -> Vec<&Defect> {

@@ -195,7 +195,9 @@ struct StepEntry<'a> {
     /// For people, with the condition.
     summary: String,
     /// Null exactly if the step is always taken.
-    only_if: Option<ConditionEntry<'a>>,
+    only_if: Option<ConditionEntry>,
+    /// Whether the condition `not-copies` applies, also if `onlyIf` has another one.
+    needs_original_files: bool,
     action: ActionEntry<'a>,
     /// The command that carries it out, or shows when it is done.
     command: Option<Command>,
@@ -203,9 +205,9 @@ struct StepEntry<'a> {
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
-struct ConditionEntry<'a> {
+struct ConditionEntry {
     #[serde(flatten)]
-    condition: &'a Condition,
+    condition: Condition,
     /// For people.
     summary: String,
 }
@@ -221,10 +223,11 @@ struct ActionEntry<'a> {
 
 impl<'a> StepEntry<'a> {
     fn new(step: &'a Step, cluster: &Cluster) -> Self {
-        let only_if = step.only_if.as_ref();
+        let only_if = step.condition(cluster);
         Self {
             summary: step.describe(cluster),
-            only_if: only_if.map(|it| ConditionEntry { condition: it, summary: it.describe() }),
+            only_if: only_if.map(|it| ConditionEntry { summary: it.describe(), condition: it }),
+            needs_original_files: step.needs_original_files(cluster),
             action: ActionEntry { action: &step.action, nodes: step.action.node_ids(cluster) },
             command: step.action.command(),
         }

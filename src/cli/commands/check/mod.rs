@@ -15,7 +15,6 @@ pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
-use crate::base::problem::Code;
 use crate::base::problem::{Problem, Severity};
 
 use crate::cli::args::fail_on::FailOn;
@@ -406,15 +405,6 @@ impl CheckReport<'_> {
                 outcome.defects.extend(node.defects().clone());
             }
         }
-        // No problem tells the reader that the counts are of a part of the cluster.
-        if let [assessment] = self.clusters.as_slice()
-            && self.request.command != CheckCommand::Verify
-        {
-            let state = assessment.cluster.best_node().state();
-            if state.lost_records().iter().all(|defect| defect.code == Code::PartialLog) {
-                global.warnings.warn_if_damaged(state);
-            }
-        }
         // Rows have no place for it.
         if let Some(answer) = &self.server_log
             && matches!(self.request.check_args.format, CheckFormat::Jsonl | CheckFormat::Csv)
@@ -434,11 +424,19 @@ impl CheckReport<'_> {
         if !outcome.is_negative_verdict
             && let Some(failure) = blind_check::find_failure(self)
         {
-            console.out.flush()?;
-            failure.print(console.err);
+            if global.quiet || !self.page_begins_with_unknown_health() {
+                console.out.flush()?;
+                failure.print(console.err);
+            }
             outcome.has_failed = true;
         }
         Ok(outcome)
+    }
+
+    fn page_begins_with_unknown_health(&self) -> bool {
+        self.request.check_args.format == CheckFormat::Text
+            && self.request.command != CheckCommand::Verify
+            && self.clusters.iter().any(|it| it.diagnosis.broken_by.is_some())
     }
 
     /// The exit status of all three commands, going by what they could see.

@@ -124,15 +124,16 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
     let filter = &report.request.filter;
     let situation = assessment.diagnosis.describe_situation();
     let is_empty = !assessment.diagnosis.situation.has_cluster_state();
+    // `verify` judges only the files that it was given.
+    let has_caveat = assessment.diagnosis.no_problem_caveat().is_some()
+        && assessment.diagnosis.broken_by.is_none();
     match report.request.command {
         // An all-clear would contradict the error that the user is looking at.
         _ if report.server_log.is_some() => situation,
         _ if !report.read_errors.is_empty() => {
             "No problems found in the files that could be read.".to_owned()
         }
-        CheckCommand::Verify if !is_empty && assessment.diagnosis.no_problem_caveat().is_none() => {
-            intact_files_headline(assessment)
-        }
+        CheckCommand::Verify if !is_empty && !has_caveat => intact_files_headline(assessment),
         _ if !filter.only_codes.is_empty() => {
             format!("None of the selected problems were found. {situation}")
         }
@@ -149,13 +150,14 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
 
 fn intact_files_headline(assessment: &Assessment) -> String {
     let headline = match assessment.cluster.nodes.as_slice() {
-        [node] if node.log.dir().is_none() && node.log_dirs.is_empty() => {
+        [node] if node.is_loose() => {
             if node.log.files().len() == 1 && assessment.cluster.superseded_copy_count == 0 {
                 "The file is intact."
             } else {
                 "The files are intact."
             }
         }
+        _ if assessment.diagnosis.broken_by.is_some() => "The files are intact.",
         _ => "No problems found in these files.",
     };
     if assessment.cluster.nodes.len() == 1 {
@@ -176,13 +178,7 @@ fn add_check_page(
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
     let causes: Vec<&Cause> = problems.iter().map(|(_, cause)| *cause).collect();
-    let unchecked = assessment.diagnosis.unchecked_data_lines.as_ref();
-    if unchecked.is_none() || !causes.is_empty() {
-        add_heading(report, assessment, &causes, page);
-    }
-    for line in unchecked.into_iter().flatten() {
-        page.line(line, Tone::Warning);
-    }
+    add_first_lines(report, assessment, &causes, page);
     if command == CheckCommand::Verify
         && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
     {
@@ -268,6 +264,39 @@ fn add_check_page(
     add_footer(report, assessment, page);
 }
 
+/// The heading, and what the files leave open. That takes the place of an all-clear.
+fn add_first_lines(
+    report: &CheckReport<'_>,
+    assessment: &Assessment,
+    problems: &[&Cause],
+    page: &mut Page,
+) {
+    let diagnosis = &assessment.diagnosis;
+    let mut unknown_health = None;
+    if report.request.command != CheckCommand::Verify {
+        unknown_health = diagnosis.unknown_health_lines();
+    }
+    let is_open = unknown_health.is_some() || diagnosis.unchecked_data_lines.is_some();
+
+    // Only damage, and the verdict on a start, matter more than that the health is unknown.
+    let is_damaged = problems.iter().any(|cause| cause.is_error_on_disk());
+    if !is_damaged && assessment.verdict_warning().is_none() {
+        for line in unknown_health.take().into_iter().flatten() {
+            page.line(line, Tone::Warning);
+        }
+    }
+    if !is_open || !problems.is_empty() {
+        add_heading(report, assessment, problems, page);
+    } else {
+        page.optional_line(assessment.verdict_warning(), Some(Tone::Warning));
+    }
+
+    page.optional_line(unknown_health.map(|[unknown, _]| unknown), None);
+    for line in diagnosis.unchecked_data_lines.iter().flatten() {
+        page.line(line, Tone::Warning);
+    }
+}
+
 /// `Found 1 error as of TIME. Do not start node 1.`
 fn add_heading(
     report: &CheckReport<'_>,
@@ -292,7 +321,6 @@ fn add_heading(
         heading = format!("{heading} {warning}");
     }
     page.line(heading, Tone::from_severity(severity));
-    page.optional_line(assessment.plan.running_cluster_note().map(str::to_owned), None);
     page.optional_line(situation, None);
 }
 

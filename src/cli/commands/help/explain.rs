@@ -174,6 +174,14 @@ fn failures_page(failures: &[LoggedFailure], file: &str) -> Page {
 }
 
 pub(crate) fn run(args: &ExplainArgs, console: &mut Console<'_>) -> CommandResult {
+    let is_file = |word: &String| Storage::Disk.is_file(Path::new(word));
+    if args.subject.len() > 1 && args.subject.iter().all(is_file) {
+        return Err(usage_error(
+            "explain reads one log. For several, oldest first, run `cat FILE... | kraftlens \
+             explain -`",
+        ));
+    }
+
     // Pasted text may not be quoted.
     let subject = args.subject.join(" ");
     let subject = subject.trim();

@@ -9,11 +9,10 @@ mod suggest;
 
 use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::operands::holds_metadata;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
-use crate::log::is_log_file;
 use crate::query::tree::Tree;
-use crate::source::Storage;
 use entries::{EntryArgs, ListingArgs, WorkingDir};
 use std::path::Path;
 
@@ -52,10 +51,10 @@ impl TreeCommand {
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         // Going on would answer from a part of the files.
-        let is_file = |entry: &&String| is_log_file(&Storage::Disk, Path::new(entry));
-        if let Some(file) = self.entry_args().nodes.iter().find(is_file) {
-            let message = format!("{} is a file, but only one PATH is allowed", Escaped(file));
-            let hint = Some("pass the directory of these files".to_owned());
+        let mut entries = self.entry_args().nodes.iter();
+        if let Some(input) = entries.find(|entry| holds_metadata(Path::new(entry))) {
+            let message = format!("{} is a second PATH, but only one is allowed", Escaped(input));
+            let hint = Some("pass the directory that has all of them".to_owned());
             return Err(Failure::Other { message, hint });
         }
 

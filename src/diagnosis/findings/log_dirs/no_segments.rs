@@ -75,7 +75,13 @@ impl Report for NoSegments {
     }
 
     fn explains(&self, symptom: &Symptom<'_>) -> bool {
-        matches!(symptom.code, Code::MissingReplica | Code::MissingLogEnd | Code::OrphanDirectory)
+        matches!(
+            symptom.code,
+            Code::MissingReplica
+                | Code::MissingLogEnd
+                | Code::OrphanDirectory
+                | Code::RecordsAtRisk
+        )
     }
 }
 

@@ -134,8 +134,4 @@ impl Report for RecordsAtRisk {
         symptom.code == Code::ForgottenElection
             || symptom.is_local(&[Code::EmptyVoter, Code::NoMetaProperties])
     }
-
-    fn may_be_due_to_copying(&self) -> bool {
-        self.may_be_earlier_copies
-    }
 }

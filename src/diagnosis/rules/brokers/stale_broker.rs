@@ -15,7 +15,6 @@ pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::St
         "Find out whether the broker is coming back. If not, reassign its replicas with \
          kafka-reassign-partitions.sh, then unregister it.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
-    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

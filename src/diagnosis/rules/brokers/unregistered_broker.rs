@@ -13,7 +13,6 @@ pub(crate) const RULE: Rule = rule!("unregistered-broker", Severity::Error, CHEC
         "Find out whether the broker will come back. With its existing data, it will re-register. \
          If it is gone, reassign its replicas with kafka-reassign-partitions.sh.",
     kafka_references: "ClusterControlManager, UnregisterBrokerRecord",
-    properties: [ReliesOnAbsence],
 });
 
 const CHECK: Check = Check::Log {

@@ -12,7 +12,6 @@ pub(crate) const RULE: Rule = rule!("orphan-broker-config", Severity::Info, Chec
         "They do no harm until the ID is reused. Kafka only deletes the configs of a registered \
          broker, so delete them as soon as a broker with that ID is running.",
     kafka_references: "ConfigurationControlManager, UnregisterBrokerRecord",
-    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -11,7 +11,6 @@ pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Ch
          these configs.",
     advice: "Create a topic with that name, then delete either the topic or its configs.",
     kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord)",
-    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -15,7 +15,6 @@ pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check
          4.4-IV2). Below that level, patched Kafka can decommission it. With stock Kafka, it has \
          to register again from a temporary node: `kraftlens preflight` has the steps.",
     kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20295",
-    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

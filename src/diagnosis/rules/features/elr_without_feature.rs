@@ -14,7 +14,6 @@ pub(crate) const RULE: Rule = rule!("elr-without-feature", Severity::Warning, CH
         "Get the replicas back into the ISR before any controller restarts, or re-enable the \
          feature.",
     kafka_references: "PartitionRegistration.toRecord, FeaturesImage.isElrEnabled, KIP-966",
-    properties: [ReliesOnAbsence],
 });
 
 const CHECK: Check = Check::Partitions {

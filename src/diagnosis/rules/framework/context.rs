@@ -7,7 +7,7 @@ use super::placement::BrokerPartitionCounts;
 use super::rack_index::RackIndex;
 use crate::base::broker_map::BrokerMap;
 use crate::base::ids::{NodeId, Timestamp, Uuid};
-use crate::base::problem::{Command, Defect};
+use crate::base::problem::Command;
 use crate::base::text::HumanTime;
 use crate::diagnosis::rule_runner::operations::{Operations, Presence};
 use crate::evidence::NodeProfile;
@@ -60,9 +60,6 @@ pub struct Context<'a> {
     pub min_isr: MinIsrResolver<'a>,
     /// Which topics allow unclean leader election.
     pub unclean_elections: UncleanElectionPolicy<'a>,
-    /// The problem that reports missing or unreadable records. Objects absent from the state may be
-    /// in those records.
-    pub missing_records_defect: Option<&'a Defect>,
     /// The node id and directory id from meta.properties.
     pub node_and_directory_id: Option<(NodeId, Option<Uuid>)>,
     /// The status of brokers and their log directories.
@@ -134,7 +131,6 @@ impl<'a> Context<'a> {
             configs,
             min_isr: MinIsrResolver::from_configs(configs),
             unclean_elections,
-            missing_records_defect: state.image().log().find_record_loss_defect(),
             node_and_directory_id: identity
                 .and_then(|identity| Some((identity.node_id?, identity.directory_id))),
             brokers: BrokerIndex::from_image(state.image()),

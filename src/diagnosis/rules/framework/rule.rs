@@ -38,9 +38,6 @@ pub enum Property {
     /// It relies on the releases, fields and configs of Apache Kafka. Its advice could harm a
     /// cluster of another distribution.
     ApacheKafkaOnly,
-    /// It relies on the absence of a registration, topic, voter, feature or dynamic config, which
-    /// a damaged or partial log may only hide. It is skipped on such a log.
-    ReliesOnAbsence,
     /// It says nothing about a node whose static configs are unknown.
     NeedsStaticConfigs,
     /// Its problem means that there is no active controller, so admin commands time out.

@@ -26,7 +26,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             violations.add(Id::Broker(broker.id), broker.registration, detail);
         }
     }
-    if context.missing_records_defect.is_none() && has_no_migrated_data(context) {
+    if has_no_migrated_data(context) {
         violations.add_fix(
             "stop the controllers and reformat them with unused IDs, since nothing has been copied \
              yet. Do not change the broker's ID or give it the controller role",

@@ -11,7 +11,6 @@ pub(crate) const RULE: Rule = rule!("skipped-migration", Severity::Warning, CHEC
          in ZooKeeper. Check what is in ZooKeeper, and repeat the migration with controllers \
          formatted for it.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
-    properties: [ReliesOnAbsence],
 });
 
 const CHECK: Check = Check::Log {

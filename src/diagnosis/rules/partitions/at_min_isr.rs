@@ -14,7 +14,6 @@ pub(crate) const RULE: Rule = rule!("at-min-isr", Severity::Info, CHECK, {
          min.insync.replicas.",
     kafka_references:
         "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
-    properties: [ReliesOnAbsence],
 });
 
 const CHECK: Check = Check::Partitions {

@@ -14,7 +14,6 @@ pub(crate) const RULE: Rule = rule!("invalid-partition", Severity::Error, CHECK,
          out deletes its replica.",
     kafka_references: "ReplicationControlManager, Replicas.validate, Replicas.validateIsr",
     // An empty ISR is valid with ELR, which the missing records may have enabled.
-    properties: [ReliesOnAbsence],
 });
 
 const CHECK: Check = Check::Partitions {

@@ -36,6 +36,19 @@ const CHECK: Check = Check::Partitions {
 };
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
+    // A snapshot looks the same if the last leader was elected again, as after most crashes.
+    let image = context.image();
+    let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+    let is_unclean =
+        |partition| ElectionLoss::of(partition, image.records()) == Some(ElectionLoss::Possible);
+    if !violations.first_ids().is_empty() && !partitions.any(is_unclean) {
+        violations.set_severity(Severity::Info);
+        violations.set_summary_template(SummaryTemplate::WithNames(
+            "partition",
+            "{is|are} recovering from an election that may have been unclean",
+        ));
+    }
+
     let back_up = "back up these partitions on the stopped brokers before you start them, because \
          they would truncate their logs to match the new leader";
     violations.add_fix_for_consequence(

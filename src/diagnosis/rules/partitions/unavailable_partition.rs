@@ -18,13 +18,9 @@ pub(crate) const RULE: Rule = rule!("unavailable-partition", Severity::Error, CH
 const CHECK: Check = Check::Partitions {
     is_violated: |partition| {
         let leader = partition.state.leader().0;
-        let dead = || match partition.context.brokers.state(leader) {
-            BrokerState::Fenced => true,
-            // Its registration may be among the records that are missing.
-            BrokerState::Unregistered => partition.context.missing_records_defect.is_none(),
-            _ => false,
-        };
-        leader >= 0 && dead()
+        let brokers = &partition.context.brokers;
+        leader >= 0
+            && matches!(brokers.state(leader), BrokerState::Fenced | BrokerState::Unregistered)
     },
     describe: |partition| {
         let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);

@@ -15,7 +15,7 @@ pub(crate) const RULE: Rule = rule!("under-min-isr", Severity::Error, CHECK, {
         "Find out why the other replicas are not in the ISR. Lowering min.insync.replicas to the \
          current ISR size lets producers continue, at the cost of durability.",
     kafka_references: "Partition.isUnderMinIsr, KafkaConfigSchema.resolveEffectiveTopicConfig",
-    properties: [Transient, FollowsShutdown, ReliesOnAbsence],
+    properties: [Transient, FollowsShutdown],
 });
 
 const CHECK: Check = Check::Partitions {

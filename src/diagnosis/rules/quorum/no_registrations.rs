@@ -15,7 +15,6 @@ pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check
          the controllers' server logs for ControllerRegistrationManager, and check that their \
          hostnames resolve. Do not reformat or delete anything.",
     kafka_references: "ControllerRegistrationManager, BrokerLifecycleManager",
-    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -21,7 +21,7 @@ pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Ch
          Another retention, listener or security setting can delete messages, open access or cut \
          off the broker, so check which value is right first.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
-    properties: [ReliesOnAbsence, NeedsStaticConfigs],
+    properties: [NeedsStaticConfigs],
 });
 
 /// For each release, its brokers grouped by value, the largest group first.

@@ -11,7 +11,7 @@ pub(crate) const RULE: Rule = rule!("no-offsets-topic", Severity::Warning, Check
          only if the static configs of its brokers are known.",
     advice: "Add brokers, or lower the replication factors of the internal topics and restart.",
     kafka_references: "offsets.topic.replication.factor, transaction.state.log.replication.factor",
-    properties: [ReliesOnAbsence, NeedsStaticConfigs],
+    properties: [NeedsStaticConfigs],
 });
 
 const OFFSETS_TOPIC: &str = "__consumer_offsets";

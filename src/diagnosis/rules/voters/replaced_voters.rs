@@ -14,7 +14,6 @@ pub(crate) const RULE: Rule = rule!("replaced-voters", Severity::Warning, Check:
         "Make sure no removed voter is still running with its old log. If one was, compare the \
          metadata of all controllers with `kraftlens verify`.",
     kafka_references: "VoterSet.hasOverlappingMajority, KIP-853",
-    properties: [ReliesOnAbsence],
 });
 
 /// The voters in `one` but not in `other`, compared by node id and directory id.

@@ -19,7 +19,7 @@ pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::S
          controller.quorum.bootstrap.servers. In a static quorum, give every node the same \
          controller.quorum.voters, because bootstrap servers alone do not define any voters.",
     kafka_references: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
-    properties: [ReliesOnAbsence, NeedsStaticConfigs],
+    properties: [NeedsStaticConfigs],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -16,7 +16,6 @@ pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Che
          kafka-metadata-quorum.sh or, in a static quorum, from controller.quorum.voters on every \
          node.",
     kafka_references: "ControllerRegistrationManager, QuorumFeatures",
-    properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -127,9 +127,9 @@ fn baseline_hides_neither_the_verdict_nor_a_larger_loss() {
 fn baseline_does_not_hide_a_worse_form() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
-    for name in ["partitions/offline", "segments/crc-mismatch"] {
+    for (command, name) in [("audit", "partitions/offline"), ("verify", "segments/crc-mismatch")] {
         let path = project().join("tests/cases").join(name);
-        let status = |option| kraftlens(["audit", arg(&path), option, arg(&file)]).status;
+        let status = |option| kraftlens([command, arg(&path), option, arg(&file)]).status;
         assert_eq!([status("--write-baseline"), status("--baseline")], [1, 0], "{name}");
 
         let text = std::fs::read_to_string(&file).unwrap();

@@ -50,7 +50,7 @@ fn selected_rule_that_damage_keeps_from_running_fails_the_audit() {
     bytes[2327] = b'X';
     fs::write(&snapshot, bytes).unwrap();
     assert_eq!(status("unregistered-broker"), 2);
-    assert_eq!(status("duplicate-acl"), 0);
+    assert_eq!(status("duplicate-acl"), 2);
 }
 
 /// A copy of a controller, with these lines in its server.properties.

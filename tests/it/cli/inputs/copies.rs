@@ -333,10 +333,10 @@ fn baseline_accepts_damage_per_node() {
     for node in [&one, &other] {
         overwrite(&node.join(SEGMENT), 16000, b"XXXX");
     }
-    kraftlens(["audit", arg(&one), "--write-baseline", arg(&baseline)]);
+    kraftlens(["verify", arg(&one), "--write-baseline", arg(&baseline)]);
     assert_eq!(
         [one, other]
-            .map(|node| kraftlens(["audit", arg(&node), "--baseline", arg(&baseline)]).status),
+            .map(|node| kraftlens(["verify", arg(&node), "--baseline", arg(&baseline)]).status),
         [0, 1]
     );
 }

@@ -4,6 +4,7 @@ pub(crate) mod archives;
 pub(crate) mod blind_gates;
 mod copies;
 mod loose_files;
+mod parts;
 pub(crate) mod permissions;
 mod single_files;
 mod spellings;

@@ -301,7 +301,8 @@ fn segment_that_was_not_given_is_not_missing() {
 
     // Now the directory itself lacks it.
     fs::remove_file(damaged).unwrap();
-    assert_eq!(codes(&only_cluster(&with_paths("verify", &ends)))[0], "offset-gap");
+    assert_eq!(kraftlens(with_paths("verify", &ends)).status, 0);
+    assert_eq!(codes(&only_cluster(&["verify", arg(&dir)]))[0], "offset-gap");
 }
 
 #[test]
@@ -349,7 +350,7 @@ fn all_files_of_a_directory_are_that_directory() {
 }
 
 #[test]
-fn segment_by_itself_violates_no_rule_that_its_directory_does_not() {
+fn no_rule_judges_a_segment_by_itself() {
     let rule_codes = |path: &Path| {
         let answer = crate::assessed::assess_path(path);
         let problems = answer.diagnosis.causes.iter().flat_map(|cause| cause.problems());
@@ -361,16 +362,8 @@ fn segment_by_itself_violates_no_rule_that_its_directory_does_not() {
     let segment = samples().join(DEMO_SEGMENT);
     let of_segment = rule_codes(&segment);
     let of_directory = rule_codes(segment.parent().unwrap());
-    assert!(of_segment.iter().any(|code| code.as_str() == "broker-down"));
-    assert!(of_segment.iter().all(|code| of_directory.contains(code)), "{of_segment:?}");
-}
-
-#[test]
-fn lost_dynamic_config_is_no_drift() {
-    // Broker 2 has another static min.insync.replicas, which an earlier record overrides.
-    let cluster = only_cluster(&["audit", arg(&samples().join(DEMO_SEGMENT))]);
-    assert!(codes(&cluster).contains(&"broker-down"));
-    assert!(!codes(&cluster).contains(&"static-config-drift"));
+    assert!(of_directory.iter().any(|code| code.as_str() == "broker-down"));
+    assert_eq!(of_segment, []);
 }
 
 #[test]

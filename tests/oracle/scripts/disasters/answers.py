@@ -195,7 +195,11 @@ def drill_step(answer, step):
         case {"edit": {"kind": "write-identity", "path": path, "lines": lines}}:
             text = shlex.join(lines)
             return f"sh mkdir -p {Path(path).parent} && printf '%s\\n' {text} > {path}"
-    return "# " + step["summary"]
+    summary = step["summary"]
+    if step["onlyIf"] and step["onlyIf"]["kind"] == "not-copies":
+        # A drill runs on the nodes' own files, so this condition is met.
+        summary = summary.removeprefix(step["onlyIf"]["summary"] + ", ")
+    return "# " + summary
 
 
 def has_step(audit, prefix):
