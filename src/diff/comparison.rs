@@ -4,18 +4,19 @@ use super::cross_cluster::{find_counterpart, is_local_config};
 use super::describe::{Describer, format_subject, object_name};
 use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
-use super::risk::RiskAssessor;
+use super::risk::{Reach, RiskAssessor};
 use super::routine::strip_routine;
+use super::selection::Implied;
 use super::server_properties::ReportedKeys;
 use super::summary::{SummaryBuilder, SummaryRow};
 use super::whole_topics::{TopicPart, WholeTopics, add_topic_contents};
 use super::{
-    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, compare_pair,
-    for_each_difference, server_properties_differences,
+    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, SelectionTerm,
+    compare_pair, for_each_difference, server_properties_differences,
 };
 use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::is_secret_config;
+use crate::kafka::secrets::{is_masked_value, is_secret_config};
 use crate::log::ServerProperties;
 use crate::model::{Id, Kind, Object, RecordSubject, was_set_again};
 use crate::source::RecordRef;
@@ -106,7 +107,8 @@ impl<'a> Comparison<'a> {
     /// Prepares a comparison. Differences that damage in either state could explain are withheld.
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
         let losses = Some(RecordLosses::assess(before, after, !selection.is_cross_cluster));
-        let assessor = RiskAssessor::new(before, after, selection.is_cross_cluster);
+        let mut assessor = RiskAssessor::new(before, after, selection.is_cross_cluster);
+        assessor.selection = Some(selection);
         Self {
             images: ImagePair { before: before.image(), after: after.image() },
             selection,
@@ -153,7 +155,9 @@ impl<'a> Comparison<'a> {
                     continue;
                 }
                 outcomes.push(if self.selects(difference.id.clone()) {
-                    self.assess(difference)
+                    self.assess(difference, Reach::AllTopics)
+                } else if self.is_inherited(&difference) {
+                    self.assess(difference, Reach::SelectedTopics)
                 } else {
                     DifferenceOutcome::Unselected
                 });
@@ -162,10 +166,37 @@ impl<'a> Comparison<'a> {
         outcomes
     }
 
+    /// Whether a term selects this object, which must not be an ACL, a topic or a partition.
     fn selects(&self, id: Id) -> bool {
-        let subject =
-            RecordSubject { kind: Some(id.kind()), id: Some(id), ..RecordSubject::default() };
-        self.selection.selects_object(&subject)
+        self.selection.selects_object(&subject_of(id))
+    }
+
+    /// Whether a difference is selected only because it reaches a selected topic.
+    pub(crate) fn is_inherited(&self, difference: &Difference) -> bool {
+        matches!(difference.kind(), Kind::Config | Kind::StaticConfig | Kind::Broker)
+            && self.selection.asks_for_topics()
+            && !self.selects(difference.id.clone())
+            && !self.selection.ignores_object(&subject_of(difference.id.clone()))
+            && self.assessor.reaches_selected_topic(difference)
+    }
+
+    /// What `settings` means of a node. A restart with the same file changes none of it.
+    fn implied_by_settings(&self, difference: &Difference) -> Implied {
+        if !matches!(difference.kind(), Kind::Broker | Kind::Controller | Kind::Voter)
+            || !self.selection.only.contains(&SelectionTerm::AdminSettings)
+        {
+            return Implied::Nothing;
+        }
+        match difference.action {
+            Action::Changed => {
+                let risks = self.assessor.assess(difference.clone(), Reach::AllTopics).risks;
+                let with_addresses = risks.iter().any(|risk| risk.code == RiskCode::ClientsCutOff);
+                Implied::NodeSettings { with_addresses }
+            }
+            // Nodes register on their own.
+            Action::Added if difference.kind() != Kind::Voter => Implied::Nothing,
+            _ => Implied::Object,
+        }
     }
 
     /// The risks that a masked input could hide: both states have a selected secret that cannot
@@ -200,13 +231,31 @@ impl<'a> Comparison<'a> {
                     && self.selects(Id::Config(resource.clone(), key.clone()))
             })
         });
-        if has_secret_config {
+        if has_secret_config || self.has_masked_static_secret() {
             risks.push(RiskCode::SecretChanged);
         }
         let filter = &self.risk_filter;
         risks.retain(|risk| !filter.ignore.contains(risk));
         risks.retain(|risk| filter.only.is_empty() || filter.asks_for(*risk));
         risks
+    }
+
+    /// Whether both files of a node have a selected secret, and one of them lacks its value.
+    fn has_masked_static_secret(&self) -> bool {
+        let [old_files, new_files] = self.server_properties;
+        new_files.iter().any(|new| {
+            let Some(node) = new.node_id() else { return false };
+            let Some(old) = old_files.iter().find(|old| old.node_id() == Some(node)) else {
+                return false;
+            };
+            new.entries().any(|(key, value)| {
+                is_secret_config(ConfigResourceType::BROKER, key, value)
+                    && old
+                        .get(key)
+                        .is_some_and(|former| [former, value].iter().any(is_masked_value))
+                    && self.selects(Id::StaticConfig(node, key.into()))
+            })
+        })
     }
 
     /// A broker that begins or ceases to report a static config has not added or removed it.
@@ -234,9 +283,9 @@ impl<'a> Comparison<'a> {
         Self { has_whole_topics: false, ..self }
     }
 
-    fn assess(&self, difference: Difference) -> DifferenceOutcome {
+    fn assess(&self, difference: Difference, reach: Reach) -> DifferenceOutcome {
         let filter = &self.risk_filter;
-        let mut change = self.assessor.assess(difference);
+        let mut change = self.assessor.assess(difference, reach);
         let risk =
             change.worst_risk().or_else(|| self.assessor.risk_of_owning_topic(&change.difference));
         change.risks.retain(|risk| !filter.ignore.contains(&risk.code));
@@ -252,16 +301,20 @@ impl<'a> Comparison<'a> {
 
     /// Decides what becomes of a difference. `None` if it is not even counted.
     fn judge(&self, difference: Difference, object: &Object<'_>) -> Option<DifferenceOutcome> {
-        let difference = strip_routine(difference, self.selection)?;
+        let mut difference = strip_routine(difference, self.selection)?;
+        self.mark_if_only_reported(&mut difference);
         let is_change = self.selection.include_volatile || !difference.is_volatile();
         let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
-        match self.selection.narrow(difference, object) {
+
+        let (implied, reach) = if self.is_inherited(&difference) {
+            (Implied::Object, Reach::SelectedTopics)
+        } else {
+            (self.implied_by_settings(&difference), Reach::AllTopics)
+        };
+        match self.selection.narrow(difference, object, implied) {
             None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
             Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
-            Some(mut difference) => {
-                self.mark_if_only_reported(&mut difference);
-                Some(self.assess(difference))
-            }
+            Some(difference) => Some(self.assess(difference, reach)),
         }
     }
 
@@ -388,6 +441,10 @@ impl<'a> Comparison<'a> {
             is_cross_cluster: self.selection.is_cross_cluster,
         }
     }
+}
+
+fn subject_of(id: Id) -> RecordSubject<'static> {
+    RecordSubject { kind: Some(id.kind()), id: Some(id), ..RecordSubject::default() }
 }
 
 /// Whether a static config is in its broker's registration.

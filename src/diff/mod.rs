@@ -27,6 +27,7 @@ pub(crate) use describe::{
 };
 pub(crate) use replica_change::ReplicaChange;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
+pub(crate) use risk::{StepRater, decides_what_is_kept, is_high_risk_config_change};
 pub use selection::{Selection, SelectionTerm};
 pub(crate) use server_properties::server_properties_differences;
 pub use state_lines::write_state_lines;
@@ -40,7 +41,7 @@ use crate::model::{
 use crate::source::RecordRef;
 use matching::{ImagePair, ObjectPair};
 use rayon::prelude::*;
-use selection::compared_kinds;
+use selection::{Implied, compared_kinds};
 
 named! {
     /// How an object changed from the first state to the second.
@@ -150,7 +151,8 @@ pub fn diff<E>(
     selection: &Selection,
     emit: &mut dyn FnMut(Difference) -> Result<(), E>,
 ) -> Result<(), E> {
-    let narrow = |difference, object: &Object<'_>| selection.narrow(difference, object);
+    let narrow =
+        |difference, object: &Object<'_>| selection.narrow(difference, object, Implied::Nothing);
     let states = ImagePair { before: before.image(), after: after.image() };
     for_each_difference(
         states,

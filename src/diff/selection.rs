@@ -3,18 +3,21 @@
 use super::cross_cluster::{is_comparable_across_clusters, is_cross_cluster_field};
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
-use crate::image::Image;
+use crate::image::{Image, Topic};
 use crate::kafka::codes::AclResourceType;
 use crate::model::{
-    Id, Kind, Object, RecordSubject, Selector, diff_fields, find_data_in_image, ids_in_image,
+    FieldChange, Id, Kind, Object, RecordSubject, Selector, Value, diff_fields, find_data_in_image,
+    ids_in_image,
 };
+use crate::record::Text;
 use std::str::FromStr;
 
 /// One term of a selection.
 #[derive(Clone, Debug, PartialEq)]
 pub enum SelectionTerm {
     /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and
-    /// static configs, quotas, ACLs, SCRAM credentials and feature levels.
+    /// static configs, quotas, ACLs, SCRAM credentials and feature levels. A
+    /// [`Comparison`](super::Comparison) adds voters, listeners, racks and unregistered brokers.
     AdminSettings,
     /// `image`: every field of the objects in Kafka's image tree, except the provenance.
     KafkaImage,
@@ -131,6 +134,33 @@ impl SelectionTerm {
     }
 }
 
+/// The parts of a difference that a selection means without naming them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Implied {
+    Nothing,
+    /// What an administrator sets on a node. A restart may well change an address, so a new one
+    /// counts only `with_addresses`.
+    NodeSettings {
+        with_addresses: bool,
+    },
+    Object,
+}
+
+impl Implied {
+    fn has_field(self, field: &FieldChange) -> bool {
+        let Self::NodeSettings { with_addresses } = self else { return self == Self::Object };
+        if !is_within_field(&field.name, "endpoints") {
+            return matches!(&*field.name, "rack" | "directoryId");
+        }
+        match (&field.before, &field.after) {
+            (Some(Value::Endpoint(.., old)), Some(Value::Endpoint(.., new))) => {
+                with_addresses || old != new
+            }
+            _ => true,
+        }
+    }
+}
+
 /// Which objects and fields to include: those that any term of `only` covers and no term of
 /// `ignore` does.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -235,6 +265,26 @@ impl Selection {
         })
     }
 
+    /// Whether `only` asks for topics, and so for what they inherit.
+    pub(crate) fn asks_for_topics(&self) -> bool {
+        self.only.iter().any(|term| term.explicitly_targets(Kind::Topic))
+    }
+
+    /// Whether `only` asks for this topic, and `ignore` does not exclude it.
+    pub(super) fn names_topic(&self, topic: &Topic) -> bool {
+        let subject = RecordSubject {
+            kind: Some(Kind::Topic),
+            id: Some(Id::Topic(topic.id())),
+            topic: Some(Text::new(topic.name().as_bytes())),
+            ..RecordSubject::default()
+        };
+        self.selects_object(&subject)
+    }
+
+    pub(super) fn ignores_object(&self, subject: &RecordSubject<'_>) -> bool {
+        self.ignore.iter().any(|term| term.covers_object(subject))
+    }
+
     /// Whether it has no terms.
     pub(crate) fn selects_everything(&self) -> bool {
         self.only.is_empty() && self.ignore.is_empty()
@@ -250,7 +300,7 @@ impl Selection {
     /// [`Self::selects_field`].
     pub(crate) fn selects_object(&self, subject: &RecordSubject<'_>) -> bool {
         (self.only.is_empty() || self.only.iter().any(|term| term.covers_object(subject)))
-            && !self.ignore.iter().any(|term| term.covers_object(subject))
+            && !self.ignores_object(subject)
     }
 
     /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's
@@ -265,11 +315,12 @@ impl Selection {
     }
 
     /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be
-    /// from either state.
+    /// from either state. `implied` says what counts as selected although no term names it.
     pub(super) fn narrow(
         &self,
         mut difference: Difference,
         object: &Object<'_>,
+        implied: Implied,
     ) -> Option<Difference> {
         let kind = difference.kind();
         let covers = |term: &SelectionTerm| {
@@ -301,11 +352,12 @@ impl Selection {
                     _ => false,
                 })
             };
-            (only.is_empty() || only.iter().any(covers))
+            (only.is_empty() || only.iter().any(covers) || implied.has_field(field))
                 && (volatile || !field.is_volatile || is_named())
                 && !ignore.iter().any(covers)
         });
-        let is_selected = only.is_empty() || only.iter().any(|(_, covers)| *covers);
+        let is_selected =
+            only.is_empty() || implied == Implied::Object || only.iter().any(|(_, covers)| *covers);
         ((is_added_or_removed && is_selected) || !difference.fields.is_empty())
             .then_some(difference)
     }

@@ -2,6 +2,7 @@
 
 use super::matching::is_unset;
 use super::routine::is_unordered;
+use super::selection::Implied;
 use super::selection::compared_kinds;
 use super::{Action, Difference, Selection};
 use crate::base::sort::{sort_by_key, sorted_by_key};
@@ -92,7 +93,7 @@ fn object_lines(
         after_record: None,
         fields: fields(),
     };
-    let mut selected = selection.narrow(added, &object)?.fields;
+    let mut selected = selection.narrow(added, &object, Implied::Nothing)?.fields;
     if id.kind() == Kind::Partition && !selection.is_exact() {
         for field in selected.iter_mut().filter(|field| is_unordered(&field.name)) {
             if let Some(Value::List(brokers)) = &mut field.after {

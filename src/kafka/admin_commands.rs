@@ -56,8 +56,8 @@ pub(crate) enum AdminCommand {
     },
     /// Lists the open transactions on a broker that no coordinator will end (KIP-664).
     FindHangingTransactions(NodeId),
-    /// Creates a topic, unless it exists.
-    CreateTopic(String, TopicLayout),
+    /// Creates a topic with these configs, unless it exists.
+    CreateTopic(String, TopicLayout, Vec<(String, String)>),
     /// Deletes a topic, if it exists.
     DeleteTopic(String),
     AddAcl(AclBinding),
@@ -220,8 +220,12 @@ impl AdminCommand {
             Self::FindHangingTransactions(id) => {
                 tool("kafka-transactions.sh").args(&["find-hanging"]).option("--broker-id", id)
             }
-            Self::CreateTopic(topic, layout) => {
-                let argv = topics("--create").option("--topic", topic).args(&["--if-not-exists"]);
+            Self::CreateTopic(topic, layout, configs) => {
+                let mut argv =
+                    topics("--create").option("--topic", topic).args(&["--if-not-exists"]);
+                for (key, value) in configs {
+                    argv = argv.option("--config", format!("{key}={value}"));
+                }
                 match layout {
                     TopicLayout::Assignment(brokers) => {
                         argv.option("--replica-assignment", brokers)

@@ -3,11 +3,12 @@
 use super::NoteCode;
 use crate::base::problem::{Code, Command};
 use crate::diagnosis::Diagnosis;
-use crate::diagnosis::rules::security::missing_inter_broker_user::{self, Login, find_logins};
+use crate::diagnosis::rules::security::missing_inter_broker_user;
 use crate::image::Image;
 use crate::kafka::admin_commands::{AclBinding, AdminCommand, ConfigChange};
 use crate::log::ServerProperties;
 use crate::model::access::{Authorizer, AuthorizerSettings};
+use crate::model::access::{Login, find_logins};
 use crate::plan::repair::{Notes, Repair};
 use itertools::Itertools as _;
 

@@ -4,6 +4,8 @@ use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{RiskCode, RiskFilter, Selection, SelectionTerm};
 use crate::history::{ObjectName, Presence};
 use crate::image::Image;
+use crate::kafka::codes::AclResourceType;
+use crate::model::access::{AclSet, Resources};
 use crate::model::{Kind, Selector};
 use clap::Args;
 
@@ -96,7 +98,7 @@ impl SelectionArgs {
         for text in terms(&self.only) {
             let Ok(SelectionTerm::Objects(selector)) = text.parse() else { continue };
             if !selector.names_specific_objects()
-                || images.iter().any(|image| selector.find(image).next().is_some())
+                || images.iter().any(|image| is_mentioned(&selector, image))
                 || existed(&selector)
             {
                 continue;
@@ -116,6 +118,18 @@ impl SelectionArgs {
         }
         Ok(())
     }
+}
+
+/// An ACL on every topic also applies to a misspelled one, so it is no evidence of a name.
+fn is_mentioned(selector: &Selector, image: &Image) -> bool {
+    let Selector::AclsForResource(AclResourceType::TOPIC, name) = selector else {
+        return selector.find(image).next().is_some();
+    };
+    let topic = Resources::single(AclResourceType::TOPIC, name);
+    let acls = AclSet::from_image(image);
+    let mut applying = acls.for_resources(&topic);
+    let exists = image.topics().by_name(name).is_some();
+    applying.any(|acl| exists || !acl.scope.resources.is_entire_type())
 }
 
 fn split_off_risk_codes(values: &[String]) -> (Vec<String>, Vec<RiskCode>) {

@@ -20,10 +20,11 @@ use std::collections::BTreeSet;
 
 /// The risks of a partition that was added, removed or recreated. They are shown in the row of its
 /// topic.
-pub(super) const TOPIC_ROW_RISKS: [RiskCode; 4] = [
+pub(super) const TOPIC_ROW_RISKS: [RiskCode; 5] = [
     RiskCode::TopicRecreated,
     RiskCode::TopicRemoved,
     RiskCode::PartitionRemoved,
+    RiskCode::KeyedPartitionsAdded,
     RiskCode::PartitionsAdded,
 ];
 
@@ -40,8 +41,21 @@ pub(super) struct Describer<'a> {
 }
 
 impl Describer<'_> {
-    /// What happened to the object.
+    /// What happened to the object, and why that is a risk if it is not evident.
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
+        let message = self.describe_change(change);
+        let Some(risk) = change.risks.first() else { return message };
+        if matches!(change.difference.kind(), Kind::Topic | Kind::Partition) {
+            return message;
+        }
+        match &risk.effect {
+            Some(effect) if risk.code.level() != RiskLevel::Low => format!("{message}; {effect}"),
+            _ if risk.code.is_high() => format!("{message}; {}", risk.reason),
+            _ => message,
+        }
+    }
+
+    fn describe_change(self, change: &AssessedDifference) -> String {
         let difference = &change.difference;
         match (&difference.id, difference.action) {
             (Id::Topic(id), _) => self.describe_topic(*id, change),
@@ -139,7 +153,7 @@ impl Describer<'_> {
                     "deleted and recreated: {former_size} before, {size} now; its records \
                      are lost"
                 );
-                for config in change.configs.iter().filter(|config| !config.risks.is_empty()) {
+                for config in change.configs.iter().filter(|config| is_notable(config)) {
                     message += &format!("; {}", self.describe_non_topic(&config.difference));
                 }
                 message
@@ -178,7 +192,7 @@ impl Describer<'_> {
         }
 
         let (mut shown, harmless): (Vec<_>, Vec<_>) =
-            configs.iter().partition(|config| !config.risks.is_empty());
+            configs.iter().partition(|config| is_notable(config));
         // Internal topics have the same configs everywhere.
         let harmless = if topic.name().starts_with("__") { Vec::new() } else { harmless };
         let room = MAX_CONFIGS.saturating_sub(shown.len());
@@ -258,7 +272,8 @@ impl Describer<'_> {
             is_offline = new.is_none();
             events.push((&[R::PartitionOffline], message));
         }
-        let replica_risks = &[R::ReplicasReduced, R::AllReplicasReplaced, R::IsrShrunk];
+        let replica_risks =
+            &[R::ReplicasReduced, R::ReplicationLowered, R::AllReplicasReplaced, R::IsrShrunk];
         if difference.field("replicas").is_some()
             && let Some((old, new)) = self.replication_factor_change(&difference.id)
         {
@@ -424,12 +439,13 @@ impl Describer<'_> {
             (Id::Acl(_), Action::Added | Action::Removed) => {
                 let permission =
                     if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
-                let wildcard = if text("patternType") == "PREFIXED" { "*" } else { "" };
-                let resource = format!(
-                    "{} {}{wildcard}",
-                    text("resourceType").to_lowercase(),
-                    text("resourceName")
-                );
+                let name = text("resourceName");
+                let pattern = match &*text("patternType") {
+                    "PREFIXED" => "*",
+                    _ if name.len() > 1 && name.ends_with('*') => " (a literal name, not a prefix)",
+                    _ => "",
+                };
+                let resource = format!("{} {name}{pattern}", text("resourceType").to_lowercase());
                 let host = if text("host") == "*" {
                     String::new()
                 } else {
@@ -525,6 +541,11 @@ impl Describer<'_> {
     fn reveal_if_allowed(self, value: &Value) -> Value {
         if self.reveals_secrets { value.clone().revealed() } else { value.clone() }
     }
+}
+
+/// Whether a config of a whole topic has more of a risk than that it changed.
+fn is_notable(config: &AssessedDifference) -> bool {
+    config.worst_risk().is_some_and(|code| code != RiskCode::ConfigChanged)
 }
 
 /// `broker 2`, `brokers 3 and 1` or `brokers 1-50`.

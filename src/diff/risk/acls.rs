@@ -1,10 +1,11 @@
 //! The risk of an ACL follows from the access that it opens or closes.
 
+use super::security::CLIENT_OPERATIONS;
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
 use crate::image::Image;
-use crate::kafka::codes::AclOperation;
+use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{
-    Acl, Authorization, Authorizer, Principal, Scope, is_harmless_operation,
+    Acl, Authorization, Authorizer, Hosts, Principal, Scope, is_harmless_operation,
 };
 use crate::source::RecordRef;
 use itertools::Itertools as _;
@@ -25,21 +26,55 @@ impl RiskAssessor<'_> {
                 found.add(R::AclWidened);
             }
             if let Some(access) = effect.ended_default {
-                access.report(R::AclWidened, R::AclOpenedWidely, found);
+                access.report_opened(found);
             }
             if let Some(access) = effect.granted {
-                access.report(R::AclNarrowed, R::AclClosedWidely, found);
+                self.assess_closed(&access, found);
             }
         }
 
         if let Some(added) = read_acl(self.after, after, difference.after_record) {
             let effect = Effect::new(&added, after, before);
             if let Some(access) = effect.granted {
-                access.report(R::AclWidened, R::AclOpenedWidely, found);
+                access.report_opened(found);
             }
-            for access in [effect.denied, effect.ended_default].into_iter().flatten() {
-                access.report(R::AclNarrowed, R::AclClosedWidely, found);
+            if let Some(access) = effect.denied {
+                self.assess_denied(access, found);
             }
+            if let Some(access) = effect.ended_default {
+                self.assess_closed(&access, found);
+            }
+        }
+    }
+
+    fn assess_denied(&self, access: Access, found: &mut RiskList) {
+        // No client gets past its first request without DESCRIBE.
+        let Scope { principal, resources, hosts } = &access.scope;
+        let is_on_cluster = resources.resource_type == AclResourceType::CLUSTER;
+        if !is_on_cluster && access.operations == [AclOperation::DESCRIBE] {
+            self.assess_lockout(resources, &CLIENT_OPERATIONS, found);
+        }
+
+        // The metadata does not list groups and transactional IDs, so any may be in use.
+        let stops_clients = CLIENT_OPERATIONS.iter().any(|it| access.operations.contains(it));
+        let is_for_all = *principal == Principal::Everyone && *hosts == Hosts::Any;
+        let is_on_topics = resources.resource_type == AclResourceType::TOPIC;
+        found.add_if(stops_clients && is_for_all && !is_on_topics, R::LockedOut);
+
+        self.assess_closed(&access, found);
+    }
+
+    fn assess_closed(&self, access: &Access, found: &mut RiskList) {
+        found.add_with_details(R::AclNarrowed, access.describe());
+        let Scope { principal, resources, .. } = &access.scope;
+        let is_wide = *principal == Principal::Everyone || resources.is_entire_type();
+        found.add_if(is_wide && !access.is_harmless(), R::AclClosedWidely);
+
+        if access.operations.contains(&AclOperation::CLUSTER_ACTION) {
+            self.assess_node_rights(principal, found);
+        }
+        if self.still_exists(principal) {
+            self.assess_lockout(resources, &access.operations, found);
         }
     }
 }
@@ -125,14 +160,23 @@ impl Access {
         )
     }
 
-    /// Wide access gets both codes, so that a gate on the first misses nothing.
-    fn report(&self, code: R, code_if_wide: R, found: &mut RiskList) {
-        found.add_with_details(code, self.describe());
+    fn is_harmless(&self) -> bool {
+        self.operations.iter().copied().all(is_harmless_operation)
+    }
 
-        let is_wide =
-            self.scope.principal == Principal::Everyone || self.scope.resources.is_entire_type();
-        if is_wide && !self.operations.iter().copied().all(is_harmless_operation) {
-            found.add(code_if_wide);
-        }
+    /// Wide access gets both codes, so that a gate on the first misses nothing.
+    fn report_opened(&self, found: &mut RiskList) {
+        found.add_with_details(R::AclWidened, self.describe());
+
+        let Scope { principal, resources, .. } = &self.scope;
+        let is_public = [Principal::Everyone, Principal::new("User:ANONYMOUS")].contains(principal);
+        // Ordinary clients create topics, and often may use any group or transactional ID.
+        let is_administration = resources.is_entire_type()
+            && matches!(resources.resource_type, AclResourceType::TOPIC | AclResourceType::CLUSTER)
+            && self
+                .operations
+                .iter()
+                .any(|it| *it != AclOperation::CREATE && !is_harmless_operation(*it));
+        found.add_if((is_public && !self.is_harmless()) || is_administration, R::AclOpenedWidely);
     }
 }

@@ -1,10 +1,12 @@
 //! Risks from changes to nodes, voters and features.
 
-use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList, Value};
+use super::listeners::Listeners;
+use super::{Action, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::text::{Thousands, counted};
-use crate::image::KRAFT_VERSION;
-use crate::kafka::codes::SecurityProtocol;
+use crate::image::{Image, KRAFT_VERSION};
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
+use itertools::Itertools as _;
+use std::collections::HashMap;
 
 impl RiskAssessor<'_> {
     pub(super) fn assess_broker(&self, difference: &Difference, id: i32, found: &mut RiskList) {
@@ -25,16 +27,30 @@ impl RiskAssessor<'_> {
             {
                 found.add_if(before.iter().any(|id| !after.contains(id)), R::LogDirectoryLost);
             }
-            found.add_if(difference.field("rack").is_some(), R::RackChanged);
-            assess_registration(difference, found);
+            if difference.field("rack").is_some() {
+                found.add(R::RackChanged);
+                let [had_several, has_several] =
+                    self.racks().each_ref().map(|racks| !racks.values().all_equal());
+                found.add_if(had_several && !has_several, R::SingleRack);
+            }
+            self.assess_registration(difference, found);
         }
+    }
+
+    /// The rack of each broker that has one, in the first and in the second state.
+    pub(super) fn racks(&self) -> &[HashMap<i32, String>; 2] {
+        self.racks.get_or_init(|| [self.before, self.after].map(racks_by_broker))
     }
 
     pub(super) fn assess_voter(&self, difference: &Difference, found: &mut RiskList) {
         let count = self.after.quorum().voters().map_or(0, |set| set.voters.len());
         let quorum = || format!("a majority is now {} of {count}", count / 2 + 1);
         match difference.action {
-            Action::Removed => found.add_with_details(R::VoterRemoved, quorum()),
+            Action::Removed => {
+                found.add_with_details(R::VoterRemoved, quorum());
+                // A static quorum does not list its voters.
+                found.add_if((1..MIN_SAFE_COPIES).contains(&count), R::QuorumTooSmall);
+            }
             Action::Added => found.add_with_details(R::VoterAdded, quorum()),
             _ => {
                 found.add_if(difference.field("directoryId").is_some(), R::VoterReplaced);
@@ -45,33 +61,39 @@ impl RiskAssessor<'_> {
             }
         }
     }
-}
 
-pub(super) fn assess_controller(difference: &Difference, found: &mut RiskList) {
-    let was_decommissioned =
-        difference.field("decommissioned").is_some_and(|field| field.before == Some(true.into()));
-    found.add_if(difference.action == Action::Removed, R::ControllerRemoved);
-    found.add_if(difference.became_true("decommissioned"), R::Decommissioned);
-    found.add_if(difference.action == Action::Changed && was_decommissioned, R::Recommissioned);
-    assess_registration(difference, found);
-}
+    pub(super) fn assess_controller(&self, difference: &Difference, found: &mut RiskList) {
+        let was_decommissioned = difference
+            .field("decommissioned")
+            .is_some_and(|field| field.before == Some(true.into()));
+        found.add_if(difference.action == Action::Removed, R::ControllerRemoved);
+        found.add_if(difference.became_true("decommissioned"), R::Decommissioned);
+        found.add_if(difference.action == Action::Changed && was_decommissioned, R::Recommissioned);
+        self.assess_registration(difference, found);
+    }
 
-/// The listeners and the release of a broker or controller.
-fn assess_registration(difference: &Difference, found: &mut RiskList) {
-    for field in &difference.fields {
-        match (&field.before, &field.after) {
-            (&Some(Value::Endpoint(_, _, Some(old))), &Some(Value::Endpoint(_, _, Some(new)))) => {
-                let is_weaker = SecurityProtocol(new).is_weaker_than(SecurityProtocol(old));
-                found.add_if(is_weaker, R::ListenerWeakened);
-            }
-            (Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new)))
-                if field.name == "features.metadata.version" =>
-            {
-                found.add_if(new < old, R::SoftwareOlder);
-            }
-            _ => {}
+    /// The listeners and the release of a broker or controller.
+    fn assess_registration(&self, difference: &Difference, found: &mut RiskList) {
+        if difference.fields.iter().any(|field| field.name.starts_with("endpoints.")) {
+            let before = Listeners::registered(self.before, &difference.id);
+            Listeners::registered(self.after, &difference.id).assess_against(&before, found);
+        }
+        if let [Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new))] =
+            difference.old_and_new("features.metadata.version")
+        {
+            found.add_if(new < old, R::SoftwareOlder);
         }
     }
+}
+
+fn racks_by_broker(image: &Image) -> HashMap<i32, String> {
+    let mut racks = HashMap::new();
+    for broker in image.cluster().brokers().values() {
+        if let Some(rack) = image.broker_view(broker).and_then(|view| view.registration.rack) {
+            racks.insert(broker.id, rack.to_str().into_owned());
+        }
+    }
+    racks
 }
 
 pub(super) fn assess_feature(difference: &Difference, name: &str, found: &mut RiskList) {

@@ -6,7 +6,7 @@ named! {
     /// The severity of a risk.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
     pub enum RiskLevel {
-        /// Data is lost or about to be, or access was opened widely.
+        /// Data is lost or about to be, clients or nodes stop working, or access was opened widely.
         High = "high",
         /// Something is down or about to be removed, or something that others rely on has changed.
         Medium = "medium",
@@ -54,37 +54,61 @@ codes! {
     UncleanElection = "unclean-election" High,
         "the new leader was not in the ISR, so any records it lacked are lost";
     PartitionOffline = "partition-offline" High, "without a leader, nothing can be read or written";
-    ReplicasReduced = "replicas-lost" High, "the records have fewer replicas";
+    RetentionCut = "retention-cut" High,
+        "most of the records or consumer offsets that were kept will be deleted";
+    CleanupPolicyAdded = "cleanup-changed" High,
+        "records that the former policy kept may be deleted or compacted";
+    RemoteStorageDisabled = "remote-storage-disabled" High,
+        "records in remote storage are no longer accessible";
+    DataDirectoryDropped = "data-directory-dropped" High,
+        "the node no longer looks in a directory that had its data";
+    ReplicasReduced = "replicas-lost" High, "the replication factor fell below three";
+    SingleReplica = "single-replica" High, "the records are lost if a single broker is";
+    SingleRack = "single-rack" High, "all replicas are now in one rack";
+    KeyedPartitionsAdded = "keyed-partitions-added" High,
+        "the topic is compacted, and its keys now map to partitions that lack their records";
     UnderMinIsr = "under-min-isr" High,
         "too few replicas are in sync, so writes with acks=all are refused";
     MinIsrAboveReplicas = "min-isr-above-replicas" High,
         "writes with acks=all need every replica, and before Kafka 3.7 they are always refused";
-    MinIsrLowered = "min-isr-lowered" High, "fewer replicas acknowledge a write with acks=all";
+    MinIsrLowered = "min-isr-lowered" High, "the leader alone can acknowledge a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
-    ConnectionsRefused = "connections-refused" High, "the limit of 0 lets no client connect";
+    CleanerDisabled = "cleaner-disabled" High, "compacted topics grow until the disks are full";
+    ExtremeValue = "extreme-value" High, "clients or brokers are unlikely to work with this value";
+    QuotaTooLow = "quota-too-low" High, "clients are throttled almost to a standstill";
+    NodeCannotStart = "node-cannot-start" High, "Kafka refuses the node's server.properties";
+    NodesCutOff = "nodes-cut-off" High,
+        "the user that the nodes connect as can no longer log in, or lacks CLUSTER_ACTION";
+    ClientsCutOff = "clients-cut-off" High,
+        "an address, a mechanism or a protocol that clients may use is gone, or most users are";
+    LockedOut = "locked-out" High,
+        "a topic has lost its last reader or writer, or all users are denied access";
     DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";
     AclOpenedWidely = "acl-opened-widely" High,
-        "access was granted to all users, on the cluster, or on all resources of a type";
+        "access was granted to all or anonymous users, on all topics, or to administer the cluster";
     AuthorizationChanged = "authorization-changed" High,
-        "the authorizer, the super users or the default access changed";
+        "there is a new super user, access is open by default, or the authorizer or the names of \
+         users changed";
     ScramWeakened = "scram-weakened" High,
         "the user's password is easier to break: fewer iterations, or only a weaker mechanism";
     ListenerWeakened = "listener-weakened" High,
-        "a listener no longer encrypts, or no longer authenticates";
-    VoterRemoved = "voter-removed" High, "the quorum has one fewer voter";
-    VoterReplaced = "voter-replaced" High,
-        "the voter's former metadata log is lost, or another node has its ID";
-    VoterAdded = "voter-added" High, "the quorum has one more voter";
+        "connections are no longer encrypted or authenticated as they were";
+    QuorumTooSmall = "quorum-too-small" High,
+        "with fewer than three voters, the quorum stops if one of them does";
     FeatureLowered = "feature-lowered" High,
         "whatever needs the higher level stops working, and its metadata may be lost";
     ProducerIdsWentBack = "producer-ids-went-back" High, "producer IDs would be reused";
     BrokerRemoved = "broker-removed" High, "the broker was unregistered, but still has replicas";
     RetentionShortened = "retention-shortened" Medium, "records are deleted sooner";
-    CleanupPolicyAdded = "cleanup-changed" Medium,
-        "records that the former policy kept may be deleted or compacted";
-    RemoteStorageDisabled = "remote-storage-disabled" Medium,
-        "records in remote storage are no longer accessible";
+    ReplicationLowered = "replication-lowered" Medium, "the records have fewer replicas";
+    MinIsrRelaxed = "min-isr-relaxed" Medium, "fewer replicas acknowledge a write with acks=all";
+    DefaultWeakened = "default-weakened" Medium,
+        "no existing topic inherits this risky value, but new ones will";
+    VoterRemoved = "voter-removed" Medium, "the quorum has one fewer voter";
+    VoterReplaced = "voter-replaced" Medium,
+        "the voter's former metadata log is lost, or another node has its ID";
+    VoterAdded = "voter-added" Medium, "the quorum has one more voter";
     ReplicaDirectoryLost = "replica-directory-lost" Medium,
         "a replica is in a failed log directory";
     LogDirectoryLost = "log-directory-lost" Medium, "the broker lacks a log directory that it had";
@@ -111,6 +135,7 @@ codes! {
     AclNarrowed = "acl-closed" Low, "something that was allowed is now refused";
     ScramRemoved = "scram-removed" Low, "the user can no longer log in with this mechanism";
     TokenRemoved = "token-removed" Low, "clients that use the token can no longer log in";
+    ConfigChanged = "config-changed" Low, "the effective value changed";
     MessageSizeLowered = "message-size-lowered" Low, "larger batches are refused";
     QuotaTightened = "quota-tightened" Low, "clients may be throttled";
     QuotaLoosened = "quota-loosened" Low, "clients may put more load on the brokers";
@@ -124,10 +149,23 @@ codes! {
 }
 
 impl RiskCode {
+    pub(crate) fn is_high(self) -> bool {
+        self.level() == RiskLevel::High
+    }
+
     /// Whether someone who asks for this risk also means `other`.
     pub(crate) fn includes(self, other: Self) -> bool {
-        // A topic that was created again was also removed.
-        self == other || (self == Self::TopicRemoved && other == Self::TopicRecreated)
+        let milder = match other {
+            // A topic that was created again was also removed.
+            Self::TopicRecreated => Self::TopicRemoved,
+            Self::RetentionCut => Self::RetentionShortened,
+            Self::ReplicasReduced => Self::ReplicationLowered,
+            Self::MinIsrLowered => Self::MinIsrRelaxed,
+            Self::KeyedPartitionsAdded => Self::PartitionsAdded,
+            Self::QuotaTooLow => Self::QuotaTightened,
+            _ => other,
+        };
+        self == other || self == milder
     }
 
     /// What a comparison of two states cannot show about this risk, and what can.

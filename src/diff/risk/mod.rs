@@ -5,18 +5,39 @@
 mod acls;
 mod cluster;
 mod code;
+mod config_view;
 mod configs;
+mod limits;
+mod listeners;
+mod node_configs;
 mod partitions;
+mod quotas;
 mod security;
+mod steps;
+mod topic_configs;
+mod values;
 
 pub use code::{RiskCode, RiskLevel};
+pub(crate) use configs::decides_what_is_kept;
+pub(crate) use steps::StepRater;
+pub(crate) use values::is_high_risk_config_change;
 
-use super::{Action, Difference};
+use super::{Action, Difference, Selection};
 use crate::base::sort::sort_by_key;
-use crate::image::{Image, State};
+use crate::image::{Image, State, Topic};
 use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::checks::Mistake;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Id, Value};
+use config_view::ConfigView;
+use configs::{ConfigPlace, Transition};
+use security::AccessFacts;
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, OnceLock};
+use topic_configs::InheritedEffect;
+
+/// With fewer replicas or voters, one failure during a restart is an outage.
+const MIN_SAFE_COPIES: usize = 3;
 
 /// A risk of one difference.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,6 +46,9 @@ pub struct Risk {
     pub code: RiskCode,
     /// [`RiskCode::reason`], followed by any facts that the difference itself does not show.
     pub reason: String,
+    /// What the change does, if the difference does not show it: `retention falls from 7 days to
+    /// 10 minutes on 41 topics`. It is also a part of `reason`.
+    pub effect: Option<String>,
 }
 
 /// A difference and its risks.
@@ -44,10 +68,22 @@ impl AssessedDifference {
         self.risks.first().map(|risk| risk.code)
     }
 
+    fn is_high_risk(&self) -> bool {
+        self.worst_risk().is_some_and(RiskCode::is_high)
+    }
+
     /// The level of its worst risk.
     pub fn worst_risk_level(&self) -> Option<RiskLevel> {
         self.worst_risk().map(RiskCode::level)
     }
+}
+
+/// The topics for which a change to a broker or to a default is assessed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Reach {
+    AllTopics,
+    /// The change is selected only because these topics inherit it.
+    SelectedTopics,
 }
 
 /// Assesses the differences between two states.
@@ -58,6 +94,20 @@ pub(super) struct RiskAssessor<'a> {
     is_cross_cluster: bool,
     derived_before: DerivedState<'a>,
     derived_after: DerivedState<'a>,
+    configs_before: ConfigView<'a>,
+    configs_after: ConfigView<'a>,
+    /// Says which topics [`Reach::SelectedTopics`] means.
+    pub(super) selection: Option<&'a Selection>,
+
+    // What many differences have in common is computed once. None of it runs in parallel, so the
+    // threads that wait for it cannot deadlock.
+    inherited_effects: Mutex<HashMap<(Transition, Reach), InheritedEffect>>,
+    /// By node.
+    new_mistakes: Mutex<HashMap<i32, Vec<Mistake>>>,
+    access_facts: OnceLock<AccessFacts>,
+    /// The topics that have lost their last reader, and those that have lost their last writer.
+    locked_topics: [OnceLock<Vec<Arc<str>>>; 2],
+    racks: OnceLock<[HashMap<i32, String>; 2]>,
 }
 
 impl<'a> RiskAssessor<'a> {
@@ -70,6 +120,14 @@ impl<'a> RiskAssessor<'a> {
             is_cross_cluster,
             derived_before: DerivedState::new(before),
             derived_after: DerivedState::new(after),
+            configs_before: ConfigView::new(before.image(), &[]),
+            configs_after: ConfigView::new(after.image(), &[]),
+            selection: None,
+            inherited_effects: Mutex::default(),
+            new_mistakes: Mutex::default(),
+            access_facts: OnceLock::new(),
+            locked_topics: Default::default(),
+            racks: OnceLock::new(),
         }
     }
 
@@ -82,6 +140,31 @@ impl<'a> RiskAssessor<'a> {
             DerivedState::with_server_properties(self.derived_before.state(), before);
         self.derived_after =
             DerivedState::with_server_properties(self.derived_after.state(), after);
+        self.configs_before = ConfigView::new(self.before, before);
+        self.configs_after = ConfigView::new(self.after, after);
+    }
+
+    /// Whether a selected topic inherits a changed default, or has a replica on a removed broker.
+    pub(super) fn reaches_selected_topic(&self, difference: &Difference) -> bool {
+        if let (Id::Broker(id), Action::Removed) = (&difference.id, difference.action) {
+            let mut topics = self.after.topics().iter();
+            return topics.any(|topic| {
+                self.is_within(Reach::SelectedTopics, topic) && self.has_replica_on(topic, &[*id])
+            });
+        }
+
+        let Some(place) = ConfigPlace::of(&difference.id) else { return false };
+        if place.inheriting_config().is_none()
+            || matches!(difference.action, Action::Reported | Action::Unreported)
+        {
+            return false;
+        }
+        let mut transitions = self.transitions(place).into_iter();
+        transitions.any(|it| self.assess_inherited(it, Reach::SelectedTopics).reaches_a_topic)
+    }
+
+    fn is_within(&self, reach: Reach, topic: &Topic) -> bool {
+        reach == Reach::AllTopics || self.selection.is_some_and(|it| it.names_topic(topic))
     }
 
     /// For a config that came or went with its topic, the risk of that topic.
@@ -100,8 +183,8 @@ impl<'a> RiskAssessor<'a> {
     }
 
     /// Adds the known risks to a difference.
-    pub(super) fn assess(&self, difference: Difference) -> AssessedDifference {
-        let mut found = RiskList(Vec::new());
+    pub(super) fn assess(&self, difference: Difference, reach: Reach) -> AssessedDifference {
+        let mut found = RiskList::default();
         match &difference.id {
             Id::Topic(id) => {
                 if difference.action == Action::Added {
@@ -115,7 +198,7 @@ impl<'a> RiskAssessor<'a> {
                 self.assess_partition(&difference, *topic, *number, &mut found)
             }
             Id::Broker(id) => self.assess_broker(&difference, *id, &mut found),
-            Id::Controller(_) => cluster::assess_controller(&difference, &mut found),
+            Id::Controller(_) => self.assess_controller(&difference, &mut found),
             Id::Voter(_) => self.assess_voter(&difference, &mut found),
             Id::Feature(name) => cluster::assess_feature(&difference, name, &mut found),
             Id::ZkMigration => {
@@ -123,11 +206,12 @@ impl<'a> RiskAssessor<'a> {
             }
             Id::ProducerIds => found
                 .add_if(difference.has_decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
-            Id::Config(resource, key) => self.assess_config(&difference, resource, key, &mut found),
-            Id::StaticConfig(broker, key) => {
-                self.assess_static_config(&difference, *broker, key, &mut found)
+            Id::Config(..) | Id::StaticConfig(..) => {
+                self.assess_config(&difference, reach, &mut found)
             }
-            Id::Quota(..) => configs::assess_quota(&difference, &mut found),
+            Id::Quota(entity, key) if difference.field("value").is_some() => {
+                self.assess_quota(entity, key, &mut found)
+            }
             Id::Acl(_) => self.assess_acl(&difference, &mut found),
             Id::Scram(mechanism, user) => {
                 self.assess_credential(&difference, *mechanism, user, &mut found)
@@ -146,6 +230,7 @@ impl<'a> RiskAssessor<'a> {
 }
 
 /// The risks found so far.
+#[derive(Default)]
 struct RiskList(Vec<Risk>);
 
 impl RiskList {
@@ -155,12 +240,27 @@ impl RiskList {
 
     fn add_if(&mut self, applies: bool, code: RiskCode) {
         if applies {
-            self.0.push(Risk { code, reason: code.reason().to_owned() });
+            self.0.push(Risk { code, reason: code.reason().to_owned(), effect: None });
         }
     }
 
     fn add_with_details(&mut self, code: RiskCode, details: String) {
-        self.0.push(Risk { code, reason: format!("{} ({details})", code.reason()) });
+        self.0.push(Risk { code, reason: format!("{} ({details})", code.reason()), effect: None });
+    }
+
+    fn add_with_effect(&mut self, code: RiskCode, effect: Option<String>) {
+        let Some(effect) = effect else { return self.add(code) };
+        let reason = format!("{} ({effect})", code.reason());
+        self.0.push(Risk { code, reason, effect: Some(effect) });
+    }
+
+    /// Leaves only the codes of the risks that have an effect, which may quote a value.
+    fn forget_effects(&mut self) {
+        for risk in &mut self.0 {
+            if risk.effect.take().is_some() {
+                risk.reason = risk.code.reason().to_owned();
+            }
+        }
     }
 }
 

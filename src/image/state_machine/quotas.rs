@@ -27,6 +27,14 @@ impl QuotaEntity {
         Self(parts.into_iter().collect())
     }
 
+    /// Takes the types and names in any order.
+    pub(crate) fn from_parts<'a>(
+        parts: impl IntoIterator<Item = (&'a str, Option<&'a str>)>,
+    ) -> Self {
+        let parts = parts.into_iter().map(|(kind, name)| (kind.into(), name.map(Arc::from)));
+        Self(BTreeMap::from_iter(parts).into_iter().collect())
+    }
+
     /// Its parts by type, `client-id`, `ip` and `user` in releases so far. A name of `None` is the
     /// default.
     pub fn parts(&self) -> impl Iterator<Item = (&str, Option<&str>)> {

@@ -1,6 +1,6 @@
 //! The configs whose change can delete messages, open access or cut off a node.
 //!
-//! The risks of `diff`, the guard of a revert script and the warnings in advice all ask here.
+//! The risks of `diff` and the warnings in advice both ask here.
 
 use super::{definition, inheriting_topic_configs};
 use crate::kafka::codes::ConfigResourceType;

@@ -200,7 +200,7 @@ impl RoleSettings {
 impl AuthorizerSettings {
     /// Reads what brokers reported (KIP-1326), and the `server.properties` of any nodes.
     // Kafka: StandardAuthorizer.configure. None of the three can be changed dynamically.
-    pub(super) fn new(image: &Image, files: &[ServerProperties]) -> Self {
+    pub(crate) fn new(image: &Image, files: &[ServerProperties]) -> Self {
         let nodes = read_nodes(image, files);
         let mut settings = Self {
             brokers: RoleSettings::new(&nodes, |node| node.is_broker),

@@ -1,8 +1,9 @@
 //! Dynamic configs and quotas.
 
 use super::{Difference, RevertCommand, RevertPhase, RevertPlanner, TEMP_FILE_VARIABLE};
-use crate::base::sort::sort_by;
+use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::join_all;
+use crate::diff::decides_what_is_kept;
 use crate::image::{ConfigResource, Image, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
@@ -14,7 +15,7 @@ use crate::model::Value;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::model::nodes::ConfigRoute;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// An entity as Kafka's tools address it: (type, name) pairs, with `None` for the default.
@@ -32,7 +33,10 @@ pub(super) struct ConfigBatch {
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum BatchKeys {
     Ordinary,
-    Dangerous,
+    /// Kafka checks these against each other, so they are run or skipped together.
+    Retention,
+    /// The same goes for listeners and their security.
+    Listeners,
     /// Kafka may refuse it, and would refuse the others with it.
     ThreadCount(Arc<str>),
     /// Deleting it fails once it is gone.
@@ -41,6 +45,10 @@ enum BatchKeys {
 
 #[derive(Debug, Default)]
 pub(super) struct ConfigEdits {
+    /// `None` for quotas.
+    resource: Option<ConfigResource>,
+    /// The quotas that it is a high risk to restore.
+    risky_quotas: BTreeSet<Arc<str>>,
     to_set: BTreeMap<Arc<str>, String>,
     to_delete: Vec<Arc<str>>,
 }
@@ -87,6 +95,14 @@ impl RevertPlanner<'_> {
             return self.leave_over(difference, reason);
         }
 
+        if is_of_created_topic {
+            if let Some(value) = value {
+                self.create_with_config(difference, &resource.name, (key, value));
+            }
+            return;
+        }
+
+        let danger = DangerousConfig::of(kind, key);
         let keys = if kind == ConfigResourceType::BROKER && THREAD_COUNT_KEYS.contains(&&**key) {
             if let Some((now, former)) = self.too_large_resize(resource, key) {
                 let reason = format!(
@@ -96,12 +112,16 @@ impl RevertPlanner<'_> {
                 return self.leave_over(difference, &reason);
             }
             BatchKeys::ThreadCount(key.clone())
-        } else if DangerousConfig::of(kind, key).is_some() && !is_of_created_topic {
-            BatchKeys::Dangerous
+        } else if decides_what_is_kept(kind, key) {
+            BatchKeys::Retention
+        } else if matches!(danger, Some(DangerousConfig::Addresses | DangerousConfig::Security)) {
+            BatchKeys::Listeners
         } else {
             BatchKeys::Ordinary
         };
-        self.add_config_edit(ConfigBatch { entity, keys }, key, value);
+        let edits = self.config_edits.entry(ConfigBatch { entity, keys }).or_default();
+        edits.resource = Some(resource.clone());
+        edits.add(key, value);
     }
 
     /// The value to set, `None` to delete the key, or why the tool can do neither.
@@ -216,28 +236,66 @@ impl RevertPlanner<'_> {
             return self.leave_over(difference, "Kafka has no such quota");
         }
 
-        match difference.field("value").map(|field| &field.before) {
-            Some(None) => {
-                let batch = ConfigBatch { entity, keys: BatchKeys::NewQuota(key.clone()) };
-                self.add_config_edit(batch, key, None);
-            }
+        let (keys, value) = match difference.field("value").map(|field| &field.before) {
+            Some(None) => (BatchKeys::NewQuota(key.clone()), None),
             Some(Some(Value::Real(value))) if value.is_finite() => {
-                let batch = ConfigBatch { entity, keys: BatchKeys::Ordinary };
-                self.add_config_edit(batch, key, Some(value.to_string()));
+                (BatchKeys::Ordinary, Some(value.to_string()))
             }
             Some(Some(_)) => {
-                self.leave_over(difference, "Kafka's tools accept only finite numbers")
+                return self.leave_over(difference, "Kafka's tools accept only finite numbers");
             }
-            None => self.leave_over(difference, VALUE_NOT_SELECTED),
+            None => return self.leave_over(difference, VALUE_NOT_SELECTED),
+        };
+        let edits = self.config_edits.entry(ConfigBatch { entity, keys }).or_default();
+        edits.add(key, value);
+        if self.rater.is_undoing_high_risk(difference) {
+            edits.risky_quotas.insert(key.clone());
         }
     }
 
-    fn add_config_edit(&mut self, batch: ConfigBatch, key: &Arc<str>, value: Option<String>) {
-        let edits = self.config_edits.entry(batch).or_default();
-        match value {
-            Some(value) => drop(edits.to_set.insert(key.clone(), value)),
-            None => edits.to_delete.push(key.clone()),
+    /// Rates the edits in the order in which they run, and gives the risky ones their own commands.
+    pub(super) fn add_config_commands(&mut self) {
+        let mut batches = Vec::from_iter(std::mem::take(&mut self.config_edits));
+        sort_by_key(&mut batches, |(batch, edits)| batch.phase(edits));
+
+        for (batch, edits) in batches {
+            let steps = edits.steps();
+            let is_linked = matches!(batch.keys, BatchKeys::Retention | BatchKeys::Listeners);
+            let mut plain = ConfigEdits::default();
+            let mut guarded = ConfigEdits::default();
+            for together in steps.chunks(if is_linked { steps.len() } else { 1 }) {
+                let is_safe = match &edits.resource {
+                    Some(resource) => self.rater.try_config_steps(resource, together),
+                    None => together.iter().all(|(key, _)| !edits.risky_quotas.contains(*key)),
+                };
+                let part = if is_safe { &mut plain } else { &mut guarded };
+                for (key, value) in together {
+                    part.add(key, value.map(str::to_owned));
+                }
+            }
+
+            for (part, is_dangerous) in [(plain, false), (guarded, true)] {
+                if !part.steps().is_empty() {
+                    let command = RevertCommand { is_dangerous, ..batch.command(&part) };
+                    self.add_command(batch.phase(&edits), command);
+                }
+            }
         }
+    }
+}
+
+impl ConfigEdits {
+    /// Sets a key, or with `None` deletes it.
+    fn add(&mut self, key: &str, value: Option<String>) {
+        match value {
+            Some(value) => drop(self.to_set.insert(key.into(), value)),
+            None => self.to_delete.push(key.into()),
+        }
+    }
+
+    fn steps(&self) -> Vec<(&str, Option<&str>)> {
+        let to_set = self.to_set.iter().map(|(key, value)| (&**key, Some(value.as_str())));
+        to_set.chain(self.to_delete.iter().map(|key| (&**key, None))).collect()
     }
 }
 
@@ -260,7 +318,7 @@ fn config_entity(resource: &ConfigResource) -> Option<ConfigEntity> {
 }
 
 impl ConfigBatch {
-    pub(super) fn phase(&self, edits: &ConfigEdits) -> RevertPhase {
+    fn phase(&self, edits: &ConfigEdits) -> RevertPhase {
         let only_sets = edits.to_delete.is_empty();
         match self.entity.as_slice() {
             [("topics", _)] if only_sets => RevertPhase::SetTopicConfigs,
@@ -272,8 +330,8 @@ impl ConfigBatch {
         }
     }
 
-    pub(super) fn command(&self, edits: &ConfigEdits) -> RevertCommand {
-        let ConfigEdits { to_set, to_delete } = edits;
+    fn command(&self, edits: &ConfigEdits) -> RevertCommand {
+        let ConfigEdits { to_set, to_delete, .. } = edits;
         let mut change = ConfigChange {
             entity: self.entity.clone(),
             delete: to_delete.iter().map(ToString::to_string).collect(),
@@ -292,7 +350,7 @@ impl ConfigBatch {
             purpose: format!("restore {keys} of {}", describe_entity(&self.entity)),
             admin: AdminCommand::AlterConfigs(change),
             file_content,
-            is_dangerous: self.keys == BatchKeys::Dangerous,
+            is_dangerous: false,
             fails_if_repeated: matches!(self.keys, BatchKeys::NewQuota(_)),
         }
     }

@@ -9,13 +9,14 @@ mod security;
 mod topics;
 
 use crate::base::text::shell_quote;
-use crate::diff::{Action, Difference};
+use crate::diff::{Action, Difference, StepRater};
 use crate::image::{Image, State};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::log::ServerProperties;
 use crate::model::{Id, Value};
 use configs::{ConfigBatch, ConfigEdits};
 use itertools::Itertools as _;
+use security::AclStep;
 use std::collections::{BTreeMap, BTreeSet};
 use topics::TopicChanges;
 
@@ -29,7 +30,8 @@ pub(crate) struct RevertCommand {
     pub admin: AdminCommand,
     /// What the [`TEMP_FILE_VARIABLE`] must contain, if the command reads one.
     pub file_content: Option<String>,
-    /// Whether it deletes a topic, a credential or an ACL, or changes a dangerous config.
+    /// Whether it is a high risk, may delete messages sooner, removes a topic, a credential or an
+    /// ACL, or relies on such a command.
     pub is_dangerous: bool,
     /// Whether the tool fails if what it should delete is already gone.
     pub fails_if_repeated: bool,
@@ -101,7 +103,9 @@ pub(crate) struct RevertPlanner<'a> {
     /// The files that the nodes of the second state run with.
     server_properties: &'a [ServerProperties],
     options: RevertOptions,
+    rater: StepRater<'a>,
     topics: TopicChanges,
+    acl_steps: Vec<AclStep>,
     config_edits: BTreeMap<ConfigBatch, ConfigEdits>,
     commands: BTreeMap<RevertPhase, Vec<RevertCommand>>,
     left_over: BTreeSet<String>,
@@ -128,7 +132,9 @@ impl<'a> RevertPlanner<'a> {
             after: after.image(),
             server_properties,
             options,
+            rater: StepRater::new(before, after, server_properties, options.is_cross_cluster),
             topics: TopicChanges::default(),
+            acl_steps: Vec::new(),
             config_edits: BTreeMap::new(),
             commands: BTreeMap::new(),
             left_over: BTreeSet::new(),
@@ -156,11 +162,16 @@ impl<'a> RevertPlanner<'a> {
         }
     }
 
+    /// Takes a difference that is selected only because a selected topic inherits it.
+    pub(crate) fn add_inherited_difference(&mut self, difference: &Difference) {
+        self.leave_over(difference, "it also applies to topics that are not selected");
+    }
+
     pub(crate) fn finish(mut self) -> Revert {
         self.leave_partitions_over();
-        for (batch, edits) in std::mem::take(&mut self.config_edits) {
-            self.add_command(batch.phase(&edits), batch.command(&edits));
-        }
+        self.add_topic_creations();
+        self.add_config_commands();
+        self.add_acl_commands();
         let commands = self.commands.into_values().flatten().collect();
         Revert { commands, left_over: self.left_over }
     }

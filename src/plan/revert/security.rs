@@ -3,7 +3,7 @@
 use super::RevertPhase::{
     AddAllowAcls, AddDenyAcls, DeleteCredentials, RemoveAllowAcls, RemoveDenyAcls,
 };
-use super::{Difference, RevertCommand, RevertPlanner};
+use super::{Difference, RevertCommand, RevertPhase, RevertPlanner};
 use crate::base::text::capitalize;
 use crate::diff::Action;
 use crate::image::Image;
@@ -11,32 +11,87 @@ use crate::kafka::admin_commands::{AclBinding, AdminCommand, ConfigChange};
 use crate::kafka::codes::{
     AclOperation, AclPatternType, AclPermissionType, AclResourceType, ScramMechanism,
 };
+use crate::model::access::{Acl, AuthorizerSettings, Deciders, Scope};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
+use itertools::Itertools as _;
+
+/// A command that adds or removes an ACL.
+#[derive(Debug)]
+pub(super) struct AclStep {
+    phase: RevertPhase,
+    scope: Scope,
+    command: RevertCommand,
+}
+
+impl AclStep {
+    /// Whether it could have another effect than the one that was rated, if `skipped` is not run.
+    fn relies_on(&self, skipped: &Self, is_open_by_default: bool) -> bool {
+        let [one, other] = [&self.scope.resources, &skipped.scope.resources];
+        if !one.covers(other) && !other.covers(one) {
+            return false;
+        }
+        // Any ACL ends the default, and a topic that loses a client may need the one that it gains.
+        is_open_by_default
+            || (self.phase == RemoveAllowAcls && skipped.phase == AddAllowAcls)
+            || (skipped.phase < self.phase && self.scope.intersection(&skipped.scope).is_some())
+    }
+}
 
 impl RevertPlanner<'_> {
     pub(super) fn restore_acl(&mut self, difference: &Difference) {
         if difference.action == Action::IdChanged {
             return;
         }
-        match difference.before_record.map(|record| acl_binding(self.before, record)) {
-            Some(Ok(acl)) => {
+        let is_high_risk = self.rater.is_undoing_high_risk(difference);
+
+        match difference.before_record.map(|record| read_acl(self.before, record)) {
+            Some(Ok((acl, scope))) => {
                 let purpose = format!("add {}", describe_acl(&acl));
                 let phase = if acl.is_allow { AddAllowAcls } else { AddDenyAcls };
-                self.add_command(phase, RevertCommand::new(purpose, AdminCommand::AddAcl(acl)));
+                let mut command = RevertCommand::new(purpose, AdminCommand::AddAcl(acl));
+                command.is_dangerous = is_high_risk;
+                self.acl_steps.push(AclStep { phase, scope, command });
             }
             Some(Err(reason)) => self.leave_over(difference, reason),
             None => {}
         }
-        match difference.after_record.map(|record| acl_binding(self.after, record)) {
-            Some(Ok(acl)) => {
+        match difference.after_record.map(|record| read_acl(self.after, record)) {
+            Some(Ok((acl, scope))) => {
                 let purpose = format!("remove {}", describe_acl(&acl));
                 let phase = if acl.is_allow { RemoveAllowAcls } else { RemoveDenyAcls };
-                let remove = RevertCommand::dangerous(purpose, AdminCommand::RemoveAcl(acl));
-                self.add_command(phase, remove);
+                let mut command = RevertCommand::new(purpose, AdminCommand::RemoveAcl(acl));
+                // Clients may have come to rely on it, which matters less than a high risk.
+                command.is_dangerous = is_high_risk || !self.rater.is_high_risk(difference);
+                self.acl_steps.push(AclStep { phase, scope, command });
             }
             Some(Err(reason)) => self.leave_over(difference, reason),
             None => {}
+        }
+    }
+
+    /// Each step was rated as if all were run, so a guard extends to those that rely on its step.
+    pub(super) fn add_acl_commands(&mut self) {
+        let mut steps = std::mem::take(&mut self.acl_steps);
+        if steps.is_empty() {
+            return;
+        }
+        let settings = AuthorizerSettings::new(self.after, self.server_properties);
+        let is_open_by_default = settings.allows_everyone_by_default(Deciders::Both);
+
+        let mut guarded = Vec::from_iter(steps.iter().positions(|it| it.command.is_dangerous));
+        while let Some(skipped) = guarded.pop() {
+            for index in 0..steps.len() {
+                if !steps[index].command.is_dangerous
+                    && steps[index].relies_on(&steps[skipped], is_open_by_default)
+                {
+                    steps[index].command.is_dangerous = true;
+                    guarded.push(index);
+                }
+            }
+        }
+        for step in steps {
+            self.add_command(step.phase, step.command);
         }
     }
 
@@ -74,6 +129,13 @@ fn describe_acl(acl: &AclBinding) -> String {
         None => format!("the {kind}"),
     };
     format!("the ACL that {effect} {} {} on {resource}", acl.principal, acl.operation)
+}
+
+/// An ACL as the tool takes it, and the requests that it applies to.
+fn read_acl(image: &Image, record: RecordRef) -> Result<(AclBinding, Scope), &'static str> {
+    let binding = acl_binding(image, record)?;
+    let scope = Acl::read(image.records(), record, true).map(|acl| acl.scope);
+    Ok((binding, scope.unwrap_or_default()))
 }
 
 /// An ACL as the tool takes it, or why it does not.

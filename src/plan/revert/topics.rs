@@ -24,10 +24,20 @@ const MAX_ARGUMENT_LEN: usize = 100_000;
 pub(super) struct TopicChanges {
     /// The topics that a command creates or deletes.
     with_command: HashSet<String>,
+    /// By name. Their configs are part of the command, so that a topic that exists after all keeps
+    /// its own.
+    to_create: BTreeMap<String, NewTopic>,
     /// The topics that were created, deleted or recreated. They stand for their partitions.
     replaced: HashSet<Uuid>,
     /// By topic, because there may be millions of partitions.
     partitions: BTreeMap<String, PartitionChanges>,
+}
+
+#[derive(Debug)]
+struct NewTopic {
+    layout: TopicLayout,
+    configs: Vec<(String, String)>,
+    is_high_risk: bool,
 }
 
 #[derive(Debug, Default)]
@@ -124,8 +134,9 @@ impl RevertPlanner<'_> {
         };
 
         let name = topic.name().to_string();
-        let create = AdminCommand::CreateTopic(name.clone(), layout);
-        self.add_command(CreateTopics, RevertCommand::new(format!("create topic {name}"), create));
+        let is_high_risk = self.rater.is_undoing_high_risk(difference);
+        let new_topic = NewTopic { layout, configs: Vec::new(), is_high_risk };
+        self.topics.to_create.insert(name.clone(), new_topic);
         self.topics.with_command.insert(name);
 
         // Two clusters are compared by name and by the number of replicas alone.
@@ -137,6 +148,36 @@ impl RevertPlanner<'_> {
             self.leave_over(difference, "its messages and its ID are gone");
         } else {
             self.leave_over(difference, "its messages, its ID and its replica assignment are gone");
+        }
+    }
+
+    /// Adds a config to the command that creates its topic.
+    pub(super) fn create_with_config(
+        &mut self,
+        difference: &Difference,
+        topic: &str,
+        (key, value): (&str, String),
+    ) {
+        // Kafka: TopicCommand.parseTopicConfigsToBeAdded splits at each equals sign, and needs two
+        // parts.
+        if value.is_empty() || value.contains('=') {
+            return self.leave_over(difference, "kafka-topics.sh does not accept this value");
+        }
+        if let Some(new_topic) = self.topics.to_create.get_mut(topic) {
+            new_topic.is_high_risk |= self.rater.is_undoing_high_risk(difference);
+            new_topic.configs.push((key.to_owned(), value));
+        }
+    }
+
+    pub(super) fn add_topic_creations(&mut self) {
+        for (name, topic) in std::mem::take(&mut self.topics.to_create) {
+            let purpose = format!("create topic {name}");
+            let create = AdminCommand::CreateTopic(name, topic.layout, topic.configs);
+            let command = RevertCommand::new(purpose, create);
+            self.add_command(
+                CreateTopics,
+                RevertCommand { is_dangerous: topic.is_high_risk, ..command },
+            );
         }
     }
 

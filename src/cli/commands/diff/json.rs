@@ -88,7 +88,7 @@ impl<'a> Change<'a> {
         let difference = &change.difference;
         let before = inputs.before.state.image();
         let after = inputs.after.state.image();
-        let risk = |Risk { code, reason }: &'a Risk| ChangeRisk {
+        let risk = |Risk { code, reason, .. }: &'a Risk| ChangeRisk {
             level: code.level().name(),
             code: code.name(),
             reason,

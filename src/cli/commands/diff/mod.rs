@@ -35,7 +35,7 @@ use std::sync::atomic::Ordering;
 /// damaged.
 ///
 /// `--only settings` selects what an administrator sets: topics, replica assignments, configs,
-/// quotas, ACLs, SCRAM users and feature levels.
+/// quotas, ACLs, SCRAM users, feature levels, voters and listeners.
 #[derive(Debug, Args)]
 #[command(mut_arg("only", |arg| arg.help("Only these: settings, a kind (acls), an object ('topic:pay*'), a field or a risk code")))]
 #[command(after_help = "\
@@ -118,7 +118,7 @@ pub(crate) fn run(
         is_cross_cluster: inputs.compares_by_name,
         ..selection
     };
-    if selection.can_select(Kind::StaticConfig) {
+    if depends_on_files(&selection) {
         for note in inputs.describe_unpaired_files() {
             global.queue_note(note);
         }
@@ -211,6 +211,11 @@ pub(crate) fn run(
     Ok(outcome)
 }
 
+/// Whether a line of a `server.properties` can be selected, if only because a topic inherits it.
+fn depends_on_files(selection: &Selection) -> bool {
+    selection.can_select(Kind::StaticConfig) || selection.asks_for_topics()
+}
+
 /// Returns whether a change of a `server.properties` that may be in the period would fail the gate,
 /// and adds a note if so. Copies show only that it happened between two of them.
 fn check_undated_config_changes(
@@ -222,7 +227,7 @@ fn check_undated_config_changes(
 ) -> io::Result<bool> {
     let DiffInputs { before, after, .. } = inputs;
     let has_files = !before.server_properties.is_empty() || !after.server_properties.is_empty();
-    if !has_files || !selection.can_select(Kind::StaticConfig) {
+    if !has_files || !depends_on_files(selection) {
         return Ok(false);
     }
 

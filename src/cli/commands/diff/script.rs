@@ -78,7 +78,9 @@ pub(super) fn write_script(
     // cluster.
     let only_creates = before.is_damaged();
     let totals = comparison.run(&mut |AssessedDifference { difference, .. }| {
-        if !only_creates || difference.action == Action::Removed {
+        if comparison.is_inherited(&difference) {
+            planner.add_inherited_difference(&difference);
+        } else if !only_creates || difference.action == Action::Removed {
             planner.add_difference(&difference);
         }
         Ok::<_, io::Error>(())

@@ -89,7 +89,7 @@ impl<'a> ChangeTable<'a> {
             return Ok(());
         }
         let change = &row.sample_changes[0];
-        for Risk { code, reason } in &change.risks {
+        for Risk { code, reason, .. } in &change.risks {
             for line in
                 wrap_text(&escape_keeping_shell_quotes(&format!("{}: {reason}", code.name())), room)
             {

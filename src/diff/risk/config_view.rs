@@ -1,0 +1,157 @@
+//! The effective configs of one side of a comparison, each with the place that it comes from.
+
+use crate::image::{ConfigResource, Image};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{self, ConfigKey, Scope};
+use crate::log::ServerProperties;
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::model::nodes::possible_releases;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, Mutex, PoisonError};
+
+/// A value in effect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Resolved {
+    /// `None` for null.
+    pub(super) value: Option<String>,
+    source: ConfigSource,
+    /// The key at that source, which may be a synonym.
+    key: String,
+    /// Whether the node's static configs, which decide here, are unknown.
+    pub(super) is_assumed: bool,
+}
+
+impl Resolved {
+    fn new(setting: Option<Setting>) -> Self {
+        let Setting { source, key, value, .. } =
+            setting.unwrap_or_else(|| Setting::new(ConfigSource::Default, "", None, None));
+        // What a broker reports is what its file said.
+        let source = if source == ConfigSource::BrokerStatic { ConfigSource::File } else { source };
+        Self { value, source, key, is_assumed: false }
+    }
+
+    /// Whether this key at this source supplies the value. Static configs are
+    /// [`ConfigSource::File`].
+    pub(super) fn is_from(&self, source: ConfigSource, key: &str) -> bool {
+        self.source == source && self.key == key
+    }
+}
+
+/// The configs of a state, and of the states that further changes would lead to.
+#[derive(Debug)]
+pub(super) struct ConfigView<'a> {
+    image: &'a Image,
+    files: &'a [ServerProperties],
+    /// Dynamic configs that replace those of the image. `None` deletes one.
+    edits: BTreeMap<ConfigResource, BTreeMap<String, Option<String>>>,
+    /// By topic config and node. Every topic asks for the same few values.
+    inherited: Mutex<HashMap<(&'static str, i32), Arc<Resolved>>>,
+}
+
+impl<'a> ConfigView<'a> {
+    pub(super) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
+        Self { image, files, edits: BTreeMap::new(), inherited: Mutex::default() }
+    }
+
+    /// Sets or deletes a dynamic config.
+    pub(super) fn edit(&mut self, resource: &ConfigResource, key: &str, value: Option<&str>) {
+        let edits = self.edits.entry(resource.clone()).or_default();
+        edits.insert(key.to_owned(), value.map(str::to_owned));
+        if resource.kind == ConfigResourceType::BROKER.0 {
+            self.inherited = Mutex::default();
+        }
+    }
+
+    /// What a resource itself sets.
+    pub(super) fn dynamic_value(&self, resource: &ConfigResource, key: &str) -> Option<String> {
+        if let Some(edited) = self.edited(resource, key) {
+            return edited.clone();
+        }
+        let record = *self.image.configs().get(resource)?.get(key)?;
+        Some(self.image.config_value(record)?.into_owned())
+    }
+
+    fn edited(&self, resource: &ConfigResource, key: &str) -> Option<&Option<String>> {
+        self.edits.get(resource)?.get(key)
+    }
+
+    /// What a topic itself sets.
+    pub(super) fn topic_override(&self, topic: &Arc<str>, key: &str) -> Option<String> {
+        let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() };
+        self.dynamic_value(&resource, key)
+    }
+
+    /// The value of a topic config on a node.
+    pub(super) fn of_topic(&self, topic: &Arc<str>, node: i32, key: &str) -> Option<String> {
+        self.topic_override(topic, key).or_else(|| {
+            let config = configs::exact_definition(Scope::Topic, key)?;
+            self.inherited(config, node).value.clone()
+        })
+    }
+
+    /// The value of a topic config on a node, for the topics that do not set it.
+    pub(super) fn inherited(&self, config: &'static ConfigKey, node: i32) -> Arc<Resolved> {
+        let mut cache = self.inherited.lock().unwrap_or_else(PoisonError::into_inner);
+        let entry = cache.entry((config.name, node));
+        entry.or_insert_with(|| Arc::new(self.resolve_inherited(config, node))).clone()
+    }
+
+    fn resolve_inherited(&self, config: &ConfigKey, node: i32) -> Resolved {
+        let mut settings = self.configs_on(node).inherited_topic_settings(node, config.name);
+        // Only the first synonym can be set dynamically.
+        if let Some(key) = config.broker_synonyms.first() {
+            self.apply_edits(&mut settings, node, key);
+        }
+
+        let first = settings.into_iter().next();
+        let known = EffectiveConfigs::new(self.image, self.file_of(node));
+        let is_assumed = first.as_ref().is_none_or(|it| it.source >= ConfigSource::File)
+            && !config.broker_synonyms.iter().all(|key| known.knows_static_config(node, key));
+        Resolved { is_assumed, ..Resolved::new(first) }
+    }
+
+    /// The value of a broker config on a node.
+    pub(super) fn of_node(&self, node: i32, key: &str) -> Resolved {
+        let mut settings = self.configs_on(node).broker_settings(node, key);
+        self.apply_edits(&mut settings, node, key);
+        let first = settings.into_iter().find(|setting| setting.value.is_some());
+
+        // Kafka: AbstractConfig.valuesWithPrefixOverride. The connection limits of a listener apply
+        // in addition to the broker's.
+        if first.as_ref().is_none_or(|setting| setting.source == ConfigSource::Default)
+            && let Some(bare) = configs::definition(ConfigResourceType::BROKER, key)
+            && bare.name != key
+            && !bare.name.starts_with("max.connection")
+        {
+            return self.of_node(node, bare.name);
+        }
+        Resolved::new(first)
+    }
+
+    /// The `server.properties` that was given for a node.
+    pub(super) fn file_of(&self, node: i32) -> Option<&'a ServerProperties> {
+        self.files.iter().find(|file| file.node_id() == Some(node))
+    }
+
+    /// A node without a file of its own is assumed to be like the brokers that have one.
+    fn configs_on(&self, node: i32) -> EffectiveConfigs<'a> {
+        let file = self.file_of(node).or_else(|| ServerProperties::choose_for_brokers(self.files));
+        EffectiveConfigs::new(self.image, file)
+    }
+
+    fn apply_edits(&self, settings: &mut Vec<Setting>, node: i32, key: &str) {
+        let places =
+            [(ConfigSource::Broker, node.to_string()), (ConfigSource::ClusterDefault, "".into())];
+        for (source, name) in places {
+            let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
+            let Some(value) = self.edited(&resource, key) else { continue };
+
+            settings.retain(|setting| setting.source != source);
+            let setting = Setting::new(source, key, value.clone(), None);
+            let releases = possible_releases(self.image, node);
+            if value.is_some() && setting.why_ignored(releases).is_none() {
+                settings.insert(settings.partition_point(|other| other.source < source), setting);
+            }
+        }
+    }
+}

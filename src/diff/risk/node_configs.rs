@@ -1,0 +1,145 @@
+//! What a new value of a broker config means for a node, given its other configs and the cluster.
+
+use super::config_view::{ConfigView, Resolved};
+use super::listeners::Listeners;
+use super::values::ValueChange;
+use super::{RiskAssessor, RiskCode as R, RiskList};
+use crate::diff::cross_cluster::find_counterpart;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
+use crate::kafka::configs::{ALLOW_EVERYONE_KEY, DangerousConfig, SUPER_USERS_KEY};
+use crate::kafka::secrets::is_masked_or_from_provider;
+use crate::log::ServerProperties;
+use crate::model::nodes::possible_releases;
+use std::path::PathBuf;
+use std::sync::PoisonError;
+
+impl RiskAssessor<'_> {
+    pub(super) fn assess_node_config(
+        &self,
+        node: i32,
+        key: &str,
+        [old, new]: [&Resolved; 2],
+        found: &mut RiskList,
+    ) {
+        let [old, new] = [old, new].map(|resolved| resolved.value.as_deref());
+        let values = ValueChange::new(ConfigResourceType::BROKER, key, old, new);
+        let Some(mut code) = values.rate() else { return };
+
+        if values.danger == Some(DangerousConfig::LogDirs) {
+            code =
+                if self.drops_directory(node) { R::DataDirectoryDropped } else { R::ConfigChanged };
+        }
+        found.add_with_effect(code, if code.is_high() { values.describe() } else { None });
+
+        match values.name {
+            SUPER_USERS_KEY => self.assess_former_super_users(&values, found),
+            ALLOW_EVERYONE_KEY | "authorizer.class.name" => self.assess_closed_default(found),
+            "sasl.enabled.mechanisms" => self.assess_former_mechanisms(&values, found),
+            name if Listeners::KEYS.contains(&name) => {
+                let before = Listeners::configured(&self.configs_before, self.former_node(node));
+                Listeners::configured(&self.configs_after, node).assess_against(&before, found);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a node no longer looks where it has replicas or its metadata log.
+    fn drops_directory(&self, node: i32) -> bool {
+        let old = Directories::of(&self.configs_before, self.former_node(node));
+        let new = Directories::of(&self.configs_after, node);
+        let (Some(old), Some(new)) = (old, new) else { return false };
+        let loses_log_dir = old.for_replicas.iter().any(|dir| !new.for_replicas.contains(dir));
+        old.for_metadata != new.for_metadata || (loses_log_dir && !self.has_retired_log_dir(node))
+    }
+
+    /// Whether a broker has registered with fewer log directories, and has no replica elsewhere.
+    fn has_retired_log_dir(&self, broker: i32) -> bool {
+        let [Some(old), Some(new)] = [self.before, self.after].map(|image| {
+            let view = image.broker_view(image.cluster().brokers().get(&broker)?)?;
+            Some(Vec::from_iter(view.log_dirs.iter()))
+        }) else {
+            return false;
+        };
+        if new.len() >= old.len() {
+            return false;
+        }
+
+        let mut partitions = self.after.topics().iter().flat_map(|topic| topic.partitions());
+        partitions.all(|partition| {
+            let view = self.after.partition_view(partition);
+            let mut replicas = view.replicas.iter().zip(view.directories.iter());
+            replicas.all(|(id, directory)| id != broker || new.contains(&directory))
+        })
+    }
+
+    /// Reports a changed line of a `server.properties` with which Kafka no longer starts.
+    pub(super) fn assess_startup(&self, node: i32, key: &str, found: &mut RiskList) {
+        let Some(old) = self.configs_before.file_of(self.former_node(node)) else { return };
+        let Some(new) = self.configs_after.file_of(node) else { return };
+        let mut cache = self.new_mistakes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mistakes = cache.entry(node).or_insert_with(|| self.find_new_mistakes(node, old, new));
+
+        for mistake in mistakes.iter() {
+            // If the line at fault has not changed, any other may be the cause.
+            if mistake.key == key || old.get(&mistake.key) == new.get(&mistake.key) {
+                found.add_with_details(R::NodeCannotStart, mistake.fault.clone());
+            }
+        }
+    }
+
+    fn find_new_mistakes(
+        &self,
+        node: i32,
+        old: &ServerProperties,
+        new: &ServerProperties,
+    ) -> Vec<Mistake> {
+        let oldest = possible_releases(self.after, node).oldest;
+        let [old, mut new] =
+            [old, new].map(|file| Settings::from_file(file).find_mistakes_since(oldest));
+        new.retain(|mistake| {
+            mistake.certainty == Certainty::Certain
+                && old
+                    .iter()
+                    .all(|known| (known.check, &known.key) != (mistake.check, &mistake.key))
+        });
+        new
+    }
+
+    /// The node of the first state that corresponds to one of the second.
+    pub(super) fn former_node(&self, node: i32) -> i32 {
+        if self.is_cross_cluster
+            && let Some(file) = self.configs_after.file_of(node)
+            && let Some(former) = find_counterpart(file, self.derived_before.server_properties())
+        {
+            return former.node_id().unwrap_or(node);
+        }
+        node
+    }
+}
+
+/// Where a node keeps its data.
+struct Directories {
+    for_replicas: Vec<PathBuf>,
+    for_metadata: Option<PathBuf>,
+}
+
+impl Directories {
+    /// `None` if a path is unknown.
+    // Kafka: AbstractKafkaConfig.logDirs, KafkaConfig.metadataLogDir.
+    fn of(configs: &ConfigView<'_>, node: i32) -> Option<Self> {
+        let value = |key| configs.of_node(node, key).value;
+        let list = value("log.dirs").or_else(|| value("log.dir"))?;
+        let metadata_dir = value("metadata.log.dir");
+        if is_masked_or_from_provider(Some(&list))
+            || is_masked_or_from_provider(metadata_dir.as_deref())
+        {
+            return None;
+        }
+
+        let for_replicas = Vec::from_iter(list.split(',').map(|dir| PathBuf::from(dir.trim())));
+        let metadata_dir = metadata_dir.map(|dir| PathBuf::from(dir.trim()));
+        let for_metadata = metadata_dir.or_else(|| for_replicas.first().cloned());
+        Some(Self { for_replicas, for_metadata })
+    }
+}

@@ -1,0 +1,354 @@
+//! Rates the change of a config's effective value, from nothing but its key and the two values.
+
+use super::limits::leaves_working_range;
+use super::{RiskCode, RiskCode as R};
+use crate::base::text::{counted, humanize_config_value};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{
+    self, ConfigKey, DangerousConfig, SUPER_USERS_KEY, Type, parse_java_double,
+};
+use crate::kafka::secrets::is_masked_or_from_provider;
+use std::collections::BTreeSet;
+
+/// A retention that falls by this factor loses nearly all that it kept.
+const DRASTIC_FACTOR: f64 = 10.0;
+/// The metadata does not show how large a partition is. A first limit of this size or more is
+/// taken for a safety net.
+const GENEROUS_RETENTION_BYTES: f64 = (10u64 << 30) as f64;
+
+/// Whether `diff` rates it high if the effective value of a broker config goes from `old` to `new`.
+///
+/// The values are in the unit of `key`, and `None` stands for Kafka's default. `diff` also
+/// considers the topics and users that a change reaches, which this does not.
+pub(crate) fn is_high_risk_config_change(key: &str, old: Option<&str>, new: Option<&str>) -> bool {
+    let change = ValueChange::new(ConfigResourceType::BROKER, key, old, new);
+    change.rate().is_some_and(RiskCode::is_high)
+}
+
+/// Two effective values of a config, each in one spelling. Null is the empty text.
+#[derive(Debug)]
+pub(super) struct ValueChange<'a> {
+    /// The name of the topic config if there is one, and otherwise the key without its listener.
+    pub(super) name: &'a str,
+    definition: Option<&'static ConfigKey>,
+    pub(super) danger: Option<DangerousConfig>,
+    old: String,
+    new: String,
+}
+
+impl<'a> ValueChange<'a> {
+    /// The values are in the unit of `key`. `None` stands for Kafka's default.
+    pub(super) fn new(
+        resource: ConfigResourceType,
+        key: &'a str,
+        old: Option<&str>,
+        new: Option<&str>,
+    ) -> Self {
+        let mut definition = configs::definition(resource, key);
+        let mut factor = 1;
+        if resource == ConfigResourceType::BROKER
+            && let Some(inheriting) = configs::inheriting_topic_configs(key).next()
+        {
+            definition = Some(inheriting);
+            factor = milliseconds_per_unit(key);
+        }
+
+        let normalize = |value: Option<&str>| {
+            let Some(value) = value else {
+                return definition
+                    .and_then(ConfigKey::default_value)
+                    .unwrap_or_default()
+                    .to_owned();
+            };
+            match value.trim().parse::<i64>() {
+                Ok(number @ 0..) => number.saturating_mul(factor).to_string(),
+                _ => value.trim().to_owned(),
+            }
+        };
+        let [old, new] = [old, new].map(|value| {
+            let value = normalize(value);
+            definition.map_or_else(|| value.clone(), |known| known.normalize(&value))
+        });
+        let name = definition.map_or(key, |known| known.name);
+        Self { name, definition, danger: DangerousConfig::of(resource, key), old, new }
+    }
+
+    /// The worst that the change can do. `None` if both values mean the same.
+    pub(super) fn rate(&self) -> Option<RiskCode> {
+        if self.is_same() {
+            return None;
+        }
+        if [&self.old, &self.new].into_iter().any(|it| is_masked_or_from_provider(Some(it))) {
+            return Some(R::ConfigChanged);
+        }
+        if self.danger != Some(DangerousConfig::Retention)
+            && self.danger != Some(DangerousConfig::OffsetRetention)
+            && let [old, Some(new)] = self.numbers()
+            && leaves_working_range(self.name, self.definition, old, new)
+        {
+            return Some(R::ExtremeValue);
+        }
+
+        let code = match self.danger {
+            Some(danger) => self.rate_dangerous(danger),
+            None => self.rate_other(),
+        };
+        Some(code.unwrap_or(R::ConfigChanged))
+    }
+
+    fn is_same(&self) -> bool {
+        match self.name {
+            "cleanup.policy" | SUPER_USERS_KEY => self.old_items() == self.new_items(),
+            configs::ALLOW_EVERYONE_KEY => is_true(&self.old) == is_true(&self.new),
+            _ => self.old == self.new,
+        }
+    }
+
+    /// `None` for the harmless direction.
+    fn rate_dangerous(&self, danger: DangerousConfig) -> Option<RiskCode> {
+        use DangerousConfig as D;
+        match danger {
+            D::Compaction if self.is_switched_off() => Some(R::CleanerDisabled),
+            D::Retention | D::OffsetRetention | D::Compaction => self.rate_retention(),
+            D::CleanupPolicy => self.gains_item().then_some(R::CleanupPolicyAdded),
+            D::RemoteStorage => self.is_switched_off().then_some(R::RemoteStorageDisabled),
+            // It deletes nothing until remote storage is disabled.
+            D::RemoteDeletion => None,
+            D::UncleanElection => self.is_switched_on().then_some(R::UncleanElectionEnabled),
+            D::LogDirs => self.loses_item().then_some(R::DataDirectoryDropped),
+            D::Authorization => Some(self.rate_authorization()),
+            D::Security => Some(self.rate_security()),
+            D::Addresses => self.rate_addresses(),
+            // These are numbers, which have a floor.
+            D::ConnectionLimit => None,
+            D::Plugins => self.is_switched_off().then_some(R::RemoteStorageDisabled),
+        }
+    }
+
+    // Kafka: a negative retention is unlimited.
+    fn rate_retention(&self) -> Option<RiskCode> {
+        let [Some(old), Some(new)] = self.numbers() else { return None };
+        if new < 0.0 || (0.0..=new).contains(&old) {
+            return None;
+        }
+
+        let is_drastic = match self.name {
+            // What leaves the broker is in remote storage.
+            "local.retention.ms" | "local.retention.bytes" => false,
+            // These have a floor instead.
+            "delete.retention.ms" | "max.compaction.lag.ms" => false,
+            "retention.bytes" if old < 0.0 => new < GENEROUS_RETENTION_BYTES,
+            _ => old < 0.0 || new * DRASTIC_FACTOR <= old,
+        };
+        Some(if is_drastic { R::RetentionCut } else { R::RetentionShortened })
+    }
+
+    fn rate_authorization(&self) -> RiskCode {
+        let is_high = match self.name {
+            configs::ALLOW_EVERYONE_KEY => is_true(&self.new),
+            SUPER_USERS_KEY => self.gains_item() || self.new_items().is_empty(),
+            // Whom a first authorizer locks out depends on the ACLs.
+            "authorizer.class.name" => !self.old.is_empty(),
+            _ => true,
+        };
+        if is_high { R::AuthorizationChanged } else { R::SecurityConfigChanged }
+    }
+
+    fn rate_security(&self) -> RiskCode {
+        const BROKEN_PROTOCOLS: [&str; 4] = ["SSLv2", "SSLv3", "TLSv1", "TLSv1.1"];
+        // Kafka: SslClientAuth.
+        let strength = |value: &str| {
+            ["requested", "required"].iter().position(|word| value.eq_ignore_ascii_case(word))
+        };
+        let old = self.old_items();
+        let new = self.new_items();
+
+        match self.name {
+            "ssl.client.auth" if strength(&self.new) < strength(&self.old) => R::ListenerWeakened,
+            "ssl.endpoint.identification.algorithm" if new.is_empty() => R::ListenerWeakened,
+            "ssl.enabled.protocols"
+                if new.difference(&old).any(|it| BROKEN_PROTOCOLS.contains(it)) =>
+            {
+                R::ListenerWeakened
+            }
+            name if name.contains(".allow.unverified.") && self.is_switched_on() => {
+                R::ListenerWeakened
+            }
+            // Clients get other names, for which their ACLs were not written.
+            "ssl.principal.mapping.rules" | "sasl.kerberos.principal.to.local.rules"
+                if self.loses_item() =>
+            {
+                R::AuthorizationChanged
+            }
+            // A cluster that has the default seldom uses SASL at all.
+            "sasl.enabled.mechanisms" if old.is_disjoint(&new) && !self.was_default() => {
+                R::ClientsCutOff
+            }
+            _ => R::SecurityConfigChanged,
+        }
+    }
+
+    fn rate_addresses(&self) -> Option<RiskCode> {
+        // A dynamic quorum has no static voters.
+        let count = self.new_items().len();
+        let is_too_small = (1..super::MIN_SAFE_COPIES.min(self.old_items().len())).contains(&count);
+        (self.name == "controller.quorum.voters" && is_too_small).then_some(R::QuorumTooSmall)
+    }
+
+    fn rate_other(&self) -> Option<RiskCode> {
+        let lowered_to = match self.numbers() {
+            [Some(old), Some(new)] if new < old => Some(new),
+            _ => None,
+        };
+        match (self.name, lowered_to) {
+            ("min.insync.replicas", Some(..=1.0)) => Some(R::MinIsrLowered),
+            ("min.insync.replicas", Some(_)) => Some(R::MinIsrRelaxed),
+            ("max.message.bytes", Some(_)) => Some(R::MessageSizeLowered),
+            (name, Some(..=1.0)) if name.ends_with(".replication.factor") => Some(R::SingleReplica),
+            ("default.replication.factor", Some(_)) => Some(R::DefaultReplicationLowered),
+            ("process.roles" | "group.coordinator.rebalance.protocols", _)
+                if self.loses_item() && !self.was_default() =>
+            {
+                Some(R::ClientsCutOff)
+            }
+            _ => None,
+        }
+    }
+
+    /// `retention.ms falls from 7 days to 10 minutes`. `None` for free text, which may be secret.
+    pub(super) fn describe(&self) -> Option<String> {
+        let old = self.describe_value(&self.old)?;
+        let new = self.describe_value(&self.new)?;
+        let verb = match self.numbers() {
+            [Some(old), Some(new @ 0.0..)] if old < 0.0 || new < old => "falls",
+            _ => "goes",
+        };
+        let subject = match self.name {
+            "retention.ms" | "retention.bytes" => "retention",
+            name => name,
+        };
+        Some(format!("{subject} {verb} from {old} to {new}"))
+    }
+
+    fn describe_value(&self, value: &str) -> Option<String> {
+        if self.definition.is_some_and(|known| known.kind == Type::Password) {
+            return None;
+        }
+        let Ok(number) = value.parse::<i64>() else {
+            let is_word = |word| matches!(word, "true" | "false" | "compact" | "delete");
+            return value.split(',').all(is_word).then(|| value.to_owned());
+        };
+        if number < 0 || number == i64::MAX || number == i64::from(i32::MAX) {
+            return Some("unlimited".to_owned());
+        }
+
+        let factor = milliseconds_per_unit(self.name);
+        if factor > 1 || self.name.ends_with(".ms") {
+            let milliseconds = number.saturating_mul(factor).to_string();
+            let readable = humanize_config_value("retention.ms", &milliseconds);
+            return Some(readable.unwrap_or_else(|| format!("{milliseconds} ms")));
+        }
+        if self.name.ends_with("bytes") {
+            let readable = humanize_config_value(self.name, value);
+            return Some(readable.unwrap_or_else(|| counted(number, "byte", "bytes")));
+        }
+        Some(value.to_owned())
+    }
+
+    /// The old and the new value, if they are numbers.
+    pub(super) fn numbers(&self) -> [Option<f64>; 2] {
+        [&self.old, &self.new].map(|value| parse_java_double(value))
+    }
+
+    pub(super) fn old_items(&self) -> BTreeSet<&str> {
+        self.items(&self.old)
+    }
+
+    pub(super) fn new_items(&self) -> BTreeSet<&str> {
+        self.items(&self.new)
+    }
+
+    fn items<'v>(&self, value: &'v str) -> BTreeSet<&'v str> {
+        let separator = if self.name == SUPER_USERS_KEY { ';' } else { ',' };
+        let items = value.split(separator).map(|item| item.trim().trim_end_matches('/'));
+        items.filter(|item| !item.is_empty()).collect()
+    }
+
+    fn gains_item(&self) -> bool {
+        !self.new_items().is_subset(&self.old_items())
+    }
+
+    fn loses_item(&self) -> bool {
+        !self.old_items().is_subset(&self.new_items())
+    }
+
+    fn was_default(&self) -> bool {
+        self.definition.is_some_and(|known| known.is_default(&self.old))
+    }
+
+    fn is_switched_on(&self) -> bool {
+        !is_true(&self.old) && is_true(&self.new)
+    }
+
+    fn is_switched_off(&self) -> bool {
+        is_true(&self.old) && self.new == "false" && self.definition.is_some()
+    }
+}
+
+fn is_true(value: &str) -> bool {
+    value.eq_ignore_ascii_case("true")
+}
+
+/// 1 for a key that is not in hours or minutes.
+fn milliseconds_per_unit(key: &str) -> i64 {
+    match key.rsplit('.').next() {
+        Some("hours") => 3_600_000,
+        Some("minutes") => 60_000,
+        _ => 1,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn broker_configs_are_rated_by_direction_and_size() {
+        // A key, its old value, a dangerous new value, and a near miss. "" is not set.
+        for (key, old, dangerous, routine) in [
+            ("log.retention.hours", "72", "1", "24"),
+            ("log.retention.ms", "", "604800", "86400000"),
+            ("log.retention.minutes", "-1", "100000", "-1"),
+            ("log.retention.bytes", "", "1073741824", "107374182400"),
+            ("offsets.retention.minutes", "", "60", "4320"),
+            ("log.cleanup.policy", "compact", "delete, compact", " compact"),
+            ("log.cleaner.enable", "", "FALSE", "true"),
+            ("log.cleaner.threads", "2", "0", "1"),
+            ("log.cleaner.delete.retention.ms", "", "0", "3600000"),
+            ("log.roll.hours", "", "0", "1"),
+            ("log.segment.bytes", "", "1048576", "104857600"),
+            ("log.index.size.max.bytes", "", "10240", "1048576"),
+            ("log.dirs", "/a,/b", "/a", "/a/,/b,/c"),
+            ("min.insync.replicas", "3", "1", "2"),
+            ("default.replication.factor", "3", "", "2"),
+            ("listener.name.a.max.connections", "", "10", "1000"),
+            ("connections.max.reauth.ms", "", "100", "3600000"),
+            ("connections.max.idle.ms", "", "600", "-1"),
+            ("request.timeout.ms", "", "300", "10000"),
+            ("group.min.session.timeout.ms", "", "60000", "0"),
+            ("leader.replication.throttled.rate", "", "50", "50000000"),
+            ("super.users", "User:a;User:b", "User:a;User:b;User:c", "User:b; User:a"),
+            ("allow.everyone.if.no.acl.found", "", "true", "false"),
+            ("ssl.client.auth", "requested", "", "required"),
+            ("ssl.enabled.protocols", "", "TLSv1,TLSv1.2", "TLSv1.3"),
+            ("sasl.enabled.mechanisms", "PLAIN", "GSSAPI", "GSSAPI,PLAIN"),
+            ("remote.log.storage.system.enable", "true", "", "TRUE"),
+            ("controller.quorum.voters", "1@a:1,2@b:1,3@c:1", "1@a:1", ""),
+            ("log.retention.hours", "72", "1", "${env:HOURS}"),
+        ] {
+            let value = |text: &'static str| (!text.is_empty()).then_some(text);
+            assert!(is_high_risk_config_change(key, value(old), value(dangerous)), "{key}");
+            assert!(!is_high_risk_config_change(key, value(old), value(routine)), "{key}");
+        }
+    }
+}
