@@ -1,7 +1,8 @@
 """The law `revert`: the script of `diff before after -o commands` does no harm, and is honest.
 
 It runs in bash, and Kafka's own tools get its commands. Kafka accepts each of them. Without
-DELETE=yes, no topic or message is lost, and no retention changes. No run changes a replica.
+DELETE=yes, no topic, user or message is lost, no retention falls, and `diff` finds no high risk in
+what was done. No run changes a replica.
 In the end all configs, ACLs and quotas are as before. If anything else differs, the script names
 it in its last lines and exits with 1. One more run changes nothing, and ends the same way.
 """
@@ -44,7 +45,18 @@ def is_kept(name, old, new):
     return name in new["topics"] and new["topics"][name][0]["topicId"] == topic_id
 
 
+def keeps_less(key, old, new):
+    if key == "cleanup.policy":
+        return not set(new.split(",")) <= set(old.split(","))
+    # A negative retention is unlimited.
+    return int(new) >= 0 and not 0 <= int(old) <= int(new)
+
+
 def losses(old, new):
+    for key in old["security"].keys() - new["security"].keys():
+        if key.startswith("scram "):
+            yield "a user is deleted without DELETE=yes", key
+
     for name, partitions in old["topics"].items():
         if not is_kept(name, old, new):
             yield "a topic is deleted without DELETE=yes", name
@@ -60,9 +72,16 @@ def losses(old, new):
             was = old["configs"][broker][f"topic:{name}"]
             now = new["configs"][broker][f"topic:{name}"]
             for key in ("retention.ms", "retention.bytes", "cleanup.policy", "min.compaction.lag.ms"):
-                if was[key]["value"] != now[key]["value"]:
+                if keeps_less(key, was[key]["value"], now[key]["value"]):
                     change = f"{name}: {key} {was[key]['value']} -> {now[key]['value']}"
-                    yield "retention changes without DELETE=yes", change
+                    yield "retention falls without DELETE=yes", change
+
+
+def high_risks(binary, folder):
+    question = ["diff", "after", "guarded", "--only", "settings", "--fail-on", "high"]
+    result = kraftlens.run(binary, *question, cwd=folder)
+    if result.returncode != 0:
+        yield "a high risk is taken without DELETE=yes", result.stdout + result.stderr
 
 
 def moves(old, new):
@@ -135,6 +154,7 @@ def judge(binary, folder, seed, cluster, before, after):
         done = {run.command for run in runs if run.is_accepted}
         yield from refusals(runs)
         yield from losses(after, cluster.save(folder / "guarded"))
+        yield from high_risks(binary, folder)
         if "not run" in output and status != 1:
             yield "commands are skipped, but the status is not 1", f"status {status}"
     if way == 1:

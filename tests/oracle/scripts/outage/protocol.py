@@ -5,6 +5,8 @@ import socket
 import struct
 import time
 
+from support.snapshots import crc32c
+
 PRODUCE = 0
 METADATA = 3
 CREATE_TOPICS = 19
@@ -180,15 +182,6 @@ def metadata_high_watermark(controller):
     error = response.number(2)
     response.take(8)  # leader and epoch
     return -1 if error else response.number(8)
-
-
-def crc32c(data):
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
 
 
 def record_batch():
