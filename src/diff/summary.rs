@@ -198,11 +198,14 @@ impl<'a> SummaryBuilder<'a> {
         let action = first_change.difference.action;
         let mut risks = first_change.risks.iter().map(|risk| risk.code);
         let risk = risks.find(|code| TOPIC_ROW_RISKS.contains(code));
-        let message = format!(
+        let mut message = format!(
             "{} {}",
             format_ids("partition", &partition_ids),
             self.describer.describe_partition_presence(action)
         );
+        if let Some(code @ RiskCode::KeyedPartitionsAdded) = risk {
+            message += &format!("; {}", code.reason());
+        }
         let class = GroupClass::new(Kind::Topic, action, risk);
         self.add_to_group(class, Message::text(message), &first_change);
     }
@@ -341,6 +344,11 @@ impl Group {
             Some(message) if is_about_nodes && named_subject.len() <= MAX_SUBJECT_LEN => {
                 (named_subject, message)
             }
+            // The message may end in a count of topics.
+            Some(message) if kind == Kind::StaticConfig && risk.is_some() => (
+                format!("{} {plural}", Thousands(self.count)),
+                format!("{message}: {named_subject}"),
+            ),
             Some(message) => (format!("{} {plural}", Thousands(self.count)), with_names(&message)),
             None => {
                 let risk = risk.map_or_else(String::new, |risk| format!(" ({})", risk.name()));

@@ -18,6 +18,11 @@ pub(crate) mod timing;
 
 pub(crate) const MAX_TOPIC_NAME_LEN: usize = 249;
 
+/// Internal topics, which brokers create on demand.
+// Kafka: org.apache.kafka.common.internals.Topic.INTERNAL_TOPICS.
+pub(crate) const INTERNAL_TOPICS: [&str; 3] =
+    ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+
 // Kafka: Topic.validate.
 pub(crate) fn is_legal_topic_name(name: &str) -> bool {
     !matches!(name, "" | "." | "..")

@@ -45,7 +45,11 @@ impl Describer<'_> {
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
         let message = self.describe_change(change);
         let Some(risk) = change.risks.first() else { return message };
-        if matches!(change.difference.kind(), Kind::Topic | Kind::Partition) {
+        let is_evident = match change.difference.kind() {
+            Kind::Topic => change.difference.action != Action::Added,
+            kind => kind == Kind::Partition,
+        };
+        if is_evident {
             return message;
         }
         match &risk.effect {

@@ -63,7 +63,7 @@ codes! {
     DataDirectoryDropped = "data-directory-dropped" High,
         "the node no longer looks in a directory that had its data";
     ReplicasReduced = "replicas-lost" High, "the replication factor fell below three";
-    SingleReplica = "single-replica" High, "the records are lost if a single broker is";
+    SingleReplica = "single-replica" High, "with a single replica, one failed broker or disk loses the records";
     SingleRack = "single-rack" High, "all replicas are now in one rack";
     KeyedPartitionsAdded = "keyed-partitions-added" High,
         "the topic is compacted, and its keys now map to partitions that lack their records";
@@ -74,14 +74,14 @@ codes! {
     MinIsrLowered = "min-isr-lowered" High, "the leader alone can acknowledge a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
+    NodeCannotStart = "node-cannot-start" High, "Kafka refuses the node's server.properties";
     CleanerDisabled = "cleaner-disabled" High, "compacted topics grow until the disks are full";
     ExtremeValue = "extreme-value" High, "clients or brokers are unlikely to work with this value";
     QuotaTooLow = "quota-too-low" High, "clients are throttled almost to a standstill";
-    NodeCannotStart = "node-cannot-start" High, "Kafka refuses the node's server.properties";
     NodesCutOff = "nodes-cut-off" High,
         "the user that the nodes connect as can no longer log in, or lacks CLUSTER_ACTION";
     ClientsCutOff = "clients-cut-off" High,
-        "an address, a mechanism or a protocol that clients may use is gone, or most users are";
+        "clients lose a listener, a SASL mechanism, a protocol or their credentials";
     LockedOut = "locked-out" High,
         "a topic has lost its last reader or writer, or all users are denied access";
     DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";

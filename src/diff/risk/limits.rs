@@ -9,7 +9,7 @@ const DAY: f64 = 24.0 * 60.0 * MINUTE;
 const KIB: f64 = 1024.0;
 const MIB: f64 = 1024.0 * KIB;
 
-/// The lowest rate, in bytes per second, at which a client or a replica still gets anywhere.
+/// The lowest rate, in bytes per second, at which a client or a background task still gets anywhere.
 pub(super) const MIN_BYTE_RATE: f64 = 100_000.0;
 
 /// Whether a config moves out of its range, or further out of it.
@@ -60,10 +60,12 @@ fn explicit_floor(name: &str) -> Option<f64> {
         "num.io.threads" | "num.network.threads" => 2.0,
         "queued.max.requests" => 10.0,
 
+        // Kafka: kafka-reassign-partitions.sh asks for a throttle of at least 1 KB/s. Replicas in
+        // the ISR are not throttled.
         "leader.replication.throttled.rate"
         | "follower.replication.throttled.rate"
-        | "replica.alter.log.dirs.io.max.bytes.per.second"
-        | "log.cleaner.io.max.bytes.per.second"
+        | "replica.alter.log.dirs.io.max.bytes.per.second" => KIB,
+        "log.cleaner.io.max.bytes.per.second"
         | "remote.log.manager.copy.max.bytes.per.second"
         | "remote.log.manager.fetch.max.bytes.per.second" => MIN_BYTE_RATE,
 

@@ -30,7 +30,7 @@ impl RiskAssessor<'_> {
             code =
                 if self.drops_directory(node) { R::DataDirectoryDropped } else { R::ConfigChanged };
         }
-        found.add_with_effect(code, if code.is_high() { values.describe() } else { None });
+        found.add_with_effect(code, if code == R::RetentionCut { values.describe() } else { None });
 
         match values.name {
             SUPER_USERS_KEY => self.assess_former_super_users(&values, found),

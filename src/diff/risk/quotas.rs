@@ -13,7 +13,7 @@ impl RiskAssessor<'_> {
         let old = effective_quota(self.before, entity, key);
         let new = effective_quota(self.after, entity, key);
         if new >= old {
-            return found.add(R::QuotaLoosened);
+            return found.add_if(new > old, R::QuotaLoosened);
         }
 
         let is_byte_rate = key.ends_with("byte_rate");

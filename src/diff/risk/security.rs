@@ -4,6 +4,7 @@ use super::values::ValueChange;
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
 use crate::base::text::{Thousands, counted};
 use crate::image::Image;
+use crate::kafka::INTERNAL_TOPICS;
 use crate::kafka::codes::{AclOperation, AclResourceType, ScramMechanism};
 use crate::model::access::{Authorizer, Login, Principal, Resources, Scope, find_logins};
 use std::collections::BTreeSet;
@@ -162,7 +163,11 @@ impl RiskAssessor<'_> {
                 later.partition_point(|name| name.starts_with(&*resources.name))
             };
             if count > 0 {
-                let topics = counted(Thousands(count as u64), "topic", "topics");
+                let topics = if resources.is_single {
+                    resources.to_string()
+                } else {
+                    counted(Thousands(count as u64), "topic", "topics")
+                };
                 let effect = format!("no client is left with {operation} on {topics}");
                 found.add_with_effect(R::LockedOut, Some(effect));
             }
@@ -183,7 +188,9 @@ impl RiskAssessor<'_> {
         let deleted_users = &self.access_facts().deleted_users;
         let is_in_both =
             [self.before, self.after].iter().all(|it| it.topics().by_name(topic).is_some());
+        // Clients reach the internal topics only through the coordinators.
         is_in_both
+            && !INTERNAL_TOPICS.contains(&topic)
             && !has_client(self.derived_after.authorizer(), &resource, operation, deleted_users)
             && has_client(self.derived_before.authorizer(), &resource, operation, &BTreeSet::new())
     }

@@ -84,14 +84,15 @@ impl<'a> StepRater<'a> {
             return true;
         }
 
-        // Any value may be shorter than one that is unknown. The reverse is only worth assuming if
-        // the present value is a high risk.
         self.running.transitions(place).iter().all(|transition| {
             let deletes_sooner =
                 transition.values().rate().is_some_and(|it| it != R::ConfigChanged);
-            !deletes_sooner
-                && !transition.is_old_assumed
-                && (!transition.is_new_assumed || has_high_risk(&self.forward, place))
+            // Any limit may be shorter than one that is unknown.
+            let replaces_unknown =
+                transition.is_old_assumed && transition.new.as_deref() != Some("-1");
+            // What applied before a high risk was taken is better than that risk.
+            let exposes_unknown = transition.is_new_assumed && !has_high_risk(&self.forward, place);
+            !(deletes_sooner || replaces_unknown || exposes_unknown)
         })
     }
 }

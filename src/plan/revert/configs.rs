@@ -95,10 +95,10 @@ impl RevertPlanner<'_> {
             return self.leave_over(difference, reason);
         }
 
-        if is_of_created_topic {
-            if let Some(value) = value {
-                self.create_with_config(difference, &resource.name, (key, value));
-            }
+        if is_of_created_topic
+            && let Some(value) = &value
+            && self.create_with_config(difference, &resource.name, key, value)
+        {
             return;
         }
 
@@ -265,6 +265,12 @@ impl RevertPlanner<'_> {
             let mut guarded = ConfigEdits::default();
             for together in steps.chunks(if is_linked { steps.len() } else { 1 }) {
                 let is_safe = match &edits.resource {
+                    Some(resource)
+                        if resource.kind == ConfigResourceType::TOPIC.0
+                            && self.topics.is_creation_guarded(&resource.name) =>
+                    {
+                        false
+                    }
                     Some(resource) => self.rater.try_config_steps(resource, together),
                     None => together.iter().all(|(key, _)| !edits.risky_quotas.contains(*key)),
                 };

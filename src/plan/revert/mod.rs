@@ -169,8 +169,8 @@ impl<'a> RevertPlanner<'a> {
 
     pub(crate) fn finish(mut self) -> Revert {
         self.leave_partitions_over();
-        self.add_topic_creations();
         self.add_config_commands();
+        self.add_topic_creations();
         self.add_acl_commands();
         let commands = self.commands.into_values().flatten().collect();
         Revert { commands, left_over: self.left_over }

@@ -7,14 +7,9 @@ use crate::base::text::{Thousands, counted, join_all};
 use crate::diff::Action;
 use crate::image::Topic;
 use crate::kafka::admin_commands::{AdminCommand, TopicLayout};
-use crate::kafka::is_legal_topic_name;
+use crate::kafka::{INTERNAL_TOPICS, is_legal_topic_name};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
-
-/// Internal topics, which brokers create on demand.
-// Kafka: org.apache.kafka.common.internals.Topic.INTERNAL_TOPICS.
-const INTERNAL_TOPICS: [&str; 3] =
-    ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /// The OS limits the length of an argument.
 const MAX_ARGUMENT_LEN: usize = 100_000;
@@ -52,6 +47,11 @@ impl TopicChanges {
     /// Whether a command creates or deletes the topic with this name.
     pub(super) fn has_command(&self, name: &str) -> bool {
         self.with_command.contains(name)
+    }
+
+    /// Whether the topic with this name is created only by a guarded command.
+    pub(super) fn is_creation_guarded(&self, name: &str) -> bool {
+        self.to_create.get(name).is_some_and(|topic| topic.is_high_risk)
     }
 
     pub(super) fn add_partition(&mut self, difference: &Difference, topic: Uuid) {
@@ -151,22 +151,23 @@ impl RevertPlanner<'_> {
         }
     }
 
-    /// Adds a config to the command that creates its topic.
+    /// Adds a config to the command that creates its topic. Returns false if that cannot take it.
     pub(super) fn create_with_config(
         &mut self,
         difference: &Difference,
         topic: &str,
-        (key, value): (&str, String),
-    ) {
+        key: &str,
+        value: &str,
+    ) -> bool {
+        let Some(new_topic) = self.topics.to_create.get_mut(topic) else { return false };
         // Kafka: TopicCommand.parseTopicConfigsToBeAdded splits at each equals sign, and needs two
         // parts.
-        if value.is_empty() || value.contains('=') {
-            return self.leave_over(difference, "kafka-topics.sh does not accept this value");
+        if value.trim().is_empty() || value.contains('=') {
+            return false;
         }
-        if let Some(new_topic) = self.topics.to_create.get_mut(topic) {
-            new_topic.is_high_risk |= self.rater.is_undoing_high_risk(difference);
-            new_topic.configs.push((key.to_owned(), value));
-        }
+        new_topic.is_high_risk |= self.rater.is_undoing_high_risk(difference);
+        new_topic.configs.push((key.to_owned(), value.to_owned()));
+        true
     }
 
     pub(super) fn add_topic_creations(&mut self) {

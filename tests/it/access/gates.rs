@@ -2,7 +2,7 @@
 
 use super::{id, log_with, rule};
 use crate::cli::{RunOutput, arg, items, kraftlens};
-use crate::support::builder::{T, cluster, config, remove_acl, topic};
+use crate::support::builder::{T, cluster, config, partition, remove_acl, topic};
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::Value;
 
@@ -99,6 +99,7 @@ fn acl_is_one_row_of_csv() {
 #[test]
 fn gates_judge_the_value_in_effect() {
     let default = |key, value| config(4, "", key, value);
+    let cluster = || [cluster(), vec![topic("u", id(7)), partition(id(7), 0, &[1, 2, 3])]].concat();
     let base = [cluster(), vec![default("log.retention.bytes", Some("-1"))]].concat();
     for (change, gate, expected) in [
         (default("log.retention.ms", Some("60000")), "retention-shortened", 1),
@@ -107,7 +108,8 @@ fn gates_judge_the_value_in_effect() {
         (default("max.connections", Some("0")), "high", 1),
         (default("max.connections", Some("5000")), "high", 0),
         (config(2, "t", "min.insync.replicas", Some("4")), "high", 1),
-        (config(2, "t", "min.insync.replicas", Some("3")), "high", 0),
+        (config(2, "t", "min.insync.replicas", Some("3")), "high", 1),
+        (config(2, "t", "min.insync.replicas", Some("02")), "high", 0),
     ] {
         let output = diff(&base, &[change], &format!("--fail-on {gate}"));
         assert_eq!(output.status, expected, "{gate}: {}{}", output.out, output.err);

@@ -138,11 +138,11 @@ fn risks_have_levels_and_reasons() {
     assert_eq!(levels, [0, 1, 2, 3], "{text}");
     let answer = run_json(&["diff", &path, "--from", "100"]);
     for (object, codes) in [
-        ("topic:doomed", &["topic-recreated"][..]),
+        ("topic:doomed", &["topic-recreated", "config-changed"][..]),
         ("voter:3003", &["voter-removed"]),
         ("partition:orders-0", &["partition-offline", "isr-shrunk"]),
         ("broker:1", &["broker-fenced"]),
-        ("acl:w9P2GP9zSYOlUlZ1Nyc9Ig", &["acl-closed"]),
+        ("acl:w9P2GP9zSYOlUlZ1Nyc9Ig", &["locked-out", "acl-closed"]),
     ] {
         let change = answer["changes"]
             .as_array()
@@ -240,11 +240,11 @@ fn damaged_state_is_not_taken_for_the_older_one() {
 
 #[test]
 fn fail_on_sets_minimum_risk() {
-    // Brokers were fenced, which is medium, and an ACL was removed, which is low.
+    // Brokers were fenced, which is medium, and a config was removed, which is low.
     for (only, statuses) in [
         ("topics", [1, 1, 1]),
         ("brokers", [0, 1, 1]),
-        ("acls", [0, 0, 1]),
+        ("config:compression.type", [0, 0, 1]),
         ("producer-ids", [0, 0, 0]),
     ] {
         let status = |risk| {
@@ -283,7 +283,7 @@ fn gate_does_not_pass_by_mistake() {
         ("SNAPSHOT --from 500", 2),
         ("SNAPSHOT LOG --from 157 --to 157", 0),
         // In this order the deletion looks like a creation.
-        ("LOG --from 104 --to 103 --fail-on high", 2),
+        ("LOG --from 104 --to 103 --fail-on high --ignore single-replica", 2),
         ("LOG --from 104 --to 103", 1),
         ("LOG --from 79 --only topic:orders --ignore topics", 2),
         ("LOG --from 79 --only topics --ignore partitions", 1),

@@ -3,6 +3,7 @@
 
 pub(crate) mod command;
 mod counting;
+mod effects;
 mod meanings;
 mod properties;
 pub(crate) mod recipes;

@@ -118,7 +118,7 @@ fn production_is_compared_with_its_standby_by_name() {
         (&[&[7, 8][..], &[9, 7]][..], vec![], 0),
         (&[&[7, 8], &[9]], vec![], 1),
         (&[&[7, 8]], vec![], 1),
-        (&[&[7, 8], &[9, 7]], vec![config(2, "orders", "retention.ms", Some("1"))], 1),
+        (&[&[7, 8], &[9, 7]], vec![config(2, "orders", "retention.ms", Some("432000000"))], 1),
     ] {
         write("standby", U, partitions, more);
         let (found, text) = run("Production", 0, temp.path());

@@ -2,7 +2,9 @@
 
 use crate::support::builder::*;
 use kraftlens::internal::base::ids::Uuid;
-use kraftlens::internal::diff::{AssessedDifference, Comparison, RiskCode as R, Selection};
+use kraftlens::internal::diff::{
+    AssessedDifference, Comparison, RiskCode as R, RiskLevel, Selection,
+};
 use kraftlens::internal::image::State;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::collections::BTreeSet;
@@ -59,9 +61,10 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             vec![remove_topic(), topic("t", U), partition(U, 0, &[3, 1])],
             &[
                 R::TopicRecreated,
-                R::MinIsrLowered,
                 R::CleanupPolicyAdded,
                 R::RemoteStorageDisabled,
+                R::MinIsrLowered,
+                R::ConfigChanged,
                 // Partition 0 has a risk of its own.
                 R::TopicRecreated,
                 R::ReplicasReduced,
@@ -75,10 +78,12 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (new_topic("unclean.leader.election.enable", "false", "false"), &[]),
         // Only the cluster's default has the risk.
         (new_topic("unclean.leader.election.enable", "true", "true"), &[R::UncleanElectionEnabled]),
-        (new_topic("min.insync.replicas", "1", "2"), &[R::MinIsrLowered]),
-        (new_topic("min.insync.replicas", "2", "2"), &[]),
-        (new_topic("min.insync.replicas", "3", "2"), &[]),
-        (new_topic("min.insync.replicas", "4", "2"), &[R::MinIsrAboveReplicas]),
+        (new_topic("min.insync.replicas", "1", "2"), &[R::MinIsrLowered, R::ConfigChanged]),
+        (new_topic("min.insync.replicas", "2", "2"), &[R::ConfigChanged]),
+        (new_topic("min.insync.replicas", "3", "2"), &[R::MinIsrAboveReplicas, R::ConfigChanged]),
+        (new_topic("min.insync.replicas", "4", "2"), &[R::MinIsrAboveReplicas, R::ConfigChanged]),
+        (vec![topic("u", U), partition(U, 0, &[2])], &[R::SingleReplica]),
+        (vec![topic("u", U), partition(U, 0, &[2, 3])], &[]),
         (vec![topic("u", U), config(2, "u", "retention.ms", Some("1"))], &[]),
         (vec![topic("t", T), partition(T, 0, &[1, 2, 3])], &[R::PartitionRemoved]),
         (
@@ -131,18 +136,29 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             vec![partition_change(0).set("Directories", vec![D1, Uuid::LOST, D1])],
             &[R::ReplicaDirectoryLost],
         ),
-        (vec![partition(T, 2, &[1, 2, 3])], &[R::PartitionsAdded]),
+        (vec![partition(T, 2, &[1, 2, 3])], &[R::KeyedPartitionsAdded]),
+        (
+            vec![partition(T, 2, &[1, 2, 3]), set("cleanup.policy", "delete")],
+            &[R::PartitionsAdded, R::CleanupPolicyAdded],
+        ),
         (vec![set("min.insync.replicas", "1")], &[R::MinIsrLowered]),
-        (vec![set("min.insync.replicas", "3")], &[]),
+        (vec![set("min.insync.replicas", "3")], &[R::MinIsrAboveReplicas]),
         (vec![set("min.insync.replicas", "4")], &[R::MinIsrAboveReplicas]),
-        (vec![broker_config("", "max.connections", "0")], &[R::ConnectionsRefused]),
+        (vec![broker_config("", "max.connections", "0")], &[R::ExtremeValue]),
+        (vec![broker_config("", "max.connections", "5000")], &[R::ConfigChanged]),
         // Without the topic's own setting, Kafka's default applies.
         (vec![unset("min.insync.replicas")], &[R::MinIsrLowered]),
-        (vec![broker_config("", "min.insync.replicas", "2"), unset("min.insync.replicas")], &[]),
-        (reports("min.insync.replicas", Some("1")), &[R::MinIsrLowered]),
-        (reports("min.insync.replicas", None), &[R::MinIsrLowered]),
+        (
+            vec![broker_config("", "min.insync.replicas", "2"), unset("min.insync.replicas")],
+            &[R::ConfigChanged],
+        ),
+        // The only topic has a value of its own.
+        (reports("min.insync.replicas", Some("1")), &[R::DefaultWeakened]),
+        (reports("min.insync.replicas", None), &[R::DefaultWeakened]),
         (reports("default.replication.factor", Some("2")), &[R::DefaultReplicationLowered]),
-        (reports("super.users", Some("User:eve")), &[R::AuthorizationChanged]),
+        (reports("super.users", Some("User:admin;User:eve")), &[R::AuthorizationChanged]),
+        // Nothing shows as which user the nodes connect.
+        (reports("super.users", Some("User:eve")), &[R::NodesCutOff, R::AuthorizationChanged]),
         // A broker that reports no static configs may have any values, so there is no risk.
         (registered(3, 33, "a", &[]), &[]),
         (
@@ -151,29 +167,38 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         ),
         (vec![set("unclean.leader.election.enable", "true")], &[R::UncleanElectionEnabled]),
         // The topic is only compacted.
-        (vec![set("retention.ms", "1000")], &[]),
+        (vec![set("retention.ms", "1000")], &[R::ConfigChanged]),
         (
             vec![set("cleanup.policy", "compact,delete"), set("retention.ms", "1000")],
-            &[R::CleanupPolicyAdded, R::RetentionShortened],
+            &[R::CleanupPolicyAdded, R::RetentionCut],
         ),
-        (vec![set("retention.ms", "-1")], &[]),
+        (
+            vec![set("cleanup.policy", "delete"), set("retention.ms", "-1")],
+            &[R::ConfigChanged, R::ConfigChanged],
+        ),
+        (vec![set("retention.ms", "-1")], &[R::ConfigChanged]),
         (vec![set("local.retention.ms", "1000")], &[R::RetentionShortened]),
         (vec![set("local.retention.ms", "-2")], &[]),
-        (vec![set("local.retention.ms", "86400000")], &[]),
+        (vec![set("local.retention.ms", "86400000")], &[R::ConfigChanged]),
         (vec![set("local.retention.ms", "86399999")], &[R::RetentionShortened]),
-        (vec![set("retention.ms", "-1"), set("local.retention.ms", "86400001")], &[]),
+        (
+            vec![set("retention.ms", "-1"), set("local.retention.ms", "86400001")],
+            &[R::ConfigChanged, R::ConfigChanged],
+        ),
         (vec![set("local.retention.bytes", "86400000")], &[R::RetentionShortened]),
         (
             vec![set("cleanup.policy", "delete"), set("retention.bytes", "5")],
-            &[R::CleanupPolicyAdded, R::RetentionShortened],
+            &[R::CleanupPolicyAdded, R::RetentionCut],
         ),
-        (vec![broker_config("", "log.retention.ms", "3600000")], &[R::RetentionShortened]),
+        (vec![broker_config("", "log.retention.ms", "3600000")], &[R::DefaultWeakened]),
         // Kafka cannot change this synonym dynamically, so brokers ignore it.
         (vec![broker_config("", "log.retention.hours", "1")], &[]),
         (vec![set("cleanup.policy", "delete")], &[R::CleanupPolicyAdded]),
         (vec![set("cleanup.policy", "compact,delete")], &[R::CleanupPolicyAdded]),
-        (vec![set("max.message.bytes", "1000")], &[R::MessageSizeLowered]),
-        (vec![set("compression.type", "zstd")], &[]),
+        (vec![set("max.message.bytes", "1000")], &[R::ExtremeValue]),
+        (vec![set("max.message.bytes", "500000")], &[R::MessageSizeLowered]),
+        (vec![set("compression.type", "zstd")], &[R::ConfigChanged]),
+        (vec![set("compression.type", "producer")], &[]),
         (vec![unset("remote.storage.enable")], &[R::RemoteStorageDisabled]),
         (vec![broker_config("1", "ssl.client.auth", "none")], &[R::ListenerWeakened]),
         (vec![broker_config("1", "ssl.keystore.password", "other")], &[R::SecretChanged]),
@@ -188,9 +213,25 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             vec![remove_acl(DENY), acl(U, ("pay", 3), ("User:bob", "*"), 4, 3)],
             &[R::AclWidened, R::DenyRemoved, R::AclWidened],
         ),
-        (vec![remove_acl(ALLOW)], &[R::AclNarrowed]),
+        (vec![remove_acl(ALLOW)], &[R::LockedOut, R::AclNarrowed]),
+        // The user is retired, or another one reads the topic.
+        (
+            vec![remove_acl(ALLOW), remove_scram("alice", 1), remove_scram("alice", 2)],
+            &[R::AclNarrowed, R::ScramRemoved, R::ScramRemoved],
+        ),
+        (
+            vec![remove_acl(ALLOW), acl(U, ("t", 3), ("User:eve", "*"), 3, 3)],
+            &[R::AclWidened, R::AclNarrowed],
+        ),
+        (
+            vec![remove_scram("alice", 1), remove_scram("alice", 2)],
+            &[R::LockedOut, R::ScramRemoved, R::LockedOut, R::ScramRemoved],
+        ),
         (vec![acl(U, ("t", 3), ("User:eve", "*"), 4, 3)], &[R::AclWidened]),
-        (vec![acl(U, ("t", 3), ("User:*", "*"), 3, 2)], &[R::AclClosedWidely, R::AclNarrowed]),
+        (
+            vec![acl(U, ("t", 3), ("User:*", "*"), 3, 2)],
+            &[R::LockedOut, R::AclClosedWidely, R::AclNarrowed],
+        ),
         (vec![acl(ALLOW, ("t", 3), ("User:*", "*"), 3, 3)], &[R::AclOpenedWidely, R::AclWidened]),
         (vec![scram("alice", 2, 2, 4096)], &[R::ScramWeakened]),
         (vec![scram("alice", 2, 9, 8192)], &[R::ScramPasswordChanged]),
@@ -224,7 +265,7 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             ],
             &[R::LogDirectoryLost, R::BrokerFenced],
         ),
-        (vec![voters(&[(3000, 1, "c0"), (3001, 2, "c1")])], &[R::VoterRemoved]),
+        (vec![voters(&[(3000, 1, "c0"), (3001, 2, "c1")])], &[R::QuorumTooSmall, R::VoterRemoved]),
         (
             vec![voters(&[
                 (3000, 1, "c0"),
@@ -247,10 +288,19 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         ),
         (
             vec![quota(&[("user", Some("alice"))], "producer_byte_rate", Some(10.0))],
-            &[R::QuotaTightened],
+            &[R::QuotaTooLow],
         ),
         (vec![quota(&[("user", Some("alice"))], "producer_byte_rate", None)], &[R::QuotaLoosened]),
-        (vec![quota(&[("user", None)], "producer_byte_rate", Some(1.0))], &[R::QuotaTightened]),
+        (vec![quota(&[("user", None)], "producer_byte_rate", Some(1.0))], &[R::QuotaTooLow]),
+        (vec![quota(&[("user", None)], "producer_byte_rate", Some(1e6))], &[R::QuotaTightened]),
+        // Without her own quota, alice gets the default.
+        (
+            vec![
+                quota(&[("user", None)], "producer_byte_rate", Some(1.0)),
+                quota(&[("user", Some("alice"))], "producer_byte_rate", None),
+            ],
+            &[R::QuotaTooLow, R::QuotaTooLow],
+        ),
     ]
 }
 
@@ -284,25 +334,22 @@ fn each_change_has_exactly_its_risks() {
 
 #[test]
 fn every_risk_code_is_tested() {
-    let tested: BTreeSet<R> = changes().iter().flat_map(|(_, codes)| *codes).copied().collect();
+    let mut tested: BTreeSet<R> = changes().iter().flat_map(|(_, codes)| *codes).copied().collect();
+    tested.extend(super::effects::edits().into_iter().map(|edit| edit.code));
     let untested: Vec<_> = R::ALL.iter().filter(|code| !tested.contains(code)).collect();
     assert_eq!(untested, [] as [&R; 0]);
 }
 
 #[test]
-fn docs_list_every_risk_code() {
+fn docs_have_a_threshold_for_exactly_the_high_risks() {
     let page = std::fs::read_to_string(crate::support::project().join("docs/diff.md")).unwrap();
-    let rows: Vec<String> = page
-        .lines()
-        .skip_while(|line| !line.starts_with("| level |"))
-        .skip(2)
-        .take_while(|line| line.starts_with("| "))
-        .map(str::to_owned)
-        .collect();
-    let expected = R::ALL
-        .iter()
-        .map(|code| format!("| {} | `{}` | {} |", code.level().name(), code.name(), code.reason()));
-    assert_eq!(rows, expected.collect::<Vec<_>>());
+    let table = page.lines().skip_while(|line| !line.starts_with("| codes |")).skip(2);
+    let cells = table.map_while(|line| line.split('|').nth(1));
+    let documented: BTreeSet<&str> =
+        cells.flat_map(|cell| cell.split(',')).map(|code| code.trim_matches([' ', '`'])).collect();
+
+    let high = R::ALL.into_iter().filter(|code| code.level() == RiskLevel::High);
+    assert_eq!(documented, high.map(R::name).collect());
 }
 
 #[test]

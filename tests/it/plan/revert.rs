@@ -108,18 +108,12 @@ fn each_change_is_undone_by_right_tool() {
     for (change, expected) in [
         (
             vec![gone],
-            vec![
-                call(
-                    "kafka-topics.sh",
-                    "@ --create --topic t --if-not-exists --replica-assignment 1:2:3,2:3:1",
-                ),
-                call(
-                    "kafka-configs.sh",
-                    "@ --alter --entity-type topics --entity-name t --add-config \
-                     cleanup.policy=compact,min.insync.replicas=2,remote.storage.enable=true,\
-                     retention.ms=86400000",
-                ),
-            ],
+            vec![call(
+                "kafka-topics.sh",
+                "@ --create --topic t --if-not-exists --config cleanup.policy=compact \
+                     --config min.insync.replicas=2 --config remote.storage.enable=true \
+                     --config retention.ms=86400000 --replica-assignment 1:2:3,2:3:1",
+            )],
         ),
         (
             vec![topic("a.b", U), partition(U, 0, &[1])],
@@ -274,6 +268,79 @@ fn dangerous_commands_need_delete_yes() {
 
     let (actual_calls, report) = calls(&script, &[("DELETE", "yes")]);
     assert_eq!((actual_calls.len(), report.as_str()), (6, ""));
+}
+
+/// Whether a plain run takes the only step from the second state to the first.
+fn runs_plainly(first: &[RecordBuilder], second: &[RecordBuilder]) -> bool {
+    let script = script(&after(first.to_vec()), &after(second.to_vec()), &[]);
+    assert_eq!(calls(&script, &[("DELETE", "yes")]).0.len(), 1, "{script}");
+    !calls(&script, &[]).0.is_empty()
+}
+
+#[test]
+fn step_is_guarded_in_the_direction_in_which_it_is_a_risk() {
+    let set = |key, value| vec![config(2, "t", key, Some(value))];
+    let rate = |limit| vec![quota(&[("user", None)], "producer_byte_rate", Some(limit))];
+    let writer = acl(D1, ("t", 3), ("User:alice", "*"), 4, 3);
+    let unclean = "unclean.leader.election.enable";
+    for (safe, risky) in [
+        (set("retention.ms", "86400000"), set("retention.ms", "80000000")),
+        (set("min.insync.replicas", "2"), set("min.insync.replicas", "1")),
+        (set(unclean, "false"), set(unclean, "true")),
+        (rate(5e7), rate(80.0)),
+        (vec![writer.clone()], vec![writer, acl(U, ("*", 3), ("User:*", "*"), 2, 3)]),
+    ] {
+        assert!(runs_plainly(&safe, &risky), "{safe:?}");
+        assert!(!runs_plainly(&risky, &safe), "{risky:?}");
+    }
+}
+
+#[test]
+fn guard_extends_to_the_steps_that_rely_on_it() {
+    let default = |value| config(4, "", "log.retention.ms", Some(value));
+    let other_topic = [topic("u", U), partition(U, 0, &[1, 2, 3])];
+
+    // The default may not fall, for the sake of a topic that the first state does not have.
+    let first = after(vec![default("3600000")]);
+    let second = after([&other_topic[..], &[default("86400000")]].concat());
+    assert_eq!(calls(&script(&first, &second, &[]), &[]).0, [] as [Vec<String>; 0]);
+
+    // The topic would inherit a default that the selection leaves as it is.
+    let first = after(vec![default("86400000"), config(2, "t", "retention.ms", None)]);
+    let second = after(vec![default("3600000")]);
+    assert_eq!(calls(&script(&first, &second, &[]), &[]).0.len(), 2);
+    let only_topic = script(&first, &second, &["--only", "config:TOPIC:t"]);
+    assert_eq!(calls(&only_topic, &[]).0, [] as [Vec<String>; 0]);
+
+    // Without the DENY, which locks out the only reader, the ALLOW would open the topic.
+    let first = after(vec![
+        acl(D1, ("t", 3), ("User:*", "*"), 3, 2),
+        acl(D2, ("t", 3), ("User:eve", "*"), 3, 3),
+    ]);
+    assert_eq!(calls(&script(&first, &cluster(), &[]), &[]).0, [] as [Vec<String>; 0]);
+}
+
+/// kafka-topics.sh takes no empty value, which a finished reassignment leaves behind.
+#[test]
+fn empty_config_of_a_deleted_topic_shares_the_guard_of_its_creation() {
+    for (replicas, plain_count) in [(&[1, 2, 3][..], 2), (&[1], 0)] {
+        let first = after(vec![
+            topic("u", U),
+            partition(U, 0, replicas),
+            config(2, "u", "follower.replication.throttled.replicas", Some("")),
+        ]);
+        let script = script(&first, &cluster(), &[]);
+        assert_eq!(calls(&script, &[]).0.len(), plain_count, "{script}");
+        assert_eq!(calls(&script, &[("DELETE", "yes")]).0.len(), 2, "{script}");
+    }
+}
+
+#[test]
+fn script_for_a_topic_changes_no_default() {
+    let second = after(vec![config(4, "", "message.max.bytes", Some("2000000"))]);
+    let script = script(&cluster(), &second, &["--only", "topic:t"]);
+    let (actual_calls, report) = calls(&script, &[("DELETE", "yes")]);
+    assert!(actual_calls.is_empty() && report.contains("message.max.bytes"), "{report}");
 }
 
 /// Between two commands, the topic must not inherit the default of one hour.

@@ -1,0 +1,174 @@
+//! Changes to whole clusters with their `server.properties`, under each kind of selection.
+
+use crate::cli::{RunOutput, arg, items, kraftlens};
+use crate::support::builder::*;
+use kraftlens::internal::diff::RiskCode as R;
+use kraftlens::internal::record::{RecordBuilder, record};
+use serde_json::Value;
+
+const FILE: &str = "\
+process.roles=broker
+node.id=1
+controller.quorum.bootstrap.servers=c0:9093
+controller.listener.names=CONTROLLER
+listeners=INSIDE://b1:9092,OUTSIDE://b1:9094,OLD://b1:9095
+listener.security.protocol.map=CONTROLLER:SSL,INSIDE:SASL_SSL,OUTSIDE:SASL_SSL,OLD:PLAINTEXT
+inter.broker.listener.name=INSIDE
+sasl.enabled.mechanisms=SCRAM-SHA-512
+sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512
+listener.name.inside.scram-sha-512.sasl.jaas.config=a.Module required username=\"kafka\" password=\"a\";
+listener.name.outside.scram-sha-512.sasl.jaas.config=a.Module required;
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:kafka;User:former
+log.dirs=/a,/b
+log.retention.hours=168
+log.cleaner.enable=true
+num.io.threads=8
+";
+
+/// Broker 1 has topics `t` and `u`, of which `u` sets its retention. Brokers 2 to 4 share a rack.
+fn base() -> Vec<RecordBuilder> {
+    let mut records = vec![feature("metadata.version", 29)];
+    for (id, rack) in [(1, "a"), (2, "b"), (3, "b"), (4, "b"), (5, "c")] {
+        records.push(broker(id, 3, 33, rack, &[]));
+    }
+    records.extend([
+        topic("t", T),
+        partition(T, 0, &[1, 2, 3, 4, 5]),
+        config(2, "t", "min.insync.replicas", Some("3")),
+        topic("u", U),
+        partition(U, 0, &[1, 2, 3]),
+        config(2, "u", "retention.ms", Some("604800000")),
+        scram("kafka", 2, 1, 8192),
+    ]);
+    records
+}
+
+/// Compares the base with itself after these records, and after a replacement in the file.
+fn diff(changes: &[RecordBuilder], (old, new): (&str, &str), options: &[&str]) -> RunOutput {
+    assert!(FILE.contains(old), "{old}");
+    let temp = tempfile::tempdir().unwrap();
+    let states = [
+        (temp.path().join("before"), base(), FILE.to_owned()),
+        (temp.path().join("after"), [&base(), changes].concat(), FILE.replacen(old, new, 1)),
+    ];
+    for (node, records, file) in &states {
+        write(&node.join("__cluster_metadata-0"), records);
+        std::fs::write(node.join("server.properties"), file).unwrap();
+        let identity = "version=1\nnode.id=1\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ\n";
+        std::fs::write(node.join("meta.properties"), identity).unwrap();
+    }
+    kraftlens([&["diff", arg(&states[0].0), arg(&states[1].0)], options].concat())
+}
+
+fn has_code(output: &RunOutput, code: R) -> bool {
+    let answer: Value = serde_json::from_str(&output.out).expect(&output.err);
+    let mut risks = items(&answer["changes"]).iter().flat_map(|change| items(&change["risks"]));
+    risks.any(|risk| risk["code"] == code.name())
+}
+
+const SAME_FILE: (&str, &str) = ("", "");
+
+/// A change with a risk, and a near miss without it.
+pub(super) struct Edit {
+    pub(super) code: R,
+    /// The text to replace in the file, its risky replacement, and the other one.
+    texts: [&'static str; 3],
+    /// The risky records, and the others.
+    records: [Vec<RecordBuilder>; 2],
+}
+
+pub(super) fn edits() -> Vec<Edit> {
+    let in_file = |code, texts| Edit { code, texts, records: Default::default() };
+    let in_log =
+        |code, risky, other| Edit { code, texts: [""; 3], records: [vec![risky], vec![other]] };
+    let min_isr = |value| config(2, "t", "min.insync.replicas", Some(value));
+    vec![
+        in_file(R::RetentionCut, ["hours=168", "hours=168\nlog.retention.ms=168", "hours=72"]),
+        in_file(R::CleanerDisabled, ["enable=true", "enable=false", "enable=TRUE"]),
+        in_file(R::DataDirectoryDropped, ["/a,/b", "/a", "/a,/b,/c"]),
+        // The metadata log is in the first.
+        in_file(R::DataDirectoryDropped, ["/a,/b", "/b,/a", "/b,/a\nmetadata.log.dir=/a"]),
+        in_file(R::NodeCannotStart, ["threads=8", "threads=16 # was 8", "threads=16"]),
+        in_file(R::NodesCutOff, ["User:kafka;User:former", "User:former", "User:kafka"]),
+        in_file(
+            R::ClientsCutOff,
+            [",OUTSIDE://b1:9094,OLD://b1:9095", ",OLD://b1:9095", ",OUTSIDE://b1:9094"],
+        ),
+        in_file(R::ClientsCutOff, ["OUTSIDE://b1", "OUTSIDE://localhost", "OUTSIDE://b9"]),
+        in_file(R::ListenerWeakened, ["name=INSIDE", "name=OLD", "name=OUTSIDE"]),
+        in_log(R::NodesCutOff, scram("kafka", 2, 9, 8192), scram("eve", 2, 9, 8192)),
+        in_log(R::MinIsrRelaxed, min_isr("2"), min_isr("4")),
+        in_log(R::ReplicationLowered, partition(T, 0, &[1, 2, 3, 4]), partition(T, 0, &[1, 2])),
+        in_log(R::MinIsrAboveReplicas, partition(T, 0, &[1, 2, 3]), partition(T, 0, &[1, 2, 3, 4])),
+        in_log(R::SingleRack, partition(U, 0, &[2, 3, 4]), partition(U, 0, &[2, 3, 5])),
+        in_log(R::ListenerWeakened, broker(2, 0, 33, "b", &[]), broker(2, 3, 33, "c", &[])),
+    ]
+}
+
+#[test]
+fn settings_show_each_risk_and_not_its_near_miss() {
+    let options = ["--only", "settings", "-o", "json"];
+    for Edit { code, texts: [old, risky_text, other_text], records: [risky, other] } in edits() {
+        let output = diff(&risky, (old, risky_text), &options);
+        assert!(has_code(&output, code), "{code}: {}", output.out);
+        let output = diff(&other, (old, other_text), &options);
+        assert!(output.status == 1 && !has_code(&output, code), "{code}: {}", output.out);
+    }
+}
+
+#[test]
+fn malformed_value_is_hidden_but_is_no_secret() {
+    let output = diff(&[], ("threads=8", "threads=16 # hunter2"), &["-o", "json"]);
+    assert!(!has_code(&output, R::SecretChanged) && !output.out.contains("hunter2"));
+    let output = diff(&[], ("password=\"a\"", "password=\"b\""), &["-o", "json"]);
+    assert!(has_code(&output, R::SecretChanged));
+}
+
+#[test]
+fn topic_is_selected_with_what_it_inherits() {
+    let retention = |broker| vec![config(4, broker, "log.retention.ms", Some("1000"))];
+    let unregister =
+        record("UnregisterBrokerRecord", 0).set("BrokerId", 5).set("BrokerEpoch", 10i64);
+    for (changes, edit) in [
+        (retention(""), SAME_FILE),
+        (retention("2"), SAME_FILE),
+        (vec![], ("hours=168", "hours=1")),
+        // Only `t` has a replica there.
+        (vec![config(4, "5", "message.max.bytes", Some("10"))], SAME_FILE),
+        (vec![unregister], SAME_FILE),
+    ] {
+        let reached = diff(&changes, edit, &["--only", "topic:t", "--fail-on", "high"]);
+        assert_eq!(reached.status, 1, "{changes:?}: {}{}", reached.out, reached.err);
+        let spared = diff(&changes, edit, &["--only", "topic:u"]);
+        assert_eq!(spared.status, 0, "{changes:?}: {}{}", spared.out, spared.err);
+    }
+}
+
+#[test]
+fn restart_changes_no_setting() {
+    let restarted = broker(2, 3, 34, "b", &[]).set("BrokerEpoch", 99i64).set("Fenced", true);
+    let changes = [restarted, broker(6, 3, 33, "b", &[])];
+    assert_eq!(diff(&changes, SAME_FILE, &[]).status, 1);
+    assert_eq!(diff(&changes, SAME_FILE, &["--only", "settings"]).status, 0);
+}
+
+#[test]
+fn acl_on_every_topic_does_not_excuse_a_misspelled_one() {
+    let changes = [acl(ALLOW, ("*", 3), ("User:eve", "*"), 8, 3)];
+    for (term, status) in [("acl:topic:t", 1), ("acl:topic:typo", 2)] {
+        assert_eq!(diff(&changes, SAME_FILE, &["--only", term]).status, status, "{term}");
+    }
+}
+
+#[test]
+fn line_says_why() {
+    let changes = [
+        config(4, "", "log.retention.ms", Some("600000")),
+        config(2, "t", "min.insync.replicas", None),
+        acl(ALLOW, ("orders.", 4), ("User:eve", "*"), 3, 3),
+        acl(DENY, ("orders.*", 3), ("User:eve", "*"), 3, 3),
+    ];
+    let text = diff(&changes, ("threads=8", "threads=0"), &[]).out;
+    insta::assert_snapshot!(text.split("\n\n").next().unwrap());
+}
