@@ -184,6 +184,8 @@ impl<'a> Comparison<'a> {
     fn implied_by_settings(&self, difference: &Difference) -> Implied {
         if !matches!(difference.kind(), Kind::Broker | Kind::Controller | Kind::Voter)
             || !self.selection.only.contains(&SelectionTerm::AdminSettings)
+            // Two clusters have different nodes.
+            || self.selection.is_cross_cluster
         {
             return Implied::Nothing;
         }

@@ -14,7 +14,6 @@ use crate::kafka::codes::{
 use crate::model::access::{Acl, AuthorizerSettings, Deciders, Scope};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
-use itertools::Itertools as _;
 
 /// A command that adds or removes an ACL.
 #[derive(Debug)]
@@ -79,16 +78,13 @@ impl RevertPlanner<'_> {
         let settings = AuthorizerSettings::new(self.after, self.server_properties);
         let is_open_by_default = settings.allows_everyone_by_default(Deciders::Both);
 
-        let mut guarded = Vec::from_iter(steps.iter().positions(|it| it.command.is_dangerous));
+        let (mut guarded, mut plain): (Vec<usize>, Vec<usize>) =
+            (0..steps.len()).partition(|index| steps[*index].command.is_dangerous);
         while let Some(skipped) = guarded.pop() {
-            for index in 0..steps.len() {
-                if !steps[index].command.is_dangerous
-                    && steps[index].relies_on(&steps[skipped], is_open_by_default)
-                {
-                    steps[index].command.is_dangerous = true;
-                    guarded.push(index);
-                }
-            }
+            let relies =
+                |index: &mut usize| steps[*index].relies_on(&steps[skipped], is_open_by_default);
+            guarded.extend(plain.extract_if(.., relies));
+            steps[skipped].command.is_dangerous = true;
         }
         for step in steps {
             self.add_command(step.phase, step.command);

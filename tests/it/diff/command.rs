@@ -139,7 +139,7 @@ fn risks_have_levels_and_reasons() {
     let answer = run_json(&["diff", &path, "--from", "100"]);
     for (object, codes) in [
         ("topic:doomed", &["topic-recreated", "config-changed"][..]),
-        ("voter:3003", &["voter-removed"]),
+        ("voter:3003", &["quorum-too-small", "voter-removed"]),
         ("partition:orders-0", &["partition-offline", "isr-shrunk"]),
         ("broker:1", &["broker-fenced"]),
         ("acl:w9P2GP9zSYOlUlZ1Nyc9Ig", &["locked-out", "acl-closed"]),
