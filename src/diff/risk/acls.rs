@@ -5,7 +5,7 @@ use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{
-    Acl, Authorization, Authorizer, Hosts, Principal, Scope, is_harmless_operation,
+    Acl, Authorization, Authorizer, Deciders, Hosts, Principal, Scope, is_harmless_operation,
 };
 use crate::source::RecordRef;
 use itertools::Itertools as _;
@@ -76,6 +76,30 @@ impl RiskAssessor<'_> {
         if self.still_exists(principal) {
             self.assess_lockout(resources, &access.operations, found);
         }
+        if resources.resource_type == AclResourceType::GROUP
+            && access.operations.contains(&AclOperation::READ)
+            && self.is_consumer_without_group(principal)
+        {
+            let effect = "the user can still read topics, but cannot join any group";
+            found.add_with_effect(R::LockedOut, Some(effect.to_owned()));
+        }
+    }
+
+    fn is_consumer_without_group(&self, principal: &Principal) -> bool {
+        let authorizer = self.derived_after.authorizer();
+        let may_read = |grantee: &Principal, resource_type| {
+            authorizer.acls.with_principal(grantee).any(|acl| {
+                let scope = Scope { principal: principal.clone(), ..acl.scope.clone() };
+                scope.resources.resource_type == resource_type
+                    && authorizer.decide(&scope, AclOperation::READ).is_allowed
+            })
+        };
+        may_read(principal, AclResourceType::TOPIC)
+            && !may_read(principal, AclResourceType::GROUP)
+            && !may_read(&Principal::Everyone, AclResourceType::GROUP)
+            && !authorizer.settings.allows_everyone_by_default(Deciders::Brokers)
+            && authorizer.settings.has_authorizer(Deciders::Brokers)
+            && !authorizer.is_super_user(principal, Deciders::Brokers)
     }
 }
 

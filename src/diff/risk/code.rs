@@ -83,7 +83,8 @@ codes! {
     ClientsCutOff = "clients-cut-off" High,
         "clients lose a listener, a SASL mechanism, a protocol or their credentials";
     LockedOut = "locked-out" High,
-        "a topic has lost its last reader or writer, or all users are denied access";
+        "a topic has lost its last reader or writer, or clients have lost their groups or \
+         transactional IDs";
     DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";
     AclOpenedWidely = "acl-opened-widely" High,
         "access was granted to all or anonymous users, on all topics, or to administer the cluster";

@@ -2,6 +2,7 @@
 
 use crate::cli::{RunOutput, arg, items, kraftlens};
 use crate::support::builder::*;
+use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diff::RiskCode as R;
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::Value;
@@ -26,6 +27,10 @@ log.cleaner.enable=true
 num.io.threads=8
 ";
 
+fn group_acl(id: Uuid, group: &str) -> RecordBuilder {
+    acl(id, (group, 3), ("User:app", "*"), 3, 3).set("ResourceType", 3i8)
+}
+
 /// Broker 1 has topics `t` and `u`, of which `u` sets its retention. Brokers 2 to 4 share a rack.
 fn base() -> Vec<RecordBuilder> {
     let mut records = vec![feature("metadata.version", 29)];
@@ -40,6 +45,8 @@ fn base() -> Vec<RecordBuilder> {
         partition(U, 0, &[1, 2, 3]),
         config(2, "u", "retention.ms", Some("604800000")),
         scram("kafka", 2, 1, 8192),
+        acl(D1, ("t", 3), ("User:app", "*"), 3, 3),
+        group_acl(D2, "app"),
     ]);
     records
 }
@@ -98,6 +105,7 @@ pub(super) fn edits() -> Vec<Edit> {
         in_file(R::ClientsCutOff, ["OUTSIDE://b1", "OUTSIDE://localhost", "OUTSIDE://b9"]),
         in_file(R::ListenerWeakened, ["name=INSIDE", "name=OLD", "name=OUTSIDE"]),
         in_log(R::NodesCutOff, scram("kafka", 2, 9, 8192), scram("eve", 2, 9, 8192)),
+        in_log(R::LockedOut, remove_acl(D2), group_acl(D2, "renamed")),
         in_log(R::MinIsrRelaxed, min_isr("2"), min_isr("4")),
         in_log(R::ReplicationLowered, partition(T, 0, &[1, 2, 3, 4]), partition(T, 0, &[1, 2])),
         in_log(R::MinIsrAboveReplicas, partition(T, 0, &[1, 2, 3]), partition(T, 0, &[1, 2, 3, 4])),
