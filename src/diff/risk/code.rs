@@ -63,7 +63,8 @@ codes! {
     DataDirectoryDropped = "data-directory-dropped" High,
         "the node no longer looks in a directory that had its data";
     ReplicasReduced = "replicas-lost" High, "the replication factor fell below three";
-    SingleReplica = "single-replica" High, "with a single replica, one failed broker or disk loses the records";
+    SingleReplica = "single-replica" High,
+        "with a single replica, one failed broker or disk loses the records";
     SingleRack = "single-rack" High, "all replicas are now in one rack";
     KeyedPartitionsAdded = "keyed-partitions-added" High,
         "the topic is compacted, and its keys now map to partitions that lack their records";
@@ -71,7 +72,8 @@ codes! {
         "too few replicas are in sync, so writes with acks=all are refused";
     MinIsrAboveReplicas = "min-isr-above-replicas" High,
         "writes with acks=all need every replica, and before Kafka 3.7 they are always refused";
-    MinIsrLowered = "min-isr-lowered" High, "the leader alone can acknowledge a write with acks=all";
+    MinIsrLowered = "min-isr-lowered" High,
+        "the leader alone can acknowledge a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
         "a replica that lacks records may be elected, and they are then lost";
     NodeCannotStart = "node-cannot-start" High, "Kafka refuses the node's server.properties";

@@ -9,7 +9,7 @@ const DAY: f64 = 24.0 * 60.0 * MINUTE;
 const KIB: f64 = 1024.0;
 const MIB: f64 = 1024.0 * KIB;
 
-/// The lowest rate, in bytes per second, at which a client or a background task still gets anywhere.
+/// In bytes per second. Below it, a client or a background task no longer gets anywhere.
 pub(super) const MIN_BYTE_RATE: f64 = 100_000.0;
 
 /// Whether a config moves out of its range, or further out of it.
