@@ -248,11 +248,12 @@ impl<'a> DerivedState<'a> {
         Object::find(self.state, id)
     }
 
+    pub(crate) fn effective_configs(&self) -> EffectiveConfigs<'a> {
+        EffectiveConfigs::from_files(self.state.image(), self.server_properties)
+    }
+
     pub(crate) fn min_isr(&self) -> &MinIsrResolver<'a> {
-        self.min_isr.get_or_init(|| {
-            let file = ServerProperties::choose_for_brokers(self.server_properties);
-            MinIsrResolver::from_configs(EffectiveConfigs::new(self.state.image(), file))
-        })
+        self.min_isr.get_or_init(|| MinIsrResolver::from_configs(self.effective_configs()))
     }
 
     /// Whether a broker is registered and not fenced.

@@ -148,7 +148,10 @@ impl DerivedState<'_> {
                 let ids = |id: i32| {
                     configs.keys(id).into_iter().map(move |key| Id::EffectiveConfig(id, key))
                 };
-                configs.broker_ids().flat_map(ids).collect()
+                let of_controllers = configs.keys_of_controllers().into_iter();
+                let of_controllers =
+                    of_controllers.map(|(id, key)| Id::EffectiveConfig(id, key.into()));
+                configs.broker_ids().flat_map(ids).chain(of_controllers).collect()
             }
             Kind::Replica => {
                 let replicas = (0..).zip(self.replicas());

@@ -162,6 +162,26 @@ impl GlobalArgs {
         self.read_configs_in(dir)
     }
 
+    /// Reads the configs of nodes in an archive that has nothing else of Kafka's. Empty for any
+    /// other path.
+    pub(crate) fn read_config_archive(&self, path: &Path) -> Vec<ServerProperties> {
+        if !Storage::Disk.is_file(path) || has_kafka_name(path) {
+            return Vec::new();
+        }
+        let Ok(storage) = self.log_options().open_storage(path) else { return Vec::new() };
+        let Ok(found) = discover(&storage, path) else { return Vec::new() };
+
+        // A damaged archive may have lost its metadata.
+        let has_more = !found.archives.is_empty() || !found.manifests.is_empty();
+        if found.has_kafka_data() || has_more || !storage.archive_defects(path).is_empty() {
+            return Vec::new();
+        }
+
+        let paths = found.properties_files.iter();
+        let files = paths.filter_map(|path| ServerProperties::load(&storage, path).ok());
+        files.filter(ServerProperties::has_roles).collect()
+    }
+
     fn read_configs_in(&self, dir: &Path) -> Result<Vec<ServerProperties>> {
         let mut files = Vec::new();
         for path in list_config_candidates(dir)? {

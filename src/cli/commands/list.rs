@@ -198,8 +198,15 @@ pub(crate) fn run(
         ),
         _ => None,
     };
+    let shows_min_isr = request.count_by.is_none()
+        && request.columns.iter().any(|field| field.name == "minIsr")
+        && request.columns.iter().all(|field| field.name != "minIsrFrom");
+    let mut assumption = None;
+    if shows_min_isr && row_count > 0 && args.format == RowFormat::Text {
+        assumption = assumed_min_isr_note(table.derived());
+    }
     if !global.quiet {
-        for note in empty_note.into_iter().chain(note) {
+        for note in empty_note.into_iter().chain(note).chain(assumption) {
             console.note(&note)?;
         }
     }
@@ -243,6 +250,21 @@ fn list_config_files(
 
     print(&table, rows, request, &Envelope::new(&state, Caveats::default()), args, console)?;
     Ok(Outcome::default())
+}
+
+/// Names the leaders whose min.insync.replicas is unknown, unless every topic has its own.
+fn assumed_min_isr_note(derived: &DerivedState<'_>) -> Option<String> {
+    let image = derived.state().image();
+    let min_isr = derived.min_isr();
+    let mut brokers = Vec::from_iter(image.cluster().brokers().keys().copied());
+    brokers.retain(|id| min_isr.is_assumed(*id));
+    if brokers.is_empty() || image.topics().iter().all(|it| min_isr.topic_override(it).is_some()) {
+        return None;
+    }
+    Some(format!(
+        "minIsr is assumed on {}, unless a topic sets it; to confirm, use --server-properties",
+        join_with_noun("broker", &brokers)
+    ))
 }
 
 fn select_rows(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> Vec<RowIndex> {

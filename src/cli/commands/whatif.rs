@@ -149,17 +149,14 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
     serializer.collect_seq(rows(outage))
 }
 
-/// Names the brokers whose static configs are taken from another's file.
+/// Names the brokers whose topic defaults are taken from the files of others.
 fn note_assumed_configs(image: &Image, files: &[ServerProperties], global: &GlobalArgs) {
     let mut others: Vec<i32> = image.cluster().brokers().keys().copied().collect();
     others.retain(|id| files.iter().all(|file| file.node_id() != Some(*id)));
-    if let Some(chosen) = ServerProperties::choose_for_brokers(files)
-        && files.len() > 1
-        && !others.is_empty()
-    {
-        let path = chosen.path.display();
+    let has_broker_file = files.iter().any(ServerProperties::may_be_of_broker);
+    if has_broker_file && files.len() > 1 && !others.is_empty() {
         let brokers = join_with_noun("broker", &others);
-        global.queue_note(format!("the static configs of {path} are assumed for {brokers}"));
+        global.queue_note(format!("the other brokers' static configs are assumed for {brokers}"));
     }
 }
 

@@ -2,8 +2,9 @@
 
 use crate::image::Image;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
-use crate::log::ServerProperties;
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
+use std::collections::BTreeMap;
 
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const CONTROLLER_NAMES: &str = "controller.listener.names";
@@ -27,6 +28,7 @@ pub(in crate::diagnosis) fn find_conflicts(image: &Image, files: &[NodeFile<'_>]
         find_in_pairs(files, check_controller_protocol),
         find_in_pairs(files, check_heartbeat),
         find_in_pairs(files, check_default_log_dir),
+        check_voter_hosts(image, files),
         check_shared_address(image, &addresses).or_else(|| check_loopback(&addresses)),
     ];
     conflicts.into_iter().flatten().collect()
@@ -134,6 +136,58 @@ fn check_default_log_dir(
         fix: "set log.dirs to the directories that hold the node's data, and do not format \
               anything",
     })
+}
+
+/// A host may have several names. One is suspect only if the voter itself and other brokers agree
+/// on another.
+fn check_voter_hosts(image: &Image, files: &[NodeFile<'_>]) -> Option<Conflict> {
+    // A dynamic quorum has the addresses in its log.
+    if image.quorum().voters().is_some() {
+        return None;
+    }
+
+    let mut brokers_by_voter: BTreeMap<i32, Vec<_>> = BTreeMap::new();
+    for &(broker, file) in files.iter().filter(|(_, file)| !file.is_controller()) {
+        for (voter, host) in voter_hosts(file) {
+            brokers_by_voter.entry(voter).or_default().push((broker, host));
+        }
+    }
+
+    brokers_by_voter.into_iter().find_map(|(voter, brokers)| {
+        let known = hosts_of_voter(image, files, voter);
+        let is_known = |host: &str| known.iter().any(|it| it.eq_ignore_ascii_case(host));
+        let (_, right) = brokers.iter().find(|(_, host)| is_known(host))?;
+        let (broker, wrong) = brokers.iter().find(|(_, host)| !is_known(host))?;
+        Some(Conflict {
+            key: STATIC_VOTERS_KEY,
+            summary: format!("broker {broker} looks for voter {voter} at {wrong}, not at {right}"),
+            effect: "unless that is an alias, the broker is cut off whenever this voter leads",
+            fix: "give all brokers the voters' current hosts in controller.quorum.voters",
+        })
+    })
+}
+
+/// The ID and the host of each entry of controller.quorum.voters.
+fn voter_hosts(file: &ServerProperties) -> Vec<(i32, &str)> {
+    if is_hidden(file, STATIC_VOTERS_KEY) {
+        return Vec::new();
+    }
+    let entries = file.addresses(STATIC_VOTERS_KEY);
+    entries.filter_map(|(id, host, _)| Some((id?.parse().ok()?, host))).collect()
+}
+
+/// The hosts that a voter has registered, or lists for itself.
+fn hosts_of_voter(image: &Image, files: &[NodeFile<'_>], voter: i32) -> Vec<String> {
+    let mut hosts = Vec::new();
+    if let Some(controller) = image.cluster().controllers().get(&voter) {
+        let registered = image.records().listener_addresses(controller.registration);
+        hosts.extend(registered.into_iter().map(|(host, _)| host));
+    }
+    if let Some((_, file)) = files.iter().find(|(id, _)| *id == voter) {
+        let entries = voter_hosts(file).into_iter().filter(|(id, _)| *id == voter);
+        hosts.extend(entries.map(|(_, host)| host.to_owned()));
+    }
+    hosts
 }
 
 struct BrokerAddress {

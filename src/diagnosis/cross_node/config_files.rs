@@ -5,14 +5,14 @@ use crate::base::error::{Location, Result};
 use crate::base::problem::{Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
-use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
-use crate::diagnosis::rules::framework::Rule;
+use crate::diagnosis::rule_runner::{AuditOptions, run_state_rules};
+use crate::diagnosis::rules::framework::{Rule, Violations};
 use crate::diagnosis::rules::static_configs::{
-    client_push_policy, client_push_size, config_mismatch, static_config_drift,
+    client_push_policy, client_push_size, config_mismatch, server_properties, static_config_drift,
     tiered_storage_mismatch, unread_config,
 };
 use crate::diagnosis::rules::voters::static_voters;
-use crate::image::State;
+use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
@@ -21,7 +21,7 @@ use crate::log::{Log, STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 /// For a node that uses SASL, and has no login in its `server.properties`.
@@ -42,7 +42,8 @@ const COMPARING_RULES: [&Rule; 5] = [
 pub(crate) struct ConfigFilesAudit {
     /// The release that they were checked for.
     pub release: Release,
-    /// At most one for each file, and those between the files. Errors come first.
+    /// One for each mistake that several files share, at most one more for each file, and those
+    /// between the files. Errors come first.
     pub problems: Vec<Problem>,
     /// What the files could not show.
     #[serde(rename = "notSeen")]
@@ -71,22 +72,78 @@ impl ConfigFilesAudit {
     }
 }
 
-/// The mistakes in files whose nodes' directories were not passed: at most one problem for each.
+/// The mistakes in files whose nodes' directories were not passed: one problem for each mistake
+/// that several of them share, and one for the other mistakes of each file.
 pub(super) fn check_files_without_nodes(
     files: &[ServerProperties],
     state: &State,
     options: &AuditOptions,
 ) -> Vec<Problem> {
-    let all: Vec<_> = options.node_configs.iter().collect();
     let mut options = options.clone();
+    options.max_listed_objects = options.max_listed_objects.max(files.len());
+    let mut context = options.new_context(state, state.image().provenance().time);
+    context.has_log_of_node = false;
+    let new_violations = || options.new_violations(&server_properties::RULE, state.image());
+
+    let mut mistakes_by_file = Vec::new();
+    let mut files_by_mistake: HashMap<_, Vec<_>> = HashMap::new();
+    for file in files {
+        let mistakes = server_properties::find_misconfigurations(&context, file);
+        for mistake in &mistakes {
+            files_by_mistake.entry(mistake.identity()).or_default().push(file);
+        }
+        mistakes_by_file.push((file, mistakes));
+    }
 
     let mut problems = Vec::new();
-    for file in files {
-        options.server_properties = Some(file.clone());
-        let found = check_file_without_node(state, &options);
-        if let Some(mut problem) = found.or_else(|| check_ports(state.image(), &all, file)) {
+    let mut sound_files = Vec::new();
+    for (file, mistakes) in mistakes_by_file {
+        if mistakes.is_empty() {
+            sound_files.push(file);
+            continue;
+        }
+
+        let mut reports = Vec::new();
+        let mut unshared = Vec::new();
+        for mistake in mistakes {
+            // A shared mistake is reported with the first of its files.
+            let Some(sharing) = files_by_mistake.remove(&mistake.identity()) else { continue };
+            if sharing.len() == 1 {
+                unshared.push(mistake);
+                continue;
+            }
+            let mut violations = new_violations();
+            server_properties::report_shared(mistake, &sharing, &mut violations);
+            reports.push(violations);
+        }
+        let mut violations = new_violations();
+        server_properties::report(&context, file, unshared, &mut violations);
+        reports.push(violations);
+
+        for mut problem in reports.into_iter().filter_map(Violations::into_problem) {
             problem.location = Location::file(&*file.path);
             problems.push(problem);
+        }
+    }
+    problems.extend(check_ports_of_files(&sound_files, state.image(), &options.node_configs));
+    problems
+}
+
+/// One problem for each wrong port, however many of `files` have it.
+fn check_ports_of_files(
+    files: &[&ServerProperties],
+    image: &Image,
+    all_files: &[ServerProperties],
+) -> Vec<Problem> {
+    let all_files = Vec::from_iter(all_files);
+    let mut problems: Vec<Problem> = Vec::new();
+    for found in files.iter().filter_map(|file| check_ports(image, &all_files, file)) {
+        let Some(same) = problems.iter_mut().find(|known| known.is_same_fault(&found)) else {
+            problems.push(found);
+            continue;
+        };
+        for subject in &found.subjects.listed {
+            same.subjects.add(subject.clone());
         }
     }
     problems

@@ -4,7 +4,8 @@
 use super::config_files::{check_files_without_nodes, check_voters_without_nodes};
 use super::undeleted_topic::explain_failed_starts;
 use super::voter_addresses::check_voter_addresses;
-use crate::base::problem::{Code, Problem, Severity};
+use crate::base::problem::{Code, Note, Problem, Severity};
+use crate::base::text::join_and;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
 use crate::diagnosis::rules::Property;
@@ -36,7 +37,32 @@ pub(in crate::diagnosis) fn check_rules(
     add_problems_of_other_copies(cluster, options, &mut causes);
     let misaddressed = check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
+    merge_ignored_voter_lists(cluster, &mut causes);
     causes
+}
+
+/// A dynamic quorum ignores every list of static voters, so all have the same remedy.
+fn merge_ignored_voter_lists(cluster: &Cluster, causes: &mut Vec<Cause>) {
+    if cluster.best_node().state().image().quorum().voters().is_none() {
+        return;
+    }
+
+    // The last one is about a node that was passed, if any is.
+    let is_list = |cause: &Cause| cause.problem.code == Code::STATIC_VOTERS;
+    let Some(last) = causes.iter().rposition(is_list) else { return };
+    let others: Vec<Cause> = causes.extract_if(..last, |cause| is_list(cause)).collect();
+    if others.is_empty() {
+        return;
+    }
+    let merged = &mut causes[last - others.len()];
+    for other in others {
+        merged.add_as_symptom(other);
+    }
+
+    let mut files = cluster.server_properties(&[]);
+    files.retain(|file| file.static_voters().is_ok_and(|voters| !voters.is_empty()));
+    let paths = join_and(files.iter().map(|file| file.path.display()));
+    merged.problem.notes.push(Note::Remark(format!("it is set in {paths}")));
 }
 
 /// Completes a problem with what a rule cannot see in the metadata.

@@ -5,9 +5,8 @@ use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::Cluster;
 use crate::image::Image;
+use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
-
-const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
 
 /// A controller's id, and a host and port at which it can be reached.
 type ControllerAddress = (i32, String, u16);
@@ -50,8 +49,8 @@ pub(in crate::diagnosis) fn check_ports(
     file: &ServerProperties,
 ) -> Option<Problem> {
     let is_dynamic = image.quorum().voters().is_some() || file.get(STATIC_VOTERS_KEY).is_none();
-    let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS).is_some() {
-        BOOTSTRAP_SERVERS
+    let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS_KEY).is_some() {
+        BOOTSTRAP_SERVERS_KEY
     } else {
         STATIC_VOTERS_KEY
     };

@@ -7,11 +7,12 @@ use super::catalog::{KnownMessage, MessageKind};
 use super::server_log::{LoggedFailure, Subjects, partition_dir};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Problem, Subject, SubjectId};
-use crate::diagnosis::rules::static_configs::config_mismatch;
+use crate::diagnosis::rules::static_configs::{config_mismatch, unread_config};
 use crate::diagnosis::rules::topics::no_offsets_topic;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
+use crate::kafka::configs::find_wrong_key;
 use crate::log::file_name;
 
 /// The index of the cause in `diagnosis` that explains a failure.
@@ -158,6 +159,12 @@ fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &S
             return false;
         }
         return find_named_setting(problem, message, subjects).is_none();
+    }
+    if problem.code == unread_config::RULE.code() {
+        let keys = problem.subjects.ids().filter_map(SubjectId::config_key);
+        return !keys.filter_map(find_wrong_key).any(|wrong| {
+            wrong.meant_keys().iter().any(|key| is_about_setting(message, subjects, key))
+        });
     }
     if !problem.has_itemized_subjects() {
         return false;

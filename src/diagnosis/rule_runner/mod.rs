@@ -114,13 +114,6 @@ pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> 
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
-/// Like [`check_server_properties`], for a file whose node's directories were not passed.
-pub(super) fn check_file_without_node(state: &State, options: &AuditOptions) -> Option<Problem> {
-    let mut context = options.new_context(state, state.image().provenance().time);
-    context.has_log_of_node = false;
-    run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
-}
-
 /// Runs some of the rules that need only the final state, without a pass over the partitions.
 pub(super) fn run_state_rules(
     rules: &[&'static Rule],

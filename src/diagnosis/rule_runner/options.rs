@@ -35,6 +35,8 @@ pub struct AuditOptions {
     pub max_listed_objects: usize,
     /// Whether to list the partitions of each consequence, at the cost of a pass for each.
     pub lists_counted_partitions: bool,
+    /// Whether a problem names every file that has it, however many there are.
+    pub lists_every_place: bool,
     /// Whether to leave out the pass over the partitions, so that the rules see none.
     pub skips_partitions: bool,
 }
@@ -53,6 +55,7 @@ impl Default for AuditOptions {
             baseline: Baseline::default(),
             max_listed_objects: 100,
             lists_counted_partitions: false,
+            lists_every_place: false,
             skips_partitions: false,
         }
     }
@@ -74,7 +77,7 @@ impl AuditOptions {
     }
 
     /// The input of the rules. `default_now` counts as the current time unless one was given.
-    pub(super) fn new_context<'a>(
+    pub(in crate::diagnosis) fn new_context<'a>(
         &'a self,
         state: &'a State,
         default_now: Timestamp,
@@ -90,11 +93,12 @@ impl AuditOptions {
         context.stopped_nodes = &self.stopped_nodes;
         context.formatted_credentials = &self.formatted_credentials;
         context.lists_counted_partitions = self.lists_counted_partitions;
+        context.lists_every_place = self.lists_every_place;
         context.node_presence = Some(&self.node_presence);
         context
     }
 
-    pub(super) fn new_violations<'a>(
+    pub(in crate::diagnosis) fn new_violations<'a>(
         &'a self,
         rule: &'static Rule,
         image: &'a Image,

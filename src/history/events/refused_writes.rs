@@ -22,7 +22,7 @@ const MAX_SPREAD_MS: i64 = 2_000;
 
 #[derive(Debug, Default)]
 pub(super) struct RefusalTracker {
-    broker_config: Option<ServerProperties>,
+    server_properties: Vec<ServerProperties>,
     /// The highest min.insync.replicas so far. Most partitions never fall below it.
     highest_min_isr: usize,
     min_isr_by_leader: HashMap<i32, i32>,
@@ -54,9 +54,10 @@ struct Refusal {
 
 impl RefusalTracker {
     pub(super) fn new(files: &[ServerProperties]) -> Self {
-        let file = ServerProperties::choose_for_brokers(files);
-        let mut tracker = Self { broker_config: file.cloned(), ..Self::default() };
-        tracker.note_value(file.and_then(|file| file.get(MIN_ISR_KEY)));
+        let mut tracker = Self { server_properties: files.to_vec(), ..Self::default() };
+        for file in files {
+            tracker.note_value(file.get(MIN_ISR_KEY));
+        }
         tracker
     }
 
@@ -114,7 +115,7 @@ impl RefusalTracker {
 
         let leader = partition.leader().0;
         let inherited = self.min_isr_by_leader.entry(leader).or_insert_with(|| {
-            let configs = EffectiveConfigs::new(image, self.broker_config.as_ref());
+            let configs = EffectiveConfigs::from_files(image, &self.server_properties);
             inherited_min_isr(&configs, leader).0
         });
         let min_isr = topic_min_isr(image, topic).unwrap_or(*inherited);

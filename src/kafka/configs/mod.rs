@@ -9,6 +9,7 @@ mod dangerous;
 mod dynamic;
 mod reported;
 mod roles;
+mod units;
 mod unread_keys;
 mod valid_values;
 
@@ -16,11 +17,11 @@ pub(crate) use dangerous::DangerousConfig;
 pub(crate) use dynamic::{THREAD_COUNT_KEYS, can_resize_thread_pool, why_broker_ignores};
 pub(crate) use reported::parse_reported_value;
 pub(crate) use roles::{
-    ConfigReader, PROTOCOL_MAP_KEY, SHARED_CONFIGS, may_differ_by_node, parse_protocol_map,
-    reader_of,
+    BOOTSTRAP_SERVERS_KEY, BROKERS_DEFER_TO_CONTROLLER, ConfigReader, PROTOCOL_MAP_KEY,
+    SHARED_CONFIGS, is_in_example_of_controller, may_differ_by_node, parse_protocol_map, reader_of,
 };
 pub(crate) use unread_keys::{
-    WrongKey, find_wrong_key, has_capitalized_listener, is_read_from_file,
+    CorrectedLine, WrongKey, find_wrong_key, has_capitalized_listener, is_read_from_file,
 };
 pub(crate) use valid_values::{
     first_release_rejecting, is_known_word, parse_java_double, topic_value_error,
@@ -37,6 +38,24 @@ use std::sync::LazyLock;
 /// The settings of StandardAuthorizer, which are not among the broker's definitions.
 pub(crate) const ALLOW_EVERYONE_KEY: &str = "allow.everyone.if.no.acl.found";
 pub(crate) const SUPER_USERS_KEY: &str = "super.users";
+
+/// The principals in one entry of `super.users`. There are several if commas or spaces stand where
+/// Kafka expects semicolons. The commas in the name of a certificate separate nothing.
+// Kafka: StandardAuthorizer.getConfiguredSuperUsers.
+pub(crate) fn split_joined_principals(entry: &str) -> Vec<&str> {
+    const SEPARATORS: [char; 2] = [',', ' '];
+    let mut principals = Vec::new();
+    let mut start = 0;
+    for (index, _) in entry.match_indices("User:") {
+        let before = &entry[start..index];
+        if before.ends_with(SEPARATORS) {
+            principals.push(before.trim_end_matches(SEPARATORS));
+            start = index;
+        }
+    }
+    principals.push(&entry[start..]);
+    principals
+}
 
 /// Where a config may be set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Deserialize)]

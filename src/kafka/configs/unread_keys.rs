@@ -1,7 +1,8 @@
 //! The keys of a `server.properties` that Kafka does not read. It accepts any key, because plugins
 //! take their settings from the same file, so a wrong name goes unnoticed.
 
-use super::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, Scope, all, definition, exact_definition};
+use super::units::{Unit, split_unit};
+use super::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, Scope, Type, all, definition, exact_definition};
 use crate::kafka::codes::ConfigResourceType;
 use itertools::Itertools as _;
 
@@ -22,11 +23,19 @@ const COMPONENT_KEYS: [&str; 9] = [
 ];
 
 /// Keys that people expect brokers to have, each with the one that they do have.
-const LOOK_ALIKES: [(&str, &str); 3] = [
-    ("log.retention.days", "log.retention.hours"),
+const LOOK_ALIKES: [(&str, &str); 2] = [
     ("max.request.size", "message.max.bytes"),
     ("replication.factor", "default.replication.factor"),
 ];
+
+/// The words that people add to a key without meaning another setting. Any other first word may be
+/// the prefix of a plugin.
+const FILLER_WORDS: [&str; 10] =
+    ["class", "config", "default", "enable", "kafka", "log", "name", "server", "time", "topic"];
+/// The first words that people leave out. Without any other, a key may well be that of a client.
+const OMITTED_FIRST_WORDS: [&str; 6] = ["auto", "controller", "default", "log", "num", "ssl"];
+/// The last words that people leave out. Any other says what the value stands for.
+const OMITTED_LAST_WORDS: [&str; 5] = ["class", "enable", "location", "name", "names"];
 
 /// With more typos, a key could as well be that of a plugin or of a later release.
 const MAX_TYPOS: usize = 2;
@@ -38,10 +47,20 @@ const MAX_SHORT_KEY_LEN: usize = 10;
 pub(crate) enum WrongKey {
     /// It is a topic config. Its broker config has another name, or there is none.
     TopicConfig { broker_key: Option<&'static str> },
-    /// The known keys that are closest to it.
+    /// The known keys that are closest to it. Several may be one setting in different units.
     Misspelled(Vec<&'static str>),
+    /// It resembles these keys, but differs in a word that may change its meaning.
+    Similar(Vec<&'static str>),
     /// It is the key of one listener, whose name is not in lower case.
     Capitalized,
+}
+
+/// The line that means what a line with a wrong key was meant to. Kafka may still reject its value.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct CorrectedLine {
+    pub key: String,
+    /// The value in the unit of `key`. `None` if it stays as it is.
+    pub converted_value: Option<i64>,
 }
 
 impl WrongKey {
@@ -49,9 +68,58 @@ impl WrongKey {
     pub(crate) fn meant_keys(&self) -> &[&'static str] {
         match self {
             Self::TopicConfig { broker_key } => broker_key.as_slice(),
-            Self::Misspelled(names) => names,
+            Self::Misspelled(names) | Self::Similar(names) => names,
             Self::Capitalized => &[],
         }
+    }
+
+    /// `None` if it is not clear which setting was meant, or in which unit.
+    pub(crate) fn correct(&self, key: &str, value: &str) -> Option<CorrectedLine> {
+        let rename = |key: &str| Some(CorrectedLine { key: key.to_owned(), converted_value: None });
+        let names = match self {
+            Self::Capitalized => return rename(&key.to_ascii_lowercase()),
+            Self::TopicConfig { broker_key } => return rename((*broker_key)?),
+            Self::Similar(_) => return None,
+            Self::Misspelled(names) => names,
+        };
+        if !names.iter().map(|name| split_unit(name).0).all_equal() {
+            return None;
+        }
+
+        let key = with_dots(key);
+        if let Some(name) = names.iter().find(|name| has_same_unit(&key, name)) {
+            return rename(name);
+        }
+
+        // The largest unit gives the number that is easiest to check.
+        let written_unit = split_unit(&key).1?;
+        let amount = value.trim().parse().ok()?;
+        let converted = names
+            .iter()
+            .filter_map(|name| Some((written_unit.convert(amount, split_unit(name).1?)?, *name)));
+        let (amount, name) = converted.min()?;
+        Some(CorrectedLine { key: name.to_owned(), converted_value: Some(amount) })
+    }
+}
+
+/// Whether a wrong key ends in the unit of the known key `name`, or neither has one.
+fn has_same_unit(key: &str, name: &str) -> bool {
+    /// With a typo, a shorter word could be another unit, such as `mb` or `mo` for `ms`.
+    const MIN_RECOGNIZABLE_LEN: usize = 5;
+    let written = last_word(key);
+    let expected = last_word(name);
+    if written == expected || has_same_letters(key, name) {
+        return true;
+    }
+
+    match (Unit::parse(written), Unit::parse(expected)) {
+        (None, None) => true,
+        (None, Some(_)) => {
+            expected.len() >= MIN_RECOGNIZABLE_LEN
+                && written.get(..1) == expected.get(..1)
+                && strsim::osa_distance(written, expected) == 1
+        }
+        (written, expected) => written == expected,
     }
 }
 
@@ -83,36 +151,155 @@ pub(crate) fn find_wrong_key(key: &str) -> Option<WrongKey> {
         return Some(WrongKey::TopicConfig { broker_key });
     }
 
-    if let Some(&(_, meant)) = LOOK_ALIKES.iter().find(|(wrong, _)| *wrong == key) {
-        return Some(WrongKey::Misspelled(vec![meant]));
+    let key = with_dots(key);
+    find_respelled(&key)
+        .or_else(|| find_in_other_unit(&key))
+        .or_else(|| find_with_typos(&key))
+        .or_else(|| find_with_added_word(&key))
+        .or_else(|| find_with_missing_word(&key))
+}
+
+/// `logRetentionHours` and `LOG_RETENTION_HOURS` become `log.retention.hours`.
+fn with_dots(key: &str) -> String {
+    let mut dotted = String::new();
+    let mut follows_lower_case = false;
+    for letter in key.chars() {
+        if follows_lower_case && letter.is_ascii_uppercase() {
+            dotted.push('.');
+        }
+        dotted.push(if matches!(letter, '_' | '-') { '.' } else { letter.to_ascii_lowercase() });
+        follows_lower_case = letter.is_ascii_lowercase() || letter.is_ascii_digit();
+    }
+    dotted
+}
+
+fn last_word(key: &str) -> &str {
+    key.rsplit('.').next().unwrap_or(key)
+}
+
+fn has_same_letters(key: &str, name: &str) -> bool {
+    let letters = name.bytes().filter(|byte| *byte != b'.').map(|byte| byte.to_ascii_lowercase());
+    key.bytes().filter(|byte| *byte != b'.').eq(letters)
+}
+
+/// The keys that Kafka reads from a `server.properties`, without any listener's prefix.
+pub(super) fn known_keys() -> impl Iterator<Item = &'static str> {
+    let of_brokers = all().iter().filter(|it| it.scope == Scope::Broker).map(|it| it.name);
+    of_brokers.chain(COMPONENT_KEYS.into_iter().filter(|name| !name.ends_with('.')))
+}
+
+/// The known key with these very letters, or the one for which people commonly write them.
+fn broker_key_for(key: &str) -> Option<&'static str> {
+    if let Some(name) = known_keys().find(|name| has_same_letters(key, name)) {
+        return Some(name);
+    }
+    if let Some(&(_, name)) = LOOK_ALIKES.iter().find(|(wrong, _)| *wrong == key) {
+        return Some(name);
     }
 
     // Many broker configs are a topic config with this prefix, so people expect that of all.
-    let topic_config = key.strip_prefix("log.").and_then(|it| exact_definition(Scope::Topic, it));
-    let meant = match topic_config.and_then(|config| config.broker_synonyms.first()) {
-        Some(&broker_key) => vec![broker_key],
-        None => closest_keys(key),
-    };
-    if meant.is_empty() { None } else { Some(WrongKey::Misspelled(meant)) }
+    let topic_config = exact_definition(Scope::Topic, key.strip_prefix("log.").unwrap_or(key))?;
+    topic_config.broker_synonyms.first().copied()
 }
 
-fn closest_keys(key: &str) -> Vec<&'static str> {
-    let key = key.to_ascii_lowercase().replace(['_', '-'], ".");
-    let max_typos = if key.len() <= MAX_SHORT_KEY_LEN { 1 } else { MAX_TYPOS };
-    let of_brokers = all().iter().filter(|it| it.scope == Scope::Broker).map(|it| it.name);
-    let of_components = COMPONENT_KEYS.into_iter().filter(|name| !name.ends_with('.'));
+fn find_respelled(key: &str) -> Option<WrongKey> {
+    Some(WrongKey::Misspelled(vec![broker_key_for(key)?]))
+}
 
+/// `log.retention.days` gives the three keys that Kafka has for that duration.
+fn find_in_other_unit(key: &str) -> Option<WrongKey> {
+    let (stem, unit) = split_unit(key);
+    let mut endings = unit?.names_in_kafka().iter();
+    let found = endings.find_map(|ending| broker_key_for(&format!("{stem}.{ending}")))?;
+
+    let (found_stem, found_unit) = split_unit(found);
+    let mut names = Vec::new();
+    for ending in found_unit?.names_in_kafka() {
+        let config = exact_definition(Scope::Broker, &format!("{found_stem}.{ending}"));
+        names.extend(config.map(|config| config.name));
+    }
+
+    // A rate does not convert like a duration.
+    let is_rate = stem.ends_with(".per");
+    Some(if is_rate { WrongKey::Similar(names) } else { WrongKey::Misspelled(names) })
+}
+
+fn find_with_typos(key: &str) -> Option<WrongKey> {
+    let max_typos = if key.len() <= MAX_SHORT_KEY_LEN { 1 } else { MAX_TYPOS };
     let mut candidates = Vec::new();
-    for name in of_brokers.chain(of_components) {
-        if name.len().abs_diff(key.len()) > max_typos {
-            continue;
-        }
-        let typos = strsim::osa_distance(&key, name);
+    for name in known_keys().filter(|name| name.len().abs_diff(key.len()) <= max_typos) {
+        let typos = strsim::osa_distance(key, name);
         if typos <= max_typos {
             candidates.push((typos, name));
         }
     }
 
     let closest = candidates.into_iter().min_set_by_key(|(typos, _)| *typos);
-    closest.into_iter().map(|(_, name)| name).collect()
+    let names = Vec::from_iter(closest.into_iter().map(|(_, name)| name));
+    let first = names.first()?;
+
+    // Two typos turn `max` into `min`.
+    let mut inner_words = key.split('.').dropping_back(1);
+    if inner_words.any(|word| is_qualifier(word) && !first.split('.').contains(&word)) {
+        return Some(WrongKey::Similar(names));
+    }
+    Some(WrongKey::Misspelled(names))
+}
+
+fn find_with_added_word(key: &str) -> Option<WrongKey> {
+    let mut found = Vec::new();
+    for name in known_keys() {
+        // A line that lacks its `=` would have the secret as that word.
+        if let Some((position, word)) = extra_word(key, name)
+            && (position > 0 || FILLER_WORDS.contains(&word))
+            && exact_definition(Scope::Broker, name).is_none_or(|it| it.kind != Type::Password)
+        {
+            found.push((name, FILLER_WORDS.contains(&word)));
+        }
+    }
+    from_candidates(&found)
+}
+
+fn find_with_missing_word(key: &str) -> Option<WrongKey> {
+    let word_count = key.split('.').count();
+    if word_count < 2 {
+        return None;
+    }
+
+    let mut found = Vec::new();
+    let mut is_likely_of_broker = false;
+    for name in known_keys() {
+        let Some((position, word)) = extra_word(name, key) else { continue };
+        is_likely_of_broker |= position > 0 || OMITTED_FIRST_WORDS.contains(&word);
+        if position == word_count {
+            found.push((name, OMITTED_LAST_WORDS.contains(&word)));
+        } else {
+            found.push((name, !is_qualifier(word)));
+        }
+    }
+    if is_likely_of_broker { from_candidates(&found) } else { None }
+}
+
+/// Each known key comes with whether the word in which it differs leaves the meaning as it is.
+fn from_candidates(found: &[(&'static str, bool)]) -> Option<WrongKey> {
+    match found {
+        [] => None,
+        [(name, true)] => Some(WrongKey::Misspelled(vec![name])),
+        _ => Some(WrongKey::Similar(found.iter().map(|(name, _)| *name).collect())),
+    }
+}
+
+/// The one word that `longer` has beyond those of `shorter`, and its position.
+fn extra_word<'a>(longer: &'a str, shorter: &str) -> Option<(usize, &'a str)> {
+    let common = longer.split('.').zip(shorter.split('.'));
+    let position = common.take_while(|(one, other)| one == other).count();
+
+    let mut rest = longer.split('.').skip(position);
+    let word = rest.next()?;
+    rest.eq(shorter.split('.').skip(position)).then_some((position, word))
+}
+
+/// Whether a word says which bound a value is, or in which unit.
+fn is_qualifier(word: &str) -> bool {
+    matches!(word, "min" | "max") || Unit::parse(word).is_some()
 }

@@ -87,9 +87,11 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
         }
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
         _ if is_list => return Some(mask_list(value, &is_harmless)),
-        _ if key == "super.users" => {
-            text.split_terminator(';').all(|principal| is_principal(principal.trim()))
-        }
+        _ if key == "super.users" => text
+            .split_terminator(';')
+            .map(str::trim)
+            .flat_map(configs::split_joined_principals)
+            .all(is_principal),
         _ => is_harmless(text) && text.rsplit_once('@').is_none_or(|(user, _)| !user.contains(':')),
     };
     Some(if is_valid { value } else { REDACTED }.to_owned())

@@ -4,7 +4,7 @@ use super::{Deciders, Principal, Reason};
 use crate::base::ids::NodeId;
 use crate::base::text::{join_and, join_with_noun};
 use crate::image::Image;
-use crate::kafka::configs::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY};
+use crate::kafka::configs::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, split_joined_principals};
 use crate::kafka::secrets::{
     is_masked_or_from_provider, is_secret_property, is_secret_static_config,
 };
@@ -335,6 +335,12 @@ impl AuthorizerSettings {
                 "The nodes differ in {}. An operation counts as allowed if any node that decides \
                  on it allows it.",
                 join_and(&self.differing)
+            ));
+        }
+        if let Some(entry) = self.super_users().find(|it| split_joined_principals(it).len() > 1) {
+            sentences.push(format!(
+                "Kafka splits super.users at semicolons, so {entry} is a single principal, and \
+                 makes none of these users a super user."
             ));
         }
         if self.roles(Deciders::Both).any(|role| !role.hidden_super_users.is_empty()) {

@@ -3,9 +3,11 @@
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION};
-use crate::log::ServerProperties;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, topic_config_override};
+use crate::model::effective_configs::{
+    ConfigSource, EffectiveConfigs, NO_NODE, topic_config_override,
+};
 use std::collections::HashMap;
+use std::sync::OnceLock;
 
 /// The config key, which is the same for topics and brokers.
 pub(crate) const MIN_ISR_KEY: &str = "min.insync.replicas";
@@ -14,19 +16,21 @@ pub(crate) const MIN_ISR_KEY: &str = "min.insync.replicas";
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, evaluated on the leader, as for its metric.
 #[derive(Debug)]
 pub struct MinIsrResolver<'a> {
-    image: &'a Image,
+    configs: EffectiveConfigs<'a>,
     has_topic_overrides: bool,
     broker_overrides: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
     cluster_fallback: (i32, ConfigSource),
+    /// The leaders whose value is certain.
+    known_leaders: OnceLock<foldhash::HashSet<i32>>,
 }
 
 impl<'a> MinIsrResolver<'a> {
-    /// Reads the per-broker values and the cluster default.
+    /// For a cluster whose files are unknown.
     pub fn new(image: &'a Image) -> Self {
-        Self::from_configs(EffectiveConfigs::new(image, None))
+        Self::from_configs(EffectiveConfigs::from_files(image, &[]))
     }
 
-    /// Like [`Self::new`], but `configs` may include a configuration file.
+    /// Reads the value of each broker.
     pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image;
         let for_leader = |id| inherited_min_isr(&configs, id);
@@ -47,28 +51,32 @@ impl<'a> MinIsrResolver<'a> {
                 _ => {}
             }
         }
-        let cluster_fallback = for_leader(-1);
+        let cluster_fallback = for_leader(NO_NODE);
         broker_overrides.retain(|_, min_isr| *min_isr != cluster_fallback);
-        Self { image, has_topic_overrides, broker_overrides, cluster_fallback }
+        Self {
+            configs,
+            has_topic_overrides,
+            broker_overrides,
+            cluster_fallback,
+            known_leaders: OnceLock::new(),
+        }
     }
 
-    /// Like [`Self::new`], with each broker's own file. One without is assumed to be like the
-    /// others.
-    pub(crate) fn from_files(image: &'a Image, files: &'a [ServerProperties]) -> Self {
-        let typical = ServerProperties::choose_for_brokers(files);
-        let mut resolver = Self::from_configs(EffectiveConfigs::new(image, typical));
-        for file in files {
-            if let Some(id) = file.node_id() {
-                let min_isr = inherited_min_isr(&EffectiveConfigs::new(image, Some(file)), id);
-                resolver.broker_overrides.insert(id, min_isr);
-            }
-        }
-        resolver
+    /// Whether the value that topics inherit from this leader is only assumed.
+    pub(crate) fn is_assumed(&self, leader: i32) -> bool {
+        let known = self.known_leaders.get_or_init(|| {
+            let registered = self.configs.image.cluster().brokers().keys().copied();
+            let leaders = registered.chain([NO_NODE]);
+            leaders
+                .filter(|id| !self.configs.is_inherited_setting_assumed(*id, MIN_ISR_KEY))
+                .collect()
+        });
+        !known.contains(&leader)
     }
 
     /// The topic's own override, if any.
     pub(crate) fn topic_override(&self, topic: &Topic) -> Option<i32> {
-        self.has_topic_overrides.then(|| topic_min_isr(self.image, topic))?
+        self.has_topic_overrides.then(|| topic_min_isr(self.configs.image, topic))?
     }
 
     /// Returns the effective value and its source, given the topic's override and the partition's

@@ -1,5 +1,6 @@
 //! Whether the controller holds an unclean election when no replica with all records is left.
 
+use crate::base::ids::NodeId;
 use crate::image::{Image, Topic};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{EffectiveConfigs, topic_config_override};
@@ -23,16 +24,22 @@ pub struct UncleanElectionPolicy<'a> {
 }
 
 impl<'a> UncleanElectionPolicy<'a> {
-    /// The active controller decides, and any voter can become that. So one of their `files` is
-    /// enough to enable unclean elections. `fallback` is used if there is none.
-    pub(crate) fn of_any_voter<'f>(
+    /// `files` are those of any nodes. The active controller decides, and any voter can become
+    /// that, so the file of one is enough to enable unclean elections.
+    pub(crate) fn from_files<'f>(
         image: &'a Image,
         files: impl IntoIterator<Item = &'f ServerProperties>,
-        fallback: Option<&ServerProperties>,
     ) -> Self {
-        let policies = files.into_iter().map(|file| Self::new(image, Some(file)));
+        // A broker's file says nothing about the controllers.
+        let of_controllers = files.into_iter().filter(|it| it.is_controller() || !it.has_roles());
+        let voters = image.quorum().voter_ids();
+        let (of_voters, others): (Vec<_>, Vec<_>) = of_controllers
+            .partition(|file| file.node_id().is_some_and(|id| voters.contains(&NodeId(id))));
+
+        let deciding = if of_voters.is_empty() { others } else { of_voters };
+        let policies = deciding.into_iter().map(|file| Self::new(image, Some(file)));
         let worst = policies.max_by_key(|policy| policy.enabled_by_default);
-        worst.unwrap_or_else(|| Self::new(image, fallback))
+        worst.unwrap_or_else(|| Self::new(image, None))
     }
 
     fn new(image: &'a Image, file: Option<&ServerProperties>) -> Self {

@@ -28,7 +28,9 @@ pub(crate) const NO_NODE: i32 = -1;
 #[derive(Clone, Debug)]
 pub(crate) struct BrokerConfigs<'a> {
     pub(super) image: &'a Image,
-    brokers: BTreeMap<i32, StaticSources<'a>>,
+    /// Resolves what topics inherit.
+    pub(super) effective: EffectiveConfigs<'a>,
+    pub(super) brokers: BTreeMap<i32, StaticSources<'a>>,
     /// The files of the other nodes: dedicated controllers, and brokers that have not registered.
     /// They take part only in comparisons.
     pub(super) other_files: BTreeMap<i32, &'a ServerProperties>,
@@ -42,9 +44,9 @@ pub(crate) struct BrokerConfigs<'a> {
 }
 
 #[derive(Clone, Debug)]
-struct StaticSources<'a> {
+pub(super) struct StaticSources<'a> {
     /// `None` if the registration has no such list, which is not the same as an empty one.
-    from_registration: Option<BTreeMap<Arc<str>, Setting>>,
+    pub(super) from_registration: Option<BTreeMap<Arc<str>, Setting>>,
     file: Option<&'a ServerProperties>,
 }
 
@@ -126,6 +128,7 @@ impl<'a> BrokerConfigs<'a> {
         let broker_releases = of_brokers.reduce(ReleaseRange::union);
         Self {
             image,
+            effective: EffectiveConfigs::from_files(image, files),
             broker_releases: broker_releases.unwrap_or_else(|| possible_releases(image, NO_NODE)),
             brokers,
             other_files,
@@ -172,10 +175,8 @@ impl<'a> BrokerConfigs<'a> {
     /// Whether a broker's static value of a key is known, be it the default. An excerpt of a file
     /// says nothing about the keys that it lacks.
     pub(crate) fn knows_static_value(&self, broker: i32, key: &str) -> bool {
-        self.brokers.get(&broker).is_some_and(|sources| {
-            sources.from_registration.as_ref().is_some_and(|all| all.contains_key(key))
-                || sources.file.is_some_and(|file| file.get(key).is_some() || file.is_complete())
-        })
+        self.reported_static_configs(broker).is_some_and(|all| all.contains_key(key))
+            || self.file(broker).is_some_and(|file| file.get(key).is_some() || file.is_complete())
     }
 
     /// The keys that brokers do not all set to the same text, with their synonyms. Most keys are the
@@ -233,7 +234,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 
     /// The keys that are set for a broker anywhere. If its file was given, these include the keys
-    /// of all other files.
+    /// that Kafka reads from the files of the other brokers.
     pub(crate) fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
         let mut keys: BTreeSet<_> = self
             .reported_static_configs(broker)
@@ -252,10 +253,11 @@ impl<'a> BrokerConfigs<'a> {
                     .cloned(),
             );
         }
-        if self.properties_path(broker).is_some() {
+        if let Some(file) = self.file(broker) {
+            keys.extend(setting_keys(file).map(Arc::from));
             let files = self.brokers.values().filter_map(|other| other.file);
-            for (key, value) in files.flat_map(ServerProperties::entries) {
-                if secrets::is_setting(key, value) {
+            for key in files.flat_map(setting_keys) {
+                if !keys.contains(key) && self.is_read(broker, key) {
                     keys.insert(key.into());
                 }
             }
@@ -268,9 +270,8 @@ impl<'a> BrokerConfigs<'a> {
     /// needed but unknown, or if Kafka does not read the key.
     // Kafka: DynamicBrokerConfig.updateCurrentConfig.
     pub(crate) fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
-        let dynamic = |source, name: &str| {
-            (source, EffectiveConfigs::new(self.image, None).dynamic_setting(source, name, key, 1))
-        };
+        let dynamic =
+            |source, name: &str| (source, self.effective.dynamic_setting(source, name, key, 1));
         let static_setting = self.static_setting(broker, key);
         let has_file = self.properties_path(broker).is_some();
         let mut layers = [
@@ -374,9 +375,14 @@ impl<'a> BrokerConfigs<'a> {
         }
 
         // The state does not show whether the default was changed in several smaller steps.
-        let configs = EffectiveConfigs::new(self.image, None);
-        let cluster_default = configs.dynamic_setting(ConfigSource::ClusterDefault, "", key, 1);
+        let cluster_default =
+            self.effective.dynamic_setting(ConfigSource::ClusterDefault, "", key, 1);
         if cluster_default.is_some_and(|it| self.is_too_large_a_step(broker, &it)) {
+            return true;
+        }
+        if let Some(topic_config) = configs::inheriting_topic_configs(key).next()
+            && self.effective.forgotten_setting(broker, topic_config.name).is_some()
+        {
             return true;
         }
         source == ConfigSource::Default
@@ -392,9 +398,11 @@ impl<'a> BrokerConfigs<'a> {
         if topic_config.broker_synonyms.first() != Some(&key) {
             return None;
         }
-        let configs = EffectiveConfigs::new(self.image, self.file(broker));
-        let setting =
-            configs.inherited_topic_settings(broker, topic_config.name).into_iter().next()?;
+        let setting = self
+            .effective
+            .inherited_topic_settings(broker, topic_config.name)
+            .into_iter()
+            .next()?;
         Some(Setting { key: key.to_owned(), ..setting })
     }
 
@@ -427,7 +435,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 }
 
-fn setting_keys(file: &ServerProperties) -> impl Iterator<Item = &str> {
+pub(super) fn setting_keys(file: &ServerProperties) -> impl Iterator<Item = &str> {
     file.entries().filter(|(key, value)| secrets::is_setting(key, value)).map(|(key, _)| key)
 }
 
@@ -437,7 +445,7 @@ pub(super) fn definition(key: &str) -> Option<&'static ConfigKey> {
 
 /// The broker configs that set the same thing as this one, with itself, highest precedence first.
 /// Empty unless topics inherit it.
-pub(super) fn synonyms_of(key: &str) -> &'static [&'static str] {
+pub(crate) fn synonyms_of(key: &str) -> &'static [&'static str] {
     configs::inheriting_topic_configs(key).next().map_or(&[], |config| &config.broker_synonyms)
 }
 

@@ -8,10 +8,11 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{join_and, named};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{
-    self, ALLOW_EVERYONE_KEY, ConfigReader, PROTOCOL_MAP_KEY, SUPER_USERS_KEY, parse_protocol_map,
+    self, ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, ConfigReader, PROTOCOL_MAP_KEY,
+    SUPER_USERS_KEY, parse_protocol_map,
 };
 use crate::kafka::secrets;
-use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::log::STATIC_VOTERS_KEY;
 use itertools::Itertools;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +22,8 @@ use std::sync::Arc;
 const RACK_KEY: &str = "broker.rack";
 
 /// The lists whose order means nothing.
-const UNORDERED_LISTS: [&str; 5] = [
+const UNORDERED_LISTS: [&str; 6] = [
+    BOOTSTRAP_SERVERS_KEY,
     "group.coordinator.rebalance.protocols",
     "log.cleanup.policy",
     "metric.reporters",
@@ -158,6 +160,12 @@ impl BrokerConfigs<'_> {
         comparison
     }
 
+    /// Like [`Self::compare`], under the synonym that stands for the key if it has one.
+    pub(crate) fn compare_with_synonyms(&self, key: &str) -> KeyComparison {
+        let leading = self.leading_synonym(key, &self.broker_ids().collect());
+        self.compare(leading.unwrap_or(key).into())
+    }
+
     /// A setting's value as it is compared. `hidden_values` collects those of one key that are hidden
     /// only as a precaution.
     fn comparable_value(&self, setting: &Setting, hidden_values: &mut Vec<String>) -> ConfigValue {
@@ -180,26 +188,26 @@ impl BrokerConfigs<'_> {
 
     fn nodes_to_compare(&self, key: &str, all_nodes: &BTreeSet<i32>) -> BTreeSet<i32> {
         let is_broker = |id: &i32| self.role(*id) == "broker";
-        let is_controller = |id: &i32| self.file(*id).is_some_and(ServerProperties::is_controller);
-        let agree = |includes: &dyn Fn(&i32) -> bool| {
+        let has_controller = all_nodes.iter().any(|id| self.is_controller(*id));
+        let controllers_agree = || {
             let values =
-                all_nodes.iter().filter(|id| includes(id)).map(|id| self.value_of(*id, key));
+                all_nodes.iter().filter(|id| !is_broker(id)).map(|id| self.value_of(*id, key));
             values.filter(ConfigValue::is_comparable).all_equal()
         };
 
         let mut nodes = all_nodes.clone();
         match configs::reader_of(key) {
-            // Whoever sets it on a broker expects the controllers to act on it.
-            ConfigReader::Controllers if all_nodes.iter().any(is_controller) => {
-                nodes.retain(|id| {
-                    is_controller(id) || self.file(*id).is_some_and(|file| file.get(key).is_some())
-                })
+            // A controller often lists only itself, or only the others.
+            _ if key == BOOTSTRAP_SERVERS_KEY => nodes.retain(|id| !self.is_controller(*id)),
+            // Whoever sets it on another node expects it to have an effect.
+            ConfigReader::Controllers | ConfigReader::ControllersForNewTopics if has_controller => {
+                nodes.retain(|id| self.acts_on(*id, key) || self.sets_in_file(*id, key))
             }
-            // Controllers need not have the brokers' value, but should have each other's.
-            ConfigReader::ControllersForNewTopics if agree(&is_controller) => {
-                nodes.retain(is_broker)
+            ConfigReader::Brokers if self.find_misplaced(key).is_some() => {
+                nodes.retain(|id| is_broker(id) || self.sets_in_file(*id, key))
             }
-            ConfigReader::Brokers if agree(&|id| !is_broker(id)) => nodes.retain(is_broker),
+            ConfigReader::Brokers => nodes.retain(is_broker),
+            ConfigReader::EachNode if controllers_agree() => nodes.retain(is_broker),
             _ => {}
         }
 
@@ -222,7 +230,7 @@ impl BrokerConfigs<'_> {
         names.any(|(name, _)| name.eq_ignore_ascii_case(listener))
     }
 
-    fn applied_dynamic_setting(&self, node: i32, key: &str) -> Option<Setting> {
+    pub(super) fn applied_dynamic_setting(&self, node: i32, key: &str) -> Option<Setting> {
         let setting = self.effective_setting(node, key)?;
         (setting.source < ConfigSource::BrokerStatic).then_some(setting)
     }
@@ -321,7 +329,7 @@ fn keep_only_listeners(listeners: &BTreeSet<String>, values: &mut Vec<(i32, Conf
 }
 
 /// One spelling for the values that mean the same, beyond what their type says.
-fn canonical(key: &str, value: ConfigValue) -> ConfigValue {
+pub(super) fn canonical(key: &str, value: ConfigValue) -> ConfigValue {
     let ConfigValue::Text(text) = &value else { return value };
     if !value.is_comparable() {
         return value;
@@ -362,6 +370,16 @@ impl KeyComparison {
     /// Whether nodes are known to run with different values.
     pub(crate) fn differs(&self) -> bool {
         self.agreement == ConfigAgreement::Differs
+    }
+
+    /// How many nodes are known to run with another value than this one.
+    pub(crate) fn count_differing_from(&self, node: i32) -> usize {
+        let groups = self.drift_among(|_| true);
+        if !groups.iter().any(|group| group.brokers.contains(&node)) {
+            return 0;
+        }
+        let others = groups.iter().filter(|group| !group.brokers.contains(&node));
+        others.map(|group| group.brokers.len()).sum()
     }
 
     /// If the key differs: the effective values that are known, on the nodes that `includes` selects

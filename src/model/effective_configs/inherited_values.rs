@@ -1,6 +1,6 @@
 //! What applies where a topic or a broker has no override, which may differ from broker to broker.
 
-use super::{BrokerConfigs, ConfigSource, EffectiveConfigs};
+use super::{BrokerConfigs, ConfigSource};
 use crate::base::text::{join_and, join_with_noun};
 use crate::kafka::configs::{self, ConfigKey};
 use itertools::Itertools as _;
@@ -33,8 +33,7 @@ impl BrokerConfigs<'_> {
     ) -> InheritedValues {
         let mut values = Vec::new();
         for broker in brokers {
-            let configs = EffectiveConfigs::new(self.image, self.file(broker));
-            let settings = configs.inherited_topic_settings(broker, key);
+            let settings = self.effective.inherited_topic_settings(broker, key);
             let Some(setting) = settings.first() else { continue };
 
             let value = match (setting.source, &setting.value) {
@@ -42,7 +41,7 @@ impl BrokerConfigs<'_> {
                 (ConfigSource::Default, Some(value)) => value.clone(),
                 _ => self.display_value(setting).to_string(),
             };
-            let is_assumed = configs.is_inherited_setting_assumed(broker, key);
+            let is_assumed = self.effective.is_inherited_setting_assumed(broker, key);
             values.push(BrokerValue { broker, value, source: setting.source, is_assumed });
         }
         InheritedValues::new(values)
@@ -60,8 +59,7 @@ impl BrokerConfigs<'_> {
     }
 
     fn has_configured_default(&self, broker: i32, topic_config: &ConfigKey) -> bool {
-        let configs = EffectiveConfigs::new(self.image, self.file(broker));
-        let settings = configs.inherited_topic_settings(broker, topic_config.name);
+        let settings = self.effective.inherited_topic_settings(broker, topic_config.name);
         let Some(setting) = settings.first() else { return false };
         match setting.source {
             ConfigSource::Default => false,
@@ -83,8 +81,7 @@ impl BrokerConfigs<'_> {
     ) -> InheritedValues {
         let mut values = Vec::new();
         for broker in brokers {
-            let configs = EffectiveConfigs::new(self.image, self.file(broker));
-            let settings = configs.broker_settings(broker, key);
+            let settings = self.effective.broker_settings(broker, key);
             let Some(setting) = settings.iter().find(|it| it.source > source) else { continue };
 
             let value = self.display_value(setting).to_string();

@@ -2,12 +2,20 @@
 
 mod broker_configs;
 mod comparison;
+mod forgotten;
 mod inherited_values;
 mod invalid_topic_configs;
+mod misplaced;
+mod pending;
 mod resolution;
 
-pub(crate) use broker_configs::{BrokerConfigs, ConfigLayer, ConfigValue, NO_NODE, NOT_READ};
+pub(crate) use broker_configs::{
+    BrokerConfigs, ConfigLayer, ConfigValue, NO_NODE, NOT_READ, synonyms_of,
+};
 pub(crate) use comparison::{BrokersWithValue, ConfigAgreement, KeyComparison};
+pub(crate) use forgotten::ForgottenSetting;
 pub(crate) use inherited_values::InheritedValues;
+pub(crate) use misplaced::MisplacedConfig;
+pub(crate) use pending::{NextRestart, PendingChange};
 pub(crate) use resolution::topic_config_override;
 pub use resolution::{ConfigSource, EffectiveConfigs, Setting};

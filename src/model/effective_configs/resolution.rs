@@ -12,6 +12,8 @@ use crate::source::RecordRef;
 use itertools::Itertools;
 use serde::Serialize;
 use std::borrow::Cow;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 named! {
     /// Where a config is set, highest precedence first.
@@ -31,6 +33,19 @@ named! {
         File = "file" => "the given configuration file",
         /// Not set anywhere, so Kafka's default applies.
         Default = "default" => "Kafka's default",
+    }
+}
+
+impl ConfigSource {
+    /// Its name in a table, for a value that is not certain.
+    pub(crate) fn assumed_name(self) -> &'static str {
+        if self == Self::Default { "assumed-default" } else { "assumed-static" }
+    }
+
+    /// All results of `name` and [`Self::assumed_name`].
+    pub(crate) fn names_with_assumed() -> Vec<&'static str> {
+        let assumed = [Self::Default, Self::File].map(Self::assumed_name);
+        Self::ALL.map(Self::name).into_iter().chain(assumed).collect()
     }
 }
 
@@ -120,19 +135,62 @@ impl Setting {
 #[derive(Clone, Copy, Debug)]
 pub struct EffectiveConfigs<'a> {
     pub(crate) image: &'a Image,
-    fallback_properties: Option<&'a ServerProperties>,
+    files: NodeFiles<'a>,
+}
+
+/// The files that supply the static configs which a broker does not report.
+#[derive(Clone, Copy, Debug)]
+enum NodeFiles<'a> {
+    /// That of whichever node is asked about.
+    OfOneNode(Option<&'a ServerProperties>),
+    /// Each is that of the node which it names. One that names none stands for all other brokers.
+    OfCluster(&'a [ServerProperties]),
 }
 
 impl<'a> EffectiveConfigs<'a> {
-    /// `fallback_properties` supplies the static configs that a broker does not report.
-    pub fn new(image: &'a Image, fallback_properties: Option<&'a ServerProperties>) -> Self {
-        Self { image, fallback_properties }
+    /// For questions about one node, whose `server.properties` is `file`.
+    pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
+        Self { image, files: NodeFiles::OfOneNode(file) }
     }
 
-    /// Whether a node's static value of a key is known, because it reported that key or a file was
-    /// supplied. An excerpt of a file says nothing about the keys that it lacks.
+    /// For questions about any node. `files` are those of any nodes, in any order.
+    ///
+    /// A broker without a file is assumed to have the topic defaults that most other brokers have.
+    pub fn from_files(image: &'a Image, files: &'a [ServerProperties]) -> Self {
+        Self { image, files: NodeFiles::OfCluster(files) }
+    }
+
+    fn file(&self, node: i32) -> Option<&'a ServerProperties> {
+        match self.files {
+            NodeFiles::OfOneNode(file) => file,
+            NodeFiles::OfCluster(files) => {
+                let is_shared =
+                    |file: &&ServerProperties| file.node_id().is_none() && file.may_be_of_broker();
+                let of_node = files.iter().find(|file| file.node_id() == Some(node));
+                of_node.or_else(|| files.iter().find(is_shared))
+            }
+        }
+    }
+
+    /// A broker's file with the most common value of `keys`. A dedicated controller's file is no
+    /// evidence of what brokers have.
+    fn typical_broker_file(&self, keys: &[(&str, i64)]) -> Option<&'a ServerProperties> {
+        let NodeFiles::OfCluster(files) = self.files else { return None };
+        let mut files_by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for file in files.iter().filter(|file| file.may_be_of_broker()) {
+            let value = keys.iter().find_map(|&(key, factor)| Some(scale(file.get(key)?, factor)));
+            files_by_value.entry(value).or_default().push(file);
+        }
+
+        // A tie goes to the first value, so that the order of the files does not matter.
+        let most = files_by_value.into_values().min_by_key(|files| Reverse(files.len()))?;
+        most.first().copied()
+    }
+
+    /// Whether a node's static value of a key is known, because it reported that key or its file
+    /// was supplied. An excerpt of a file says nothing about the keys that it lacks.
     pub(crate) fn knows_static_config(&self, node: i32, key: &str) -> bool {
-        self.fallback_properties.is_some_and(|file| file.get(key).is_some() || file.is_complete())
+        self.file(node).is_some_and(|file| file.get(key).is_some() || file.is_complete())
             || self.reported_setting(node, key).is_some()
     }
 
@@ -150,13 +208,16 @@ impl<'a> EffectiveConfigs<'a> {
         {
             return true;
         }
+        if self.forgotten_setting(broker, key).is_some_and(|forgotten| !forgotten.is_certain) {
+            return true;
+        }
 
         for &synonym in broker_synonyms(key) {
-            if effective.source != ConfigSource::Default && effective.key == synonym {
-                break;
-            }
             if !self.knows_static_config(broker, synonym) {
                 return true;
+            }
+            if effective.source != ConfigSource::Default && effective.key == synonym {
+                break;
             }
         }
         false
@@ -166,7 +227,7 @@ impl<'a> EffectiveConfigs<'a> {
     /// there is one. Omits settings that the broker ignores.
     pub fn broker_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
         let releases = possible_releases(self.image, broker);
-        let mut settings = self.node_settings(broker, &[(key, 1)]);
+        let mut settings = self.node_settings(broker, &[(key, 1)], self.file(broker));
         settings.retain(|setting| setting.is_usable(releases));
         settings.extend(Setting::kafka_default(ConfigResourceType::BROKER, key, releases));
         settings
@@ -181,26 +242,49 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Like [`Self::topic_settings`], for a topic without an override.
     pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let synonyms = broker_synonyms(key).iter();
-        let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
         let releases = possible_releases(self.image, broker);
-        let mut settings = self.node_settings(broker, &synonyms);
-        // Topics do not inherit a null broker value.
-        settings.retain(|setting| {
-            setting.value.is_some() && (broker < 0 || setting.is_usable(releases))
-        });
+        let mut settings = self.configured_topic_defaults(broker, key, releases);
+        if let Some(first) = settings.first()
+            && self.find_forgotten(broker, key, first, releases).is_some_and(|it| it.is_certain)
+        {
+            settings.clear();
+        }
         settings.extend(Setting::kafka_default(ConfigResourceType::TOPIC, key, releases));
         settings
     }
 
+    /// The broker configs that give a topic config its default, in the unit of that config.
+    pub(super) fn configured_topic_defaults(
+        &self,
+        broker: i32,
+        key: &str,
+        releases: ReleaseRange,
+    ) -> Vec<Setting> {
+        let synonyms = broker_synonyms(key).iter();
+        let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
+        let file = self.file(broker).or_else(|| self.typical_broker_file(&synonyms));
+        let mut settings = self.node_settings(broker, &synonyms, file);
+        // Topics do not inherit a null broker value.
+        settings.retain(|setting| {
+            setting.value.is_some() && (broker < 0 || setting.is_usable(releases))
+        });
+        settings
+    }
+
     /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
-    fn node_settings(&self, broker: i32, keys: &[(&str, i64)]) -> Vec<Setting> {
+    fn node_settings(
+        &self,
+        broker: i32,
+        keys: &[(&str, i64)],
+        file: Option<&ServerProperties>,
+    ) -> Vec<Setting> {
         let dynamic = |source, name: &str| {
             keys.iter().find_map(|&(key, factor)| self.dynamic_setting(source, name, key, factor))
         };
         let per_broker = dynamic(ConfigSource::Broker, &broker.to_string());
         let default = dynamic(ConfigSource::ClusterDefault, "");
-        [per_broker, default, self.static_setting(broker, keys)].into_iter().flatten().collect()
+        let configured = self.static_setting(broker, keys, file);
+        [per_broker, default, configured].into_iter().flatten().collect()
     }
 
     pub(crate) fn dynamic_setting(
@@ -222,10 +306,14 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// The first of `keys` that is set statically.
-    fn static_setting(&self, broker: i32, keys: &[(&str, i64)]) -> Option<Setting> {
+    fn static_setting(
+        &self,
+        broker: i32,
+        keys: &[(&str, i64)],
+        file: Option<&ServerProperties>,
+    ) -> Option<Setting> {
         let settings = keys.iter().filter_map(|&(key, factor)| {
-            let mut setting =
-                static_setting(key, self.reported_setting(broker, key), self.fallback_properties)?;
+            let mut setting = static_setting(key, self.reported_setting(broker, key), file)?;
             setting.value = setting.value.map(|value| scale(&value, factor));
             Some(setting)
         });
@@ -265,7 +353,7 @@ pub(super) fn static_setting(
 }
 
 /// The broker configs that give a topic config its default, highest precedence first.
-fn broker_synonyms(topic_key: &str) -> &'static [&'static str] {
+pub(super) fn broker_synonyms(topic_key: &str) -> &'static [&'static str] {
     configs::exact_definition(Scope::Topic, topic_key).map_or(&[], |known| &known.broker_synonyms)
 }
 

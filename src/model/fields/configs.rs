@@ -43,10 +43,8 @@ const DEFAULT: Field = Field::text(
     to.put(definition_and_release(o, d).and_then(|(known, release)| known.default_in(release)))
 });
 
-/// The sources of an effective config that are not a `ConfigSource`.
+/// The source of a key that Kafka ignores.
 const UNREAD_SOURCE: &str = "not-read";
-const ASSUMED_DEFAULT_SOURCE: &str = "assumed-default";
-const ASSUMED_STATIC_SOURCE: &str = "assumed-static";
 
 const NON_DEFAULT: Field =
     Field::flag("nonDefault", "the value is not the default; null if that is unknown")
@@ -135,10 +133,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
         "source",
         "where that is set: broker, cluster-default, broker-static, file or default; assumed-default or assumed-static if it is not certain; not-read if Kafka ignores the key",
     )
-    .one_of(|| {
-        let others = [ASSUMED_DEFAULT_SOURCE, ASSUMED_STATIC_SOURCE, UNREAD_SOURCE];
-        ConfigSource::ALL.map(ConfigSource::name).into_iter().chain(others).collect()
-    })
+    .one_of(|| [ConfigSource::names_with_assumed(), vec![UNREAD_SOURCE]].concat())
     .default_column()
     .derive_from_state(|o, d, to| to.put(effective_source(o, d))),
     Field::text("dynamic", "the dynamic config of this broker")
@@ -339,13 +334,10 @@ fn effective_source(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<&
         return (!configs.is_read(*broker, key)).then_some(UNREAD_SOURCE);
     };
 
-    Some(if !configs.is_assumed(*broker, key, layer.source) {
-        layer.source.name()
-    } else if layer.source == ConfigSource::Default {
-        ASSUMED_DEFAULT_SOURCE
-    } else {
-        ASSUMED_STATIC_SOURCE
-    })
+    if configs.is_assumed(*broker, key, layer.source) {
+        return Some(layer.source.assumed_name());
+    }
+    Some(layer.source.name())
 }
 
 fn ignored_sources(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<&'static str> {

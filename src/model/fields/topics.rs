@@ -148,10 +148,11 @@ pub(super) static PARTITION: &[Field] = &[
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
     Field::text(
         "minIsrFrom",
-        "where that is set: topic, broker (that leads), cluster-default, broker-static, default",
+        "where that is set: topic, broker (that leads), cluster-default, broker-static, file or \
+         default; assumed-default or assumed-static if it is not certain",
     )
-    .one_of(|| ConfigSource::ALL.map(ConfigSource::name).into())
-    .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(_, source, _)| source.name()))),
+    .one_of(ConfigSource::names_with_assumed)
+    .derive_from_state(|o, d, to| to.put(min_isr_source(o, d))),
     Field::flag("offline", "it has no leader")
         .derive(|o, to| to.put(o.partition().map(Partition::is_offline))),
     Field::text("offlineReason", "why it has no leader; the wording may change").derive_from_state(
@@ -213,4 +214,12 @@ fn min_isr<'a>(
         *object.topic_min_isr_override.get_or_init(|| derived.min_isr().topic_override(topic));
     let (min, source) = derived.min_isr().resolve(topic_override, partition.leader().0);
     Some((min, source, partition))
+}
+
+fn min_isr_source<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<&'static str> {
+    let (_, source, partition) = min_isr(object, derived)?;
+    if source >= ConfigSource::BrokerStatic && derived.min_isr().is_assumed(partition.leader().0) {
+        return Some(source.assumed_name());
+    }
+    Some(source.name())
 }

@@ -4,17 +4,16 @@
 
 use super::{FailedComponents, Impact, Readiness, RemainingVoters};
 use crate::base::broker_map::BrokerMap;
-use crate::base::ids::{NodeId, Uuid};
+use crate::base::ids::Uuid;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::image::{BrokerState, Image, Partition, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::log::ServerProperties;
 use crate::model::availability::{
-    MIN_ISR_KEY, MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect,
-    is_directory_online, required_isr_count,
+    MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect, is_directory_online,
+    required_isr_count,
 };
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A cluster as it runs, or as it would after a start.
@@ -35,28 +34,18 @@ struct RegisteredBroker {
     is_active: bool,
     /// Those that have not failed.
     log_dirs: Vec<Uuid>,
-    /// Whether neither the metadata nor its own file shows its min.insync.replicas.
-    is_min_isr_assumed: bool,
 }
 
 impl<'a> ServingCluster<'a> {
     /// `files` are those of any nodes. A broker without one is assumed to be like the others.
     pub fn new(image: &'a Image, files: &'a [ServerProperties], readiness: Readiness) -> Arc<Self> {
-        let voters = image.quorum().voter_ids();
-        let of_voters = files
-            .iter()
-            .filter(|file| file.node_id().is_some_and(|id| voters.contains(&NodeId(id))));
-
-        // A broker's file says nothing about the controllers.
-        let fallback = files.iter().find(|file| file.is_controller() || !file.has_roles());
-
         Arc::new(Self {
             image,
             readiness,
-            unclean_policy: UncleanElectionPolicy::of_any_voter(image, of_voters, fallback),
+            unclean_policy: UncleanElectionPolicy::from_files(image, files),
             is_elr_enabled: image.features().level(ELR_VERSION) > 0,
-            min_isr: MinIsrResolver::from_files(image, files),
-            brokers: read_brokers(image, files),
+            min_isr: MinIsrResolver::from_configs(EffectiveConfigs::from_files(image, files)),
+            brokers: read_brokers(image),
         })
     }
 
@@ -66,19 +55,12 @@ impl<'a> ServingCluster<'a> {
     }
 }
 
-fn read_brokers(image: &Image, files: &[ServerProperties]) -> BrokerMap<RegisteredBroker> {
-    let of_brokers = files.iter().filter(|file| file.may_be_of_broker());
-    let files_by_id: BTreeMap<_, _> = of_brokers.map(|file| (file.node_id(), file)).collect();
-
+fn read_brokers(image: &Image) -> BrokerMap<RegisteredBroker> {
     let mut brokers = BrokerMap::default();
     for broker in image.cluster().brokers().values() {
-        // A file without a node.id stands for all brokers.
-        let file = files_by_id.get(&Some(broker.id)).or(files_by_id.get(&None));
-        let configs = EffectiveConfigs::new(image, file.copied());
         *brokers.entry(broker.id) = RegisteredBroker {
             is_active: broker.state() == BrokerState::Active,
             log_dirs: registered_dirs(image, broker.id),
-            is_min_isr_assumed: configs.is_inherited_setting_assumed(broker.id, MIN_ISR_KEY),
         };
     }
     brokers
@@ -269,8 +251,7 @@ impl<'c> Placement<'c> {
     }
 
     fn is_min_isr_assumed(&self, leader: i32) -> bool {
-        self.topic_min_isr.is_none()
-            && self.cluster.brokers.get(leader).is_some_and(|broker| broker.is_min_isr_assumed)
+        self.topic_min_isr.is_none() && self.cluster.min_isr.is_assumed(leader)
     }
 
     fn leader(&self) -> Option<&Replica> {

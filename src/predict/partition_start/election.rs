@@ -30,7 +30,7 @@ impl<'a> LeaderElection<'a> {
         let of_voters = files.iter().filter(|file| {
             file.node_id().map_or(file.is_controller(), |id| voters.contains(&NodeId(id)))
         });
-        let unclean_policy = UncleanElectionPolicy::of_any_voter(inventory.image, of_voters, None);
+        let unclean_policy = UncleanElectionPolicy::from_files(inventory.image, of_voters);
         Self { inventory, rival_states, late_brokers, unclean_policy }
     }
 

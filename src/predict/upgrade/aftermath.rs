@@ -136,8 +136,8 @@ fn present_values(image: &Image, files: &[ServerProperties]) -> BTreeMap<i32, Ve
         return brokers_by_value;
     }
 
+    let configs = EffectiveConfigs::from_files(image, files);
     for &broker in image.cluster().brokers().keys() {
-        let configs = EffectiveConfigs::new(image, file_of(files, broker));
         if !configs.is_inherited_setting_assumed(broker, MIN_ISR_KEY) {
             let (value, _) = inherited_min_isr(&configs, broker);
             brokers_by_value.entry(value).or_default().push(broker);

@@ -4,7 +4,7 @@ use super::plan::{fix_rows, help_rows, loss_on_start_rows, loss_rows};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
-    Code, Consequence, ConsequenceKind, DataLoss, Note, Problem, Severity, StartupEffect,
+    Code, Consequence, ConsequenceKind, DataLoss, Note, Problem, Severity, StartupEffect, SubjectId,
 };
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
@@ -124,7 +124,10 @@ impl Page {
         let mut rows = Vec::from_iter(verbose_place_row(problem, dir));
         rows.extend(other_line_rows(cause));
         rows.extend(effect_rows(problem, &assessment.impact_under(cause)));
-        rows.extend(subject_rows(problem, MAX_VERBOSE_ITEMS));
+        // Each line of a server.properties has to be corrected by hand.
+        let is_about_lines = problem.subjects.ids().all(|id| matches!(id, SubjectId::Setting(_)));
+        let max = if is_about_lines { problem.subjects.listed.len() } else { MAX_VERBOSE_ITEMS };
+        rows.extend(subject_rows(problem, max));
         rows.extend(finding_rows(problem, dir));
         rows.extend(problem.notes.iter().map(note_row));
         rows.extend(general_remarks(problem).into_iter().map(Row::note));
@@ -153,9 +156,18 @@ impl Page {
     }
 
     /// Adds a problem that belongs to no cluster, with its fixes.
-    pub(crate) fn add_lone_problem(&mut self, problem: &Problem) {
+    pub(crate) fn add_lone_problem(&mut self, problem: &Problem, is_verbose: bool) {
         self.add_titled_heading(problem, problem.summary.clone());
-        let mut rows = evidence_rows(&Cause::new(problem.clone(), Scope::Node, []));
+        let mut rows = Vec::new();
+        if is_verbose {
+            rows.extend(place_row(problem));
+            rows.extend(problem.kafka_behavior.as_ref().map(sentence_row));
+            rows.extend(subject_rows(problem, problem.subjects.listed.len()));
+            rows.extend(problem.notes.iter().map(note_row));
+        } else {
+            rows = evidence_rows(&Cause::new(problem.clone(), Scope::Node, []));
+        }
+
         for fix in &problem.fixes {
             let commands = fix.command_to_run().iter().map(ToString::to_string).collect();
             let text = match fix.condition() {
@@ -483,7 +495,9 @@ fn subject_rows(problem: &Problem, max: usize) -> Vec<Row> {
     }
     let subjects = &problem.subjects;
     // Each mistake that is left out would cost another restart.
-    let max = if problem.code == Code::SERVER_PROPERTIES { subjects.listed.len() } else { max };
+    let lists_mistakes = problem.code == Code::SERVER_PROPERTIES
+        && subjects.listed.iter().any(|subject| !subject.description.is_empty());
+    let max = if lists_mistakes { subjects.listed.len() } else { max };
 
     let mut rows = Vec::new();
     for subject in subjects.listed.iter().take(max) {

@@ -7,6 +7,7 @@ use crate::model::Id;
 use crate::model::availability::{
     ElectionLoss, OfflineCause, ReplicaSet, brokers_awaited_by_reassignment, refuses_writes,
 };
+use crate::model::effective_configs::ConfigSource;
 use crate::model::nodes::BrokerPhase;
 use crate::render::{Page, Row, Tone};
 
@@ -143,7 +144,12 @@ impl<'a> PageBuilder<'_, 'a> {
             rows.push(Row::new("Topic", &**topic.name()).with_link(link));
         }
         let (min_isr, source) = self.derived.min_isr().for_partition(topic, partition);
-        rows.push(Row::new("Min ISR", format!("{min_isr}, from {}", source.label())));
+        let mut text = format!("{min_isr}, from {}", source.label());
+        if source != ConfigSource::Topic && self.derived.min_isr().is_assumed(partition.leader().0)
+        {
+            text.push_str(" (assumed)");
+        }
+        rows.push(Row::new("Min ISR", text));
         let fields = [("Leader epoch", "leaderEpoch"), ("Directories", "directories")];
         rows.extend(field_rows(&object, &fields));
         page.section("Partition", rows.into());

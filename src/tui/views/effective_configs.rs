@@ -162,9 +162,8 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
         broker_ids.push(NO_NODE);
     }
     let mut is_assumed = false;
+    let configs = EffectiveConfigs::from_files(image, &ctx.input.server_properties);
     for broker in broker_ids {
-        let file = ctx.input.server_properties.iter().find(|file| file.node_id() == Some(broker));
-        let configs = EffectiveConfigs::new(image, file);
         let chain = configs.topic_settings(topic, broker, key);
         is_assumed |= configs.is_inherited_setting_assumed(broker, key);
         let value = chain.first().map_or("-".to_owned(), show);

@@ -37,18 +37,70 @@ fn fixes_by_key(text: &str) -> BTreeMap<String, String> {
     keys.zip(corrections).collect()
 }
 
-/// Each wrong key must get the warning, with a fix that names the right one.
+/// The line that `audit` proposes in place of a wrong one: its key, and its value if that changes.
+/// Empty if it warns without proposing any, and `None` if it does not warn.
+fn proposal(line: &str) -> Option<String> {
+    let fix = fixes_by_key(line).into_values().next()?;
+    let replacement = fix.strip_prefix("replace ").and_then(|rest| rest.split_once(" with "));
+    Some(replacement.map_or("", |(_, line)| line).to_owned())
+}
+
+/// Each wrong key must get the warning, and no fix may lead to another key than the right one.
+/// Returns how many fixes name that.
 #[track_caller]
-fn assert_corrected(right_by_wrong: &[(String, &str)]) {
+fn count_corrected(right_by_wrong: &[(String, &str)]) -> usize {
+    let mut count = 0;
     // A problem lists at most 100 subjects.
     for part in right_by_wrong.chunks(50) {
         let lines: Vec<_> = part.iter().map(|(wrong, _)| format!("{wrong}=1")).collect();
         let fixes = fixes_by_key(&lines.join("\n"));
         for (wrong, right) in part {
             let fix = fixes.get(wrong).unwrap_or_else(|| panic!("no warning for {wrong}"));
-            assert!(fix.split([' ', ',']).any(|word| word == *right), "{wrong} is {right}: {fix}");
+            let is_named = fix.split([' ', ',']).any(|word| word == *right);
+            assert!(is_named || !fix.starts_with("replace"), "{wrong} is {right}: {fix}");
+            count += usize::from(is_named);
         }
     }
+    count
+}
+
+// `properties.py lines` puts a thousand such proposals to real Kafka.
+#[test]
+fn a_proposal_means_what_the_wrong_line_meant() {
+    for (line, expected) in [
+        ("log.retention.mins=1440", Some("log.retention.minutes")),
+        ("log.retention.days=30", Some("log.retention.hours=720")),
+        ("log.retention.days=-1", Some("log.retention.hours=-1")),
+        ("log.roll.mins=30", Some("log.roll.ms=1800000")),
+        ("log.retention.gb=2", Some("log.retention.bytes=2147483648")),
+        ("retention.hours=24", Some("log.retention.hours")),
+        ("logRetentionHours=24", Some("log.retention.hours")),
+        ("KAFKA_NUM_IO_THREADS=4", Some("num.io.threads")),
+        ("offsets.replication.factor=3", Some("offsets.topic.replication.factor")),
+        ("log.retention.time.ms=5000", Some("log.retention.ms")),
+        // Kafka would reject these.
+        ("log.segment.gb=4", Some("")),
+        ("log.retention.hrs=0", Some("")),
+        ("num.io.thread=many", Some("")),
+        // Their unit or meaning is not clear.
+        ("log.retention=24", Some("")),
+        ("log.retention.mo=1", Some("")),
+        ("offsets.retention.seconds=90", Some("")),
+        ("num.max.partitions=100", Some("")),
+        ("group.min.size=2", Some("")),
+        // A client or a plugin may read these.
+        ("heartbeat.interval.ms=3000", None),
+        ("reporter.ssl.protocol=TLS", None),
+        // This is a secret that has lost its `=`.
+        ("delegation.token.secret.keyHunter2", None),
+    ] {
+        assert_eq!(proposal(line).as_deref(), expected, "{line}");
+    }
+}
+
+fn is_in_latest_release(key: &str) -> bool {
+    let mut of_brokers = configs::all().iter().filter(|config| config.scope == Scope::Broker);
+    of_brokers.any(|config| config.name == key && config.last_release.starts_with("4.4"))
 }
 
 #[test]
@@ -62,8 +114,9 @@ fn topic_configs_get_the_name_of_their_broker_config() {
         }
     }
     assert!(renamed.contains(&("max.message.bytes".to_owned(), "message.max.bytes")));
-    assert_corrected(&renamed);
-    assert_corrected(&[("log.segment.ms".to_owned(), "log.roll.ms")]);
+    renamed.retain(|(_, key)| is_in_latest_release(key));
+    assert_eq!(count_corrected(&renamed), renamed.len());
+    assert_eq!(count_corrected(&[("log.segment.ms".to_owned(), "log.roll.ms")]), 1);
 }
 
 #[test]
@@ -86,12 +139,14 @@ fn misspelled_keys_get_the_right_one() {
 
         // Such a line may be a password that has lost its `=`, and is never quoted.
         let wrong = String::from_utf8(letters).unwrap();
-        if !known.contains(&*wrong) && !wrong.contains("password") {
+        if !known.contains(&*wrong) && !key.contains("password") && is_in_latest_release(key) {
             misspelled.push((wrong, key));
         }
     }
     assert!(misspelled.len() >= 200, "{}", misspelled.len());
-    assert_corrected(&misspelled);
+
+    // The others have the typo in their unit.
+    assert!(count_corrected(&misspelled) * 10 >= misspelled.len() * 9);
 }
 
 #[test]

@@ -11,7 +11,8 @@ use crate::render::{Page, Tone, describe_not_checked};
 use crate::source::Storage;
 use std::path::PathBuf;
 
-/// Reads the paths if all of them are the configuration of a node, or a folder of such files.
+/// Reads the paths if all of them are the configuration of a node, or a folder or an archive of
+/// such files.
 ///
 /// # Errors
 /// When a `.properties` file cannot be read, or a path beside such files does not exist.
@@ -30,6 +31,9 @@ pub(crate) fn read_all(
         let mut found = global.read_config_folder(path)?;
         found.extend(read_if_config(path)?);
         if found.is_empty() {
+            found = global.read_config_archive(path);
+        }
+        if found.is_empty() {
             return Ok(None);
         }
         files.extend(found.into_iter().map(ServerProperties::into_complete));
@@ -41,7 +45,7 @@ pub(crate) fn read_all(
     Ok(Some(files))
 }
 
-pub(super) fn add_to_page(audit: &ConfigFilesAudit, page: &mut Page) {
+pub(super) fn add_to_page(audit: &ConfigFilesAudit, is_verbose: bool, page: &mut Page) {
     let mut counts = Vec::new();
     for (severity, one, many) in
         [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
@@ -64,7 +68,7 @@ pub(super) fn add_to_page(audit: &ConfigFilesAudit, page: &mut Page) {
 
     for problem in &audit.problems {
         page.blank_line();
-        page.add_lone_problem(problem);
+        page.add_lone_problem(problem, is_verbose);
     }
     if let Some(text) = describe_not_checked(&audit.not_checked) {
         page.blank_line();

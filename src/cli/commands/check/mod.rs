@@ -79,11 +79,13 @@ struct CheckReport<'a> {
 
 impl<'a> CheckRequest<'a> {
     fn new(command: CheckCommand, check_args: &'a CheckArgs) -> Self {
-        let options = DiagnoseOptions {
+        let mut options = DiagnoseOptions {
             always_reads_every_record: command == CheckCommand::Verify,
             lists_disproved: check_args.verbose && command != CheckCommand::Info,
             ..DiagnoseOptions::default()
         };
+        options.audit_options.lists_every_place = check_args.verbose;
+
         let fail_on = check_args.fail_on.unwrap_or(if command == CheckCommand::Info {
             FailOn::Never
         } else {

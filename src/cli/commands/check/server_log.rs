@@ -174,7 +174,7 @@ impl ServerLogAnswer {
                 // No cluster's page shows it.
                 if self.cluster.is_none() && !clusters.is_empty() {
                     page.blank_line();
-                    page.add_lone_problem(&cause.problem);
+                    page.add_lone_problem(&cause.problem, false);
                 }
             } else {
                 add_unexplained_failure(failure, &self.answers, clusters, page);

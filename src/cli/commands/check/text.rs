@@ -31,7 +31,7 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
         answer.add_to_page(&report.clusters, &mut page);
     }
     if let Some(audit) = &report.config_files {
-        super::config_files::add_to_page(audit, &mut page);
+        super::config_files::add_to_page(audit, report.request.check_args.verbose, &mut page);
     }
     super::receipt::add_headline(&report.receipts, &mut page);
     if report.clusters.len() > 1 {

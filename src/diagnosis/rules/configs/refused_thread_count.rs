@@ -29,8 +29,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         |key: &&str| context.image().configs().for_brokers().any(|(_, all)| all.contains_key(*key));
     let keys = THREAD_COUNT_KEYS.into_iter().filter(is_dynamic);
     for (key, broker) in keys.cartesian_product(context.registered_brokers().map(|b| b.id)) {
-        let configs = context.configs_of_broker(broker);
-        let settings = configs.broker_settings(broker, key);
+        let settings = context.configs.broker_settings(broker, key);
         let Some(setting) = settings.first() else { continue };
         let name = match setting.source {
             ConfigSource::Broker => broker.to_string(),
@@ -42,7 +41,7 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             context.node(broker).release.max_level >= levels::HIGHEST_LEVEL_IN_4_1;
         let saved =
             if runs_4_1_or_later { value_in_snapshot(context, kept, &resource, key) } else { None };
-        let is_known = saved.is_some() || configs.knows_static_config(broker, key);
+        let is_known = saved.is_some() || context.configs.knows_static_config(broker, key);
         let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
         let number = |value: &str| value.trim().parse::<u32>().ok();
         let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);

@@ -24,8 +24,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     };
     for broker in context.registered_brokers() {
-        let configs = context.configs_of_broker(broker.id);
-        if let Some(setting) = configs.broker_settings(broker.id, CORDON_KEY).first()
+        if let Some(setting) = context.configs.broker_settings(broker.id, CORDON_KEY).first()
             && let Some(value) = context.redacted_value(setting)
             && covers_all_log_dirs(context, broker, &value)
         {

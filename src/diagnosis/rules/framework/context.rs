@@ -23,7 +23,7 @@ use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::access::AclSet;
 use crate::model::availability::{MinIsrResolver, UncleanElectionPolicy};
-use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs, Setting};
+use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs, NextRestart, Setting};
 use crate::model::nodes::{BrokerPhase, EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;
@@ -78,6 +78,8 @@ pub struct Context<'a> {
     pub degraded_partitions: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Whether the partitions behind each count are listed too.
     pub lists_counted_partitions: bool,
+    /// Whether long lists of files are given in full.
+    pub lists_every_place: bool,
     /// Offline partitions that are not simply waiting for a broker to start. Empty during the
     /// partition pass.
     pub unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
@@ -92,6 +94,7 @@ pub struct Context<'a> {
     pub(crate) node_presence: Option<&'a BTreeMap<NodeId, Presence>>,
     nodes: BrokerMap<NodeProfile>,
     features: OnceLock<ClusterFeatures>,
+    next_restart: OnceLock<Option<NextRestart>>,
     activity: OnceLock<LogActivity>,
     recently_unfenced: OnceLock<HashMap<i32, RecordRef>>,
 }
@@ -104,17 +107,14 @@ impl<'a> Context<'a> {
         node_configs: &'a [ServerProperties],
         now: Timestamp,
     ) -> Self {
-        // A dedicated controller's file is no evidence of the brokers' settings.
-        let mut files = server_properties.into_iter().chain(node_configs);
-        let fallback = server_properties.filter(|file| file.may_be_of_broker());
-        let broker_file = files.find(|file| file.is_broker()).or(fallback);
-        let configs = EffectiveConfigs::new(state.image(), broker_file);
-
-        // Elections are up to the controller.
-        let files = server_properties.into_iter().chain(node_configs);
-        let of_controllers = files.filter(|file| file.is_controller());
-        let unclean_elections =
-            UncleanElectionPolicy::of_any_voter(state.image(), of_controllers, broker_file);
+        // The files of all nodes include that of this one.
+        let mut all_files = node_configs;
+        if let Some(file) = server_properties
+            && node_configs.is_empty()
+        {
+            all_files = std::slice::from_ref(file);
+        }
+        let configs = EffectiveConfigs::from_files(state.image(), all_files);
 
         // Today's files do not show what a broker ran with at an earlier time.
         let current_files = if overrides.is_past_state { &[] } else { node_configs };
@@ -133,7 +133,7 @@ impl<'a> Context<'a> {
             now,
             configs,
             min_isr: MinIsrResolver::from_configs(configs),
-            unclean_elections,
+            unclean_elections: UncleanElectionPolicy::from_files(state.image(), all_files),
             missing_records_defect: state.image().log().find_record_loss_defect(),
             node_and_directory_id: identity
                 .and_then(|identity| Some((identity.node_id?, identity.directory_id))),
@@ -143,6 +143,7 @@ impl<'a> Context<'a> {
             partition_counts_by_broker: BTreeMap::new(),
             degraded_partitions: Vec::new(),
             lists_counted_partitions: false,
+            lists_every_place: false,
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
             broker_configs: BrokerConfigs::new(state.image(), current_files)
@@ -152,6 +153,7 @@ impl<'a> Context<'a> {
             node_presence: None,
             nodes: find_profiles(state.image(), server_properties.into_iter().chain(node_configs)),
             features: OnceLock::new(),
+            next_restart: OnceLock::new(),
             activity: OnceLock::new(),
             recently_unfenced: OnceLock::new(),
         }
@@ -189,29 +191,11 @@ impl<'a> Context<'a> {
         time.map_or_else(|| "at an unknown time".to_owned(), |time| time.to_string())
     }
 
-    /// A broker's value for a key, trimmed and safe to display, with the record that set it.
-    pub(crate) fn redacted_broker_config(
-        &self,
-        broker: i32,
-        key: &str,
-    ) -> Option<(Option<String>, Option<RecordRef>)> {
-        let setting = self.configs.broker_settings(broker, key).into_iter().next()?;
-        Some((self.redacted_value(&setting), setting.record))
-    }
-
     /// A broker setting's value, trimmed and safe to display.
     pub(crate) fn redacted_value(&self, setting: &Setting) -> Option<String> {
         let is_hidden = self.has_bad_crc(setting.record) || setting.is_secret_on_broker();
         let value = setting.value.as_deref()?;
         Some(if is_hidden { REDACTED } else { value.trim() }.to_owned())
-    }
-
-    /// Resolves configs with a broker's own file, or else with one that names no node.
-    pub(crate) fn configs_of_broker(&self, broker: i32) -> EffectiveConfigs<'a> {
-        let mut files = self.server_properties.into_iter().chain(self.node_configs);
-        let its_file = files.clone().find(|file| file.node_id() == Some(broker));
-        let file = its_file.or_else(|| files.find(|file| file.node_id().is_none()));
-        EffectiveConfigs::new(self.image(), file)
     }
 
     /// The value of a dynamic config, or a placeholder if it may be a secret.
@@ -312,6 +296,11 @@ impl<'a> Context<'a> {
     /// The nodes that are checked in a feature update, with their supported ranges.
     pub(crate) fn cluster_features(&self) -> &ClusterFeatures {
         self.features.get_or_init(|| ClusterFeatures::from_image(self.image(), self.overrides))
+    }
+
+    /// What the brokers' files would change; `None` if they agree with what the brokers reported.
+    pub(crate) fn next_restart(&self) -> Option<&NextRestart> {
+        self.next_restart.get_or_init(|| self.broker_configs.next_restart()).as_ref()
     }
 
     /// The release that the operator gave, or else the newest that a broker runs. `None` if the

@@ -172,19 +172,10 @@ impl<'a> PartitionContext<'a> {
         replicas.filter_map(move |(broker, status)| (status == directory).then_some(broker))
     }
 
-    /// Describes min.insync.replicas and its source: `2 wanted by the topic`. The controller uses
-    /// its own config, which may differ from the leader's.
-    // Kafka: ReplicationControlManager.getTopicEffectiveMinIsr.
+    /// Describes min.insync.replicas and its source: `2 required by the topic`.
     pub(crate) fn describe_min_isr(&self) -> String {
         let (min, source) = self.min_isr;
-        let text = format!("{min} required by {}", source.label());
-        let topic_min_isr = (source == ConfigSource::Topic).then_some(min);
-        match self.context.min_isr.resolve(topic_min_isr, -1) {
-            (other, source) if other != min => {
-                format!("{text}; the controller uses {other}, from {}", source.label())
-            }
-            _ => text,
-        }
+        format!("{min} required by {}", source.label())
     }
 
     /// The replicas that could become leader.

@@ -1,5 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 use crate::log::has_metadata_dir_name;
+use crate::model::effective_configs::{EffectiveConfigs, NO_NODE};
 
 pub(crate) const RULE: Rule = rule!("missing-snapshot", Severity::Warning, Check::State(check), {
     title: "Metadata logs with an overdue snapshot",
@@ -28,7 +29,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
-    let limit = |key| context.redacted_broker_config(-1, key)?.0?.parse::<u64>().ok();
+    let configs = EffectiveConfigs::new(context.image(), context.server_properties);
+    let limit = |key| {
+        let setting = configs.broker_settings(NO_NODE, key).into_iter().next()?;
+        context.redacted_value(&setting)?.parse::<u64>().ok()
+    };
     let snapshots = context.activity().snapshots.iter();
     let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
     let after = log.folded_batches_with_offsets(since..=Offset(i64::MAX)).filter(|batch| {

@@ -1,9 +1,15 @@
+use super::pending_config_change::{find_corrected_brokers, restart_fix};
 use crate::diagnosis::cross_node::config_conflicts::{Conflict, find_conflicts};
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{ALLOW_EVERYONE_KEY, ConfigReader, SHARED_CONFIGS, SUPER_USERS_KEY};
+use crate::kafka::configs::{
+    ALLOW_EVERYONE_KEY, ConfigReader, SHARED_CONFIGS, SUPER_USERS_KEY, reader_of,
+};
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::ServerProperties;
-use crate::model::effective_configs::{BrokersWithValue, ConfigValue, KeyComparison};
+use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::{
+    BrokersWithValue, ConfigValue, KeyComparison, MisplacedConfig,
+};
 
 pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check::State(check), {
     title: "Settings in server.properties that must match across nodes but do not",
@@ -13,9 +19,10 @@ pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check:
     meaning:
         "When these settings differ, the cluster's behavior depends on which controller is active \
          or which broker a client connects to. A setting that only controllers read has no effect \
-         in a broker's file. Only settings that must match are compared, and only if no dynamic \
-         config overrides them. This rule also checks the controller listener's protocol, \
-         inter-broker addresses, the heartbeat interval, and whether only some nodes set log.dirs.",
+         in a broker's file, and vice versa. Only settings that must match are compared, and only \
+         if no dynamic config overrides them. This rule also checks the controller listener's \
+         protocol, the addresses of voters and brokers, the heartbeat interval, and whether only \
+         some nodes set log.dirs.",
     advice:
         "Another retention or cleanup policy can delete messages, and an authorizer cuts off every \
          node whose own principal is not in super.users. With that in mind, set the same value on \
@@ -24,6 +31,9 @@ pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check:
     kafka_references: "ControllerServer, BrokerServer, KafkaConfigSchema",
     properties: [NeedsStaticConfigs],
 });
+
+const AUTHORIZER_KEY: &str = "authorizer.class.name";
+const TOKEN_SECRET_KEY: &str = "delegation.token.secret.key";
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     check_inter_broker_listener(context, violations);
@@ -38,11 +48,18 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(fix);
     }
 
+    let misplaced_keys = report_misplaced(context, violations);
+
     let mut differing_keys = Vec::new();
-    for &(key, reader) in SHARED_CONFIGS {
-        if let Some(groups) = find_mismatch(context, &context.broker_configs.compare(key.into())) {
-            report(key, reader, groups, violations);
-            differing_keys.push(key);
+    for &(key, reader) in SHARED_CONFIGS.iter().filter(|(key, _)| !misplaced_keys.contains(key)) {
+        let Some(groups) = find_mismatch(context, &context.broker_configs.compare(key.into()))
+        else {
+            continue;
+        };
+        report(key, reader, groups, violations);
+        match find_corrected_brokers(context, key) {
+            Some(brokers) => violations.add_fix(restart_fix(key, &brokers)),
+            None => differing_keys.push(key),
         }
     }
 
@@ -58,9 +75,81 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     add_fixes(&differing_keys, violations);
 }
 
+/// Reports the keys that are not set on the nodes that read them, and returns them.
+fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) -> Vec<&'a str> {
+    let configs = &context.broker_configs;
+    let mut keys = Vec::new();
+    let mut keys_by_fix: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    for key in configs.keys_in_files() {
+        let Some(misplaced) = find_misplaced(context, key) else { continue };
+        let (readers, others) = match reader_of(key) {
+            ConfigReader::Brokers => ("broker", "controller"),
+            _ => ("controller", "broker"),
+        };
+        let detail = format!(
+            "set on {}, but not on {}; {}",
+            join_with_noun(others, &misplaced.set_on),
+            join_with_noun(readers, &misplaced.missing_on),
+            describe_effect_of_default(context, key, &misplaced)
+        );
+        violations.set_summary_if_one(format!("{key} is not set on the {readers}s, which read it"));
+        add_key(key, detail, violations);
+        keys.push(key);
+        keys_by_fix.entry((broker_config_warning(key), readers)).or_default().push(key);
+    }
+
+    for ((warning, readers), keys) in keys_by_fix {
+        let keys = join_all(keys);
+        let action = format!("set {keys} on the {readers}s, and restart them one at a time");
+        violations.add_fix(Fix::new(action).dangerous(warning));
+    }
+    keys
+}
+
+/// Leaves out the keys that other checks report, and those that may not matter.
+pub(super) fn find_misplaced(context: &Context<'_>, key: &str) -> Option<MisplacedConfig> {
+    let configs = &context.broker_configs;
+    let misplaced = configs.find_misplaced(key)?;
+    let has_authorizer = |id: &i32| {
+        let class = configs.file(*id).and_then(|file| file.get(AUTHORIZER_KEY));
+        class.is_some_and(|class| !class.trim().is_empty())
+    };
+    let matters = match key {
+        ALLOW_EVERYONE_KEY | SUPER_USERS_KEY => misplaced.missing_on.iter().any(has_authorizer),
+        TOKEN_SECRET_KEY => true,
+        // Kafka: a new cluster with eligible leader replicas makes the controller's value the
+        // cluster-wide default.
+        MIN_ISR_KEY => context.metadata_version() > 0,
+        _ => reader_of(key) != ConfigReader::AllNodes,
+    };
+    matters.then_some(misplaced)
+}
+
+/// What follows if the nodes that read a key do not set it, as a clause.
+fn describe_effect_of_default(
+    context: &Context<'_>,
+    key: &str,
+    misplaced: &MisplacedConfig,
+) -> String {
+    let configs = &context.broker_configs;
+    let setting = misplaced.missing_on.first().and_then(|id| configs.effective_setting(*id, key));
+    let default = match setting.map(|setting| configs.display_value(&setting)) {
+        Some(ConfigValue::Text(text)) if !text.is_empty() => format!("the default of {text}"),
+        _ => "the default".to_owned(),
+    };
+    match reader_of(key) {
+        ConfigReader::ControllersForNewTopics => {
+            format!("a topic that a client creates without this count gets {default}")
+        }
+        ConfigReader::AllNodes => {
+            "it does not apply to the requests that brokers forward".to_owned()
+        }
+        _ => format!("{default} applies"),
+    }
+}
+
 /// The harmless keys come first, and share a fix.
 fn add_fixes(keys: &[&str], violations: &mut Violations<'_>) {
-    const AUTHORIZER_KEY: &str = "authorizer.class.name";
     let mut keys_by_warning: BTreeMap<_, Vec<&str>> = BTreeMap::new();
     for &key in keys.iter().filter(|key| **key != AUTHORIZER_KEY) {
         keys_by_warning.entry(broker_config_warning(key)).or_default().push(key);
@@ -85,15 +174,15 @@ pub(super) fn find_mismatch(
 ) -> Option<Vec<BrokersWithValue>> {
     let (_, reader) = SHARED_CONFIGS.iter().find(|(key, _)| **key == *comparison.key)?;
     let file = |id| context.broker_configs.file(id);
-    let is_controller = |id| file(id).is_some_and(ServerProperties::is_controller);
+    let is_controller = |id| context.broker_configs.is_controller(id);
     let groups = comparison.drift_among(|id| match reader {
         ConfigReader::Brokers => file(id).is_some_and(ServerProperties::is_broker),
-        ConfigReader::ControllersForNewTopics => is_controller(id),
-        ConfigReader::Controllers | ConfigReader::AllNodes => file(id).is_some(),
+        _ => file(id).is_some(),
     });
 
     let has_controller = groups.iter().flat_map(|it| &it.brokers).any(|id| is_controller(*id));
-    let is_read = has_controller || *reader != ConfigReader::Controllers;
+    let is_read =
+        has_controller || matches!(reader, ConfigReader::Brokers | ConfigReader::AllNodes);
     (groups.len() > 1 && is_read).then_some(groups)
 }
 
@@ -161,10 +250,14 @@ fn report(
     let values = groups.iter().map(describe).join(", but ");
     let effect = match reader {
         ConfigReader::Brokers => "each broker uses its own value",
-        ConfigReader::Controllers | ConfigReader::ControllersForNewTopics => {
-            "the active controller's value applies"
+        ConfigReader::Controllers => "the active controller's value applies",
+        ConfigReader::ControllersForNewTopics => {
+            "a new topic gets the active controller's value, or that of a broker which creates it \
+             automatically"
         }
-        ConfigReader::AllNodes => "brokers and controllers each use their own value",
+        ConfigReader::AllNodes | ConfigReader::EachNode => {
+            "brokers and controllers each use their own value"
+        }
     };
 
     violations.set_summary_if_one(format!("{key} differs between nodes"));

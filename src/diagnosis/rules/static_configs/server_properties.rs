@@ -4,6 +4,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::image::BrokerList;
 use crate::image::Image;
 use crate::kafka::configs::checks::{self, Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
+use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, SUPER_USERS_KEY};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties, file_name};
@@ -18,16 +19,23 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
         "With this server.properties the node would not start, or would not join the other voters. \
          Nothing is lost or damaged. The file is checked as Kafka checks it, with Kafka's defaults \
          and without `--override` options, and is compared with the metadata. This is a warning if \
-         the outcome depends on something else, such as a JAAS file, a plugin or the exact release.",
+         only a setting is lost, or if the outcome depends on something else, such as a JAAS file, \
+         a plugin or the exact release.",
     advice: "Correct the file. Do not format anything, and do not delete quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let Some(file) = context.server_properties else {
-        return;
-    };
+    if let Some(file) = context.server_properties {
+        report(context, file, find_misconfigurations(context, file), violations);
+    }
+}
 
+/// All that is wrong with a file, the worst first.
+pub(crate) fn find_misconfigurations(
+    context: &Context<'_>,
+    file: &ServerProperties,
+) -> Vec<Misconfiguration> {
     let mut mistakes = find_mistakes(context, file);
     if file.node_id().is_some() && node_id_unless_zk_broker(context, file).is_none() {
         mistakes.retain(|mistake| mistake.check != checks::Check::VoterRole);
@@ -45,15 +53,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         conflicts.extend(check_missing_role(context, file));
     }
 
+    // A conflict with the quorum says more about a line than that its separators are wrong.
+    mistakes.retain(|mistake| {
+        mistake.key != SUPER_USERS_KEY || conflicts.iter().all(|it| it.key != SUPER_USERS_KEY)
+    });
+
     let (certain, doubtful): (Vec<_>, Vec<_>) =
         mistakes.into_iter().partition(|mistake| mistake.certainty == Certainty::Certain);
-    if certain.is_empty() && conflicts.is_empty() {
-        violations.set_severity(Severity::Warning);
-    }
     let mut all: Vec<_> = certain.into_iter().map(Misconfiguration::from).collect();
     all.append(&mut conflicts);
     all.extend(doubtful.into_iter().map(Misconfiguration::from));
-    report(context, file, all, violations);
+    all
 }
 
 /// The mistakes in the file itself. Unless the release was given, the node may have been upgraded
@@ -108,7 +118,7 @@ fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<
         all.push(check_voter_listener(context, file));
     }
     all.push(check_quorum_addresses(context, file));
-    if knows_listeners && knows(&[BOOTSTRAP_SERVERS, STATIC_VOTERS_KEY]) {
+    if knows_listeners && knows(&[BOOTSTRAP_SERVERS_KEY, STATIC_VOTERS_KEY]) {
         all.push(check_voter_hosts_in_file(context, file));
     }
 
@@ -121,15 +131,14 @@ fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<
     all.into_iter().flatten().collect()
 }
 
-fn report(
+/// Reports mistakes of one file.
+pub(crate) fn report(
     context: &Context<'_>,
     file: &ServerProperties,
     all: Vec<Misconfiguration>,
     violations: &mut Violations<'_>,
 ) {
-    if all.iter().any(|it| it.is_refused) {
-        violations.set_kafka_behavior("Kafka would refuse to start.");
-    }
+    rate(&all, violations);
     let name = file_name(&file.path);
     let keys: Vec<&String> = all.iter().map(|it| &it.key).unique().collect();
     violations.set_summary(format!("{name} has {} mistakes in {}", all.len(), join_and(&keys)));
@@ -142,10 +151,7 @@ fn report(
     let label = if context.has_log_of_node { name } else { file.path.to_string_lossy() };
     let mut reported = Vec::new();
     for Misconfiguration { key, detail, fix, fingerprint, .. } in all {
-        let place = match file.line(&key) {
-            Some(line) => format!("{label}, line {line}"),
-            None => label.to_string(),
-        };
+        let place = describe_place(&label, file.line(&key));
         let subject = Subject::new(SubjectId::Setting(key)).named(place);
         if violations.add_subject(subject, None, detail.clone()) {
             violations.set_full_summary_if_one(detail);
@@ -158,15 +164,48 @@ fn report(
     }
 }
 
-const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
+/// Reports one mistake that all of these files have.
+pub(crate) fn report_shared(
+    mistake: Misconfiguration,
+    files: &[&ServerProperties],
+    violations: &mut Violations<'_>,
+) {
+    rate(std::slice::from_ref(&mistake), violations);
+    for file in files {
+        let place = describe_place(&file.path.to_string_lossy(), file.line(&mistake.key));
+        let subject = Subject::new(SubjectId::Setting(mistake.key.clone())).named(place);
+        violations.add_subject(subject, None, String::new());
+    }
+    violations.set_summary(format!("in {} files, {}", files.len(), mistake.detail));
+    violations.add_fix(mistake.fix);
+}
 
-struct Misconfiguration {
+fn rate(all: &[Misconfiguration], violations: &mut Violations<'_>) {
+    if all.iter().all(|it| it.severity == Severity::Warning) {
+        violations.set_severity(Severity::Warning);
+    }
+    if all.iter().any(|it| it.is_refused) {
+        violations.set_kafka_behavior("Kafka would refuse to start.");
+    }
+}
+
+fn describe_place(file: &str, line: Option<usize>) -> String {
+    match line {
+        Some(line) => format!("{file}, line {line}"),
+        None => file.to_owned(),
+    }
+}
+
+/// A mistake in a file, or a conflict between it and the metadata.
+#[derive(Clone)]
+pub(crate) struct Misconfiguration {
     /// The setting to change.
     key: String,
     detail: String,
     fix: Fix,
     /// Whether Kafka exits on startup, as opposed to running without a quorum.
     is_refused: bool,
+    severity: Severity,
     fingerprint: Fingerprint,
 }
 
@@ -179,8 +218,14 @@ impl Misconfiguration {
             detail: detail.into(),
             fix: fix.into(),
             is_refused: false,
+            severity: Severity::Error,
             fingerprint: Fingerprint::new((key, facts)),
         }
+    }
+
+    /// Equal for the same mistake in another file, if it has the same effect and remedy there.
+    pub(crate) fn identity(&self) -> (Fingerprint, bool, String) {
+        (self.fingerprint, self.is_refused, self.fix.text())
     }
 
     fn refused(self) -> Self {
@@ -190,11 +235,13 @@ impl Misconfiguration {
 
 impl From<Mistake> for Misconfiguration {
     fn from(Mistake { key, certainty, fault, fix, fingerprint, .. }: Mistake) -> Self {
+        let is_refused = certainty == Certainty::Certain;
         Self {
             key,
             detail: fault,
             fix: fix.into(),
-            is_refused: certainty == Certainty::Certain,
+            is_refused,
+            severity: if is_refused { Severity::Error } else { Severity::Warning },
             fingerprint,
         }
     }
@@ -248,7 +295,8 @@ fn check_missing_static_voters(
         return None;
     }
     // An excerpt may just leave the quorum out.
-    if !file.is_complete() && file.get(STATIC_VOTERS_KEY).or(file.get(BOOTSTRAP_SERVERS)).is_none()
+    if !file.is_complete()
+        && file.get(STATIC_VOTERS_KEY).or(file.get(BOOTSTRAP_SERVERS_KEY)).is_none()
     {
         return None;
     }
@@ -296,7 +344,7 @@ fn check_voter_hosts_in_file(
     }
 
     let listed =
-        [BOOTSTRAP_SERVERS, STATIC_VOTERS_KEY, "advertised.listeners"].map(|key| file.get(key));
+        [BOOTSTRAP_SERVERS_KEY, STATIC_VOTERS_KEY, "advertised.listeners"].map(|key| file.get(key));
     let listed: Vec<String> = listed.into_iter().flatten().map(str::to_lowercase).collect();
     let hosts =
         || voters.voters.iter().flat_map(|voter| &voter.endpoints).map(|endpoint| &endpoint.host);
@@ -308,7 +356,7 @@ fn check_voter_hosts_in_file(
         return None;
     }
     Some(Misconfiguration::new(
-        BOOTSTRAP_SERVERS,
+        BOOTSTRAP_SERVERS_KEY,
         format!(
             "the voters look for each other at the addresses in the log, and none of these is in \
              the file: {}",
@@ -553,7 +601,7 @@ fn check_quorum_addresses(
                 .map(|(host, port)| (format!("{host}:{port}"), role, id)),
         );
     }
-    [STATIC_VOTERS_KEY, BOOTSTRAP_SERVERS].into_iter().find_map(|key| {
+    [STATIC_VOTERS_KEY, BOOTSTRAP_SERVERS_KEY].into_iter().find_map(|key| {
         file.get_list(key)?.into_iter().find_map(|entry| {
             let (wanted, address) = entry
                 .split_once('@')

@@ -1,7 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::{THREAD_COUNT_KEYS, can_resize_thread_pool, definition};
 use crate::kafka::secrets::is_masked_or_from_provider;
-use crate::model::effective_configs::{ConfigValue, Setting};
+use crate::model::effective_configs::{ConfigValue, ForgottenSetting, Setting};
 use crate::model::nodes::ConfigRoute;
 use std::cell::LazyCell;
 
@@ -13,15 +13,93 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
     meaning:
         "A dynamic config overrides server.properties, even after a restart, so editing the file \
          has no effect. This is reported when the value in the file is neither Kafka's default nor \
-         the value that most other brokers use.",
+         the value that most other brokers use. It is a warning if a broker has dropped a duration \
+         in hours or minutes, as Kafka up to 3.8.0 does with any dynamic default of topics.",
     advice:
         "Removing the line from server.properties changes nothing. Letting the file's value apply \
          can delete messages, open access or cut off a node, depending on the key. Do not delete a \
          cluster-wide default for the sake of one broker, because the others would lose it too.",
-    kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord",
+    kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord, KAFKA-17584",
 });
 
+/// The default of both retention.ms and segment.ms.
+const DEFAULT_DURATION_MS: i64 = 7 * 24 * 3_600_000;
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    if !check_forgotten(context, violations) {
+        check_overridden(context, violations);
+    }
+}
+
+/// Returns whether it has found any.
+fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bool {
+    // Each of these has a broker config in hours or minutes too.
+    const TOPIC_KEYS: [(&str, &str); 2] =
+        [("retention.ms", "log.retention.ms"), ("segment.ms", "log.roll.ms")];
+    if context.overrides.is_past_state || context.image().configs().for_brokers().next().is_none() {
+        return false;
+    }
+
+    let mut brokers_by_line: BTreeMap<_, Vec<i32>> = BTreeMap::new();
+    for ((topic_key, broker_key), broker) in
+        TOPIC_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|it| it.id))
+    {
+        let Some(forgotten) = context.configs.forgotten_setting(broker, topic_key) else {
+            continue;
+        };
+        let key = forgotten.setting.key.as_str();
+        let value = forgotten.setting.value.as_deref();
+        let Some(millis) = value.and_then(|it| it.trim().parse::<i64>().ok()) else { continue };
+        if !context.configs.knows_static_config(broker, key) {
+            continue;
+        }
+
+        let verb = if forgotten.is_certain { "ignores" } else { "may ignore" };
+        let detail = describe_forgotten(context, &forgotten);
+        let id = Id::StaticConfig(broker, key.into());
+        if violations.add_lazy(|| (id, forgotten.trigger.record, detail)) {
+            violations
+                .set_summary_if_one(format!("broker {broker} {verb} {key} because of KAFKA-17584"));
+            brokers_by_line.entry((broker_key, millis)).or_default().push(broker);
+        }
+    }
+    if brokers_by_line.is_empty() {
+        return false;
+    }
+
+    violations.set_severity(Severity::Warning);
+    violations.set_summary_template(SummaryTemplate::WithCount(
+        "static config(s) may be ignored because of KAFKA-17584",
+    ));
+    for ((key, millis), brokers) in brokers_by_line {
+        let brokers = join_all_with_noun("broker", &brokers);
+        let mut fix = Fix::new(format!(
+            "set {key}={millis} in server.properties on {brokers} and restart, or upgrade to \
+             Kafka 3.9 or later"
+        ));
+        if (0..DEFAULT_DURATION_MS).contains(&millis) {
+            fix = fix.dangerous(broker_config_warning(key));
+        }
+        violations.add_fix(fix);
+    }
+    true
+}
+
+fn describe_forgotten(context: &Context<'_>, forgotten: &ForgottenSetting) -> String {
+    let trigger = &forgotten.trigger;
+    let when = trigger.record.map(|record| context.format_at(record)).unwrap_or_default();
+    let mut text = format!(
+        "the broker has used Kafka's default of 7 days since {} was set dynamically {when}, \
+         although its tools still show the value in its file",
+        trigger.key
+    );
+    if !forgotten.is_certain {
+        text = format!("unless its patch release has the fix, {text}");
+    }
+    text
+}
+
+fn check_overridden(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_configs;
     let keys: BTreeSet<_> =
         context.image().configs().for_brokers().flat_map(|(_, configs)| configs.keys()).collect();

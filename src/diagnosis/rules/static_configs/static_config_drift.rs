@@ -1,8 +1,10 @@
 use super::client_push_policy::{
     CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, other_brokers,
 };
+use super::pending_config_change::{find_corrected_brokers, restart_fix};
 use super::{config_mismatch, tiered_storage_mismatch};
 use crate::diagnosis::rules::framework::*;
+use crate::kafka::configs::definition;
 use crate::log::STATIC_VOTERS_KEY;
 use crate::model::effective_configs::BrokersWithValue;
 
@@ -13,8 +15,8 @@ pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Ch
     ),
     meaning:
         "A broker's static configs are known from its server.properties, or because it reported \
-         them when it registered (RegisterBrokerRecord version 5, a draft). Only brokers on the \
-         same release are compared. Per-node configs (node.id, listeners, log.dirs, ...) and \
+         them when it registered (RegisterBrokerRecord version 5, a draft). Defaults are compared \
+         only within a release. Per-node configs (node.id, listeners, log.dirs, ...) and \
          dynamically overridden ones are ignored, and secrets are not compared.",
     advice:
         "Correct server.properties on the brokers that differ, before their next restart. \
@@ -48,12 +50,20 @@ pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, 
         if !comparison.differs()
             || WITH_OWN_RULE.contains(&key)
             || config_mismatch::find_mismatch(context, &comparison).is_some()
+            || config_mismatch::find_misplaced(context, key).is_some()
             || tiered_storage_mismatch::is_reported(context, key)
         {
             continue;
         }
 
         let mut releases = ValuesByRelease::new();
+        if is_written_in_a_file(context, key) {
+            let groups = comparison.drift_among(|id| configs.role(id) == "broker");
+            releases.insert(levels::NodeRelease { max_level: newest }, groups);
+            releases.retain(|_, groups| !groups.is_empty());
+            differing.push((comparison.key, releases));
+            continue;
+        }
         for (&max_level, brokers) in &brokers_by_release {
             let groups = comparison.drift_among(|id| brokers.binary_search(&id).is_ok());
             if !groups.is_empty() {
@@ -63,6 +73,25 @@ pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, 
         differing.push((comparison.key, releases));
     }
     differing
+}
+
+/// Whether somebody has set a key on any broker. No release explains a difference then.
+fn is_written_in_a_file(context: &Context<'_>, key: &str) -> bool {
+    let configs = &context.broker_configs;
+    let known = definition(ConfigResourceType::BROKER, key);
+    configs.present_and_future_broker_ids().any(|id| {
+        let Some(setting) = configs.static_setting(id, key) else { return false };
+        if configs.file(id).is_some_and(|file| file.get(key).is_some()) {
+            return true;
+        }
+
+        // Brokers report their defaults too.
+        let releases = configs.releases(id);
+        known.is_some_and(|known| {
+            known.is_default_known(releases)
+                && !known.is_default_in(releases.newest, setting.value.as_deref())
+        })
+    })
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -85,8 +114,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                     });
                 }
             }
-            if is_reported {
-                reported.push((Arc::clone(&key), describe_values(common, others)));
+            if !is_reported {
+                continue;
+            }
+
+            reported.push((Arc::clone(&key), describe_values(common, others)));
+            if let Some(brokers) = find_corrected_brokers(context, &key) {
+                violations.add_fix(restart_fix(&key, &brokers));
+            } else {
                 let correction = Correction::new(&key, common, others);
                 keys_by_correction.entry(correction).or_default().push(Arc::clone(&key));
             }
@@ -100,8 +135,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let [(_, values)] = reported.as_slice() {
         violations.set_explanation(values.clone());
     }
-    let names_keys = keys_by_correction.len() > 1;
     for (correction, keys) in keys_by_correction {
+        let names_keys = keys.len() < reported.len();
         violations.add_fix(correction.to_fix(&keys, names_keys));
     }
 }

@@ -5,7 +5,7 @@ use crate::model::effective_configs::topic_config_override;
 
 pub(crate) const RULE: Rule = rule!("tiered-storage-mismatch",
     Severity::Warning, Check::State(check), {
-    title: "Nodes with tiered storage disabled in a cluster that uses it",
+    title: "Nodes with tiered storage disabled in a cluster that enables it",
     summary: SummaryTemplate::WithNames(
         "node", "{has|have} tiered storage disabled even though the cluster uses it",
     ),
@@ -33,7 +33,20 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
     let is_off_on_broker = off.iter().any(|(_, file)| file.is_broker());
-    let Some(sign) = find_sign_of_use(context, is_off_on_broker) else { return };
+    let sign_of_use = find_sign_of_use(context, is_off_on_broker);
+    let is_used = sign_of_use.is_some();
+    let Some(sign) = sign_of_use.or_else(|| find_enabling_broker(context)) else { return };
+    if !is_used {
+        violations.set_summary_template(SummaryTemplate::WithNames(
+            "node",
+            "{has|have} tiered storage disabled",
+        ));
+        violations.set_summary_ending(format!(", but {sign}"));
+        violations.add_fix_when(
+            "if you do not use tiered storage",
+            format!("remove {KEY} from all files"),
+        );
+    }
 
     for (id, file) in &off {
         let node = if file.is_broker() { Id::Broker(*id) } else { Id::Controller(*id) };
@@ -74,11 +87,11 @@ fn is_off(file: &ServerProperties) -> bool {
     !file.get(KEY).is_some_and(is_true) && !is_masked_or_from_provider(file.get(KEY))
 }
 
-/// What shows that tiered storage is wanted, as a clause.
-fn find_sign_of_use(context: &Context<'_>, is_off_on_broker: bool) -> Option<String> {
+/// A broker that has tiered storage enabled, as a clause. It may be the one with the mistake.
+fn find_enabling_broker(context: &Context<'_>) -> Option<String> {
     for (id, file) in context.configs_by_node() {
         if file.is_broker() && file.get(KEY).is_some_and(is_true) {
-            return Some(format!("broker {id} sets it"));
+            return Some(format!("broker {id} enables it"));
         }
     }
     for broker in context.registered_brokers() {
@@ -87,7 +100,11 @@ fn find_sign_of_use(context: &Context<'_>, is_off_on_broker: bool) -> Option<Str
             return Some(format!("broker {} runs with it", broker.id));
         }
     }
+    None
+}
 
+/// What shows that the cluster uses tiered storage, as a clause.
+fn find_sign_of_use(context: &Context<'_>, is_off_on_broker: bool) -> Option<String> {
     let image = context.image();
     for topic in image.topics().sorted_by_name() {
         let value = topic_config_override(image, topic, "remote.storage.enable");

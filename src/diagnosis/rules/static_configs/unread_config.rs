@@ -1,7 +1,12 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{DangerousConfig, WrongKey, find_wrong_key, topic_value_error};
-use crate::kafka::secrets::is_setting;
+use crate::kafka::configs::checks::Settings;
+use crate::kafka::configs::{
+    CorrectedLine, DangerousConfig, Type, WrongKey, definition, find_wrong_key,
+    inheriting_topic_configs,
+};
+use crate::kafka::secrets::{is_masked_value, is_setting};
 use crate::log::ServerProperties;
+use crate::model::effective_configs::NO_NODE;
 
 pub(crate) const RULE: Rule = rule!("unread-config", Severity::Warning, Check::State(check), {
     title: "Keys in server.properties that Kafka does not read",
@@ -25,7 +30,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         for (key, value) in file.entries() {
             // A byte order mark is for server-properties to report. A line that lacks its `=` may
             // have a password in its key.
-            let may_be_secret = !is_setting(key, value) && key.contains("password");
+            let may_be_secret = !is_setting(key, value) && key.to_lowercase().contains("password");
             if !key.starts_with('\u{feff}') && !may_be_secret {
                 files_by_key.entry(key).or_default().push(file);
             }
@@ -35,10 +40,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut lacks_right_key = false;
     for (key, files) in files_by_key {
         let Some(wrong) = find_wrong_key(key) else { continue };
-        let places = join_and(files.iter().map(|file| describe_place(file, key)));
+        let places = files.iter().map(|file| describe_place(file, key));
+        let places = if context.lists_every_place { join_all(places) } else { join_and(places) };
         let detail = match wrong {
             WrongKey::TopicConfig { .. } => format!("it is a topic config, but is set in {places}"),
-            WrongKey::Misspelled(_) => {
+            WrongKey::Misspelled(_) | WrongKey::Similar(_) => {
                 format!("Kafka has no such config, but it is set in {places}")
             }
             WrongKey::Capitalized => {
@@ -50,8 +56,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if violations.add_subject(subject, None, detail) {
             violations
                 .set_summary_if_one(format!("Kafka does not read {key} in server.properties"));
-            add_fixes(key, &wrong, &files, violations);
-            lacks_right_key |= !files.iter().all(|file| sets_meant_key(file, &wrong));
+            let remedies = files.iter().map(|file| find_remedy(context, file, key, &wrong));
+            for remedy in remedies.unique() {
+                lacks_right_key |= !matches!(remedy, Remedy::AlreadySet(_));
+                add_fixes(key, remedy, violations);
+            }
         }
     }
 
@@ -61,10 +70,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
-fn sets_meant_key(file: &ServerProperties, wrong: &WrongKey) -> bool {
-    wrong.meant_keys().iter().any(|name| file.get(name).is_some())
-}
-
 fn describe_place(file: &ServerProperties, key: &str) -> String {
     match file.line(key) {
         Some(line) => format!("{} (line {line})", file.path.display()),
@@ -72,46 +77,105 @@ fn describe_place(file: &ServerProperties, key: &str) -> String {
     }
 }
 
-fn add_fixes(
+/// What to do about one line with a wrong key.
+#[derive(Clone, PartialEq, Eq, Hash)]
+enum Remedy<'a> {
+    /// The file has this key too, which was meant or would take precedence.
+    AlreadySet(&'a str),
+    Rename(String),
+    /// The amount as it is written, and the right key with the amount in its unit.
+    Convert {
+        amount: String,
+        line: (String, i64),
+    },
+    /// Under this right name, the value would be a mistake.
+    Rejected(String),
+    /// Brokers have no default for this topic config.
+    SetOnTopics,
+    /// It is not clear what was meant.
+    Unknown,
+}
+
+fn find_remedy<'a>(
+    context: &Context<'_>,
+    file: &'a ServerProperties,
     key: &str,
     wrong: &WrongKey,
-    files: &[&ServerProperties],
-    violations: &mut Violations<'_>,
-) {
-    let meant = wrong.meant_keys();
-    if let [name] = meant
-        && files.iter().all(|file| file.get(name).is_some())
-    {
-        let remove = format!("remove {key}, and check the value of {name}, which is also set");
-        return violations.add_fix(remove);
+) -> Remedy<'a> {
+    if *wrong == (WrongKey::TopicConfig { broker_key: None }) {
+        return Remedy::SetOnTopics;
+    }
+    let value = file.get(key).unwrap_or_default();
+    let Some(CorrectedLine { key: name, converted_value }) = wrong.correct(key, value) else {
+        return match wrong.meant_keys() {
+            [only] if file.get(only).is_some() => Remedy::AlreadySet(only),
+            _ => Remedy::Unknown,
+        };
+    };
+    if let Some(other) = find_overriding_key(file, &name) {
+        return Remedy::AlreadySet(other);
     }
 
-    // Under the right name, such a value would keep the node from starting.
-    let mut values = files.iter().filter_map(|file| file.get(key));
-    if let [name] = meant
-        && values.any(|value| topic_value_error(key, value).is_some())
-    {
-        return violations
-            .add_fix(format!("remove {key}. Kafka would reject its value for {name}"));
+    let releases = context.broker_configs.releases(file.node_id().unwrap_or(NO_NODE));
+    let release = context.overrides.active_controller_release.unwrap_or(releases.newest);
+    let known = definition(ConfigResourceType::BROKER, &name);
+    if known.is_some_and(|known| !known.exists_in_release(release)) {
+        return Remedy::Unknown;
     }
 
-    let (apply, warning) = if *wrong == WrongKey::Capitalized {
-        (format!("replace {key} with {}", key.to_ascii_lowercase()), broker_config_warning(key))
-    } else if meant.is_empty() {
-        let danger = DangerousConfig::of(ConfigResourceType::TOPIC, key);
-        let apply = format!("remove {key}, and set it on each topic with kafka-configs.sh");
-        (apply, danger.map(DangerousConfig::warning))
-    } else {
-        let warning = meant.iter().find_map(|name| broker_config_warning(name));
-        let mut apply = format!("replace {key} with {}", meant.join(" or "));
-        // Kafka's largest unit is hours.
-        if key.ends_with(".days") {
-            apply.push_str(", and multiply its value by 24");
+    // A bundle masks any text under a key that Kafka does not know.
+    if !is_masked_value(value) {
+        let new_value = converted_value.map_or_else(|| value.to_owned(), |it| it.to_string());
+        let is_accepted =
+            Settings::from_file(file).accepts_in_place_of(key, (&name, &new_value), release);
+        let lacks_package = known.is_some_and(|it| it.kind == Type::Class) && !value.contains('.');
+        if !is_accepted || lacks_package {
+            return Remedy::Rejected(name);
         }
-        (apply, warning)
+    }
+    match converted_value {
+        Some(converted) => {
+            Remedy::Convert { amount: value.trim().to_owned(), line: (name, converted) }
+        }
+        None => Remedy::Rename(name),
+    }
+}
+
+/// The key itself or a synonym that takes precedence over it, if the file has one.
+fn find_overriding_key<'a>(file: &'a ServerProperties, key: &str) -> Option<&'a str> {
+    let synonyms = inheriting_topic_configs(key).flat_map(|config| &config.broker_synonyms);
+    let earlier = Vec::from_iter(synonyms.copied().take_while(|name| *name != key));
+    let mut keys = file.entries().map(|(name, _)| name);
+    keys.find(|name| *name == key || earlier.contains(name))
+}
+
+fn add_fixes(key: &str, remedy: Remedy<'_>, violations: &mut Violations<'_>) {
+    let (action, warning) = match remedy {
+        Remedy::AlreadySet(name) => {
+            (format!("remove {key}, and check the value of {name}, which is also set"), None)
+        }
+        Remedy::Rename(name) => {
+            (format!("replace {key} with {name}"), broker_config_warning(&name))
+        }
+        Remedy::Convert { amount, line: (name, converted) } => {
+            let action = format!("replace {key}={amount} with {name}={converted}");
+            (action, broker_config_warning(&name))
+        }
+        Remedy::Rejected(name) => {
+            (format!("remove {key}. Kafka would reject its value for {name}"), None)
+        }
+        Remedy::SetOnTopics => {
+            let danger = DangerousConfig::of(ConfigResourceType::TOPIC, key);
+            let action = format!("remove {key}, and set it on each topic with kafka-configs.sh");
+            (action, danger.map(DangerousConfig::warning))
+        }
+        Remedy::Unknown => (
+            format!("remove {key}, or look up the right name and unit in Kafka's documentation"),
+            None,
+        ),
     };
     if warning.is_some() {
         violations.add_fix(format!("remove {key} to keep the cluster as it is"));
     }
-    violations.add_fix(Fix::new(apply).dangerous(warning));
+    violations.add_fix(Fix::new(action).dangerous(warning));
 }

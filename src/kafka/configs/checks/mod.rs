@@ -10,6 +10,7 @@ mod limits;
 mod listeners;
 mod node;
 mod sasl;
+mod separators;
 mod values;
 mod voters;
 
@@ -79,7 +80,8 @@ named! {
 /// How sure it is that a mistake stops the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Certainty {
-    /// It depends on something else, such as a JAAS file, a plugin or a start script.
+    /// It only makes a setting useless, or depends on something else, such as a JAAS file, a plugin
+    /// or a start script.
     Doubtful,
     /// It stops only some of the releases that the node may run.
     SomeReleases,
@@ -176,6 +178,25 @@ impl<'a> Settings<'a> {
         mistakes
     }
 
+    /// Whether a node of `release` would accept this line in place of the one with `old_key`.
+    pub(crate) fn accepts_in_place_of(
+        &self,
+        old_key: &str,
+        (key, value): (&str, &str),
+        release: Release,
+    ) -> bool {
+        let mut changed: Settings<'_> = self.clone();
+        changed.values.remove(old_key);
+        changed.values.insert(key, value);
+
+        let before = self.find_mistakes(release);
+        let mut new_mistakes = changed.find_mistakes(release);
+        new_mistakes.retain(|new| before.iter().all(|old| old.fingerprint != new.fingerprint));
+        !new_mistakes
+            .iter()
+            .any(|it| it.certainty > Certainty::Doubtful || it.check == Check::Value)
+    }
+
     /// Whether the node uses SASL and takes its logins from a JAAS file, which is not checked.
     pub(crate) fn needs_jaas_file(&self) -> bool {
         self.run_checks(NEWEST_RELEASE).needs_jaas_file
@@ -195,6 +216,7 @@ impl<'a> Settings<'a> {
         voters::check(&mut checker, roles, &listeners);
         sasl::check(&mut checker, roles, &listeners);
         limits::check(&mut checker, roles);
+        separators::check(&mut checker);
         checker.mistakes = checker.mistakes.into_iter().unique_by(|it| it.fingerprint).collect();
         checker
     }

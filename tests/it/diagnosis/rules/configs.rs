@@ -20,6 +20,7 @@ fn concat(mut records: Vec<RecordBuilder>, more: Vec<RecordBuilder>) -> Vec<Reco
 }
 
 const THREADS: &str = "num.io.threads";
+const LINGER: &str = "group.coordinator.append.linger.ms";
 const POLICY: &str = "client.configs.policy.class.name";
 const SIZE: &str = "client.configs.max.bytes";
 
@@ -27,6 +28,9 @@ const SIZE: &str = "client.configs.max.bytes";
 pub(super) fn examples() -> Vec<Example> {
     let eight: Configs<'_> = &[(THREADS, Some("8")), ("node.id", Some("1"))];
     let four: Configs<'_> = &[(THREADS, Some("4")), ("node.id", Some("3"))];
+    // Kafka 4.2 changed this default.
+    let old_default: Configs<'_> = &[(LINGER, Some("5")), ("node.id", Some("3"))];
+    let new_default: Configs<'_> = &[(LINGER, Some("-1")), ("node.id", Some("1"))];
     let secret: Configs<'_> = &[("my.password", Some("hunter2"))];
     let other_secret: Configs<'_> = &[("my.password", Some("hunter3"))];
     let rack = |name| [("broker.rack", Some(name))];
@@ -36,8 +40,8 @@ pub(super) fn examples() -> Vec<Example> {
             rule: "static-config-drift",
             violating: brokers(33, [eight, four, eight]),
             expected: &["static config num.io.threads of broker 2: 4 2 8"],
-            // node.id always differs, and the thread count differs only between releases.
-            near_miss: brokers(30, [eight, eight, four]),
+            // node.id always differs, and the other key only between releases.
+            near_miss: brokers(27, [new_default, new_default, old_default]),
         },
         Example {
             rule: "static-config-drift",
@@ -74,10 +78,13 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "static-config-by-release",
-            violating: brokers(30, [eight, eight, four]),
-            expected: &["static config num.io.threads of broker 1: 4 4.3-IV0 30 8 4.4-IV2 33"],
-            // The older release does not know the key.
-            near_miss: brokers(30, [eight, eight, &[]]),
+            violating: brokers(27, [new_default, new_default, old_default]),
+            expected: &[
+                "static config group.coordinator.append.linger.ms of broker 1: 5 4.1-IV1 27 -1 \
+                 4.4-IV2 33",
+            ],
+            // No release has this default, so somebody has set it.
+            near_miss: brokers(30, [eight, eight, four]),
         },
         Example {
             rule: "shadowed-static-config",

@@ -187,6 +187,7 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "missing-inter-broker-user",
     "config-mismatch",
     "unread-config",
+    "pending-config-change",
     "decommissioned-voter",
     "tiered-storage-mismatch",
     "failed-elections",

@@ -195,7 +195,7 @@ fn files_are_compared_by_role() {
         ("delete.topic.enable=false", 3000, 11, false),
         ("delete.topic.enable=TRUE", 3000, 3002, false),
         ("num.partitions=6", 3000, 3002, true),
-        ("num.partitions=6", 11, 3000, false),
+        ("num.partitions=6", 11, 3000, true),
         ("num.io.threads=16", 11, 12, false),
         ("log.retention.hours=1", 11, 12, true),
         ("log.retention.minutes=10080", 11, 12, false),

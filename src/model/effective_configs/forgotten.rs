@@ -1,0 +1,81 @@
+//! The static defaults of topics that older brokers drop when they apply a dynamic config
+//! (KAFKA-17584).
+
+use super::resolution::broker_synonyms;
+use super::{ConfigSource, EffectiveConfigs, Setting};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs;
+use crate::kafka::releases::{Release, ReleaseRange};
+use crate::model::nodes::possible_releases;
+
+/// All patch releases up to this one have the bug.
+const LAST_WITHOUT_FIX: Release = Release::new(3, 6);
+/// Only the early patch releases up to this one have it, and the log does not tell them apart.
+const LAST_WITH_BUG: Release = Release::new(3, 8);
+
+/// A static config such as `log.retention.hours` that a broker still describes, but does not apply.
+#[derive(Debug)]
+pub(crate) struct ForgottenSetting {
+    /// Its value is in the unit of the topic config.
+    pub setting: Setting,
+    /// The dynamic config that made the broker drop it.
+    pub trigger: Setting,
+    /// False if it depends on the patch release.
+    pub is_certain: bool,
+}
+
+impl EffectiveConfigs<'_> {
+    /// The static default of a topic config that a broker has replaced with Kafka's, or may have.
+    pub(crate) fn forgotten_setting(&self, broker: i32, key: &str) -> Option<ForgottenSetting> {
+        let releases = possible_releases(self.image, broker);
+        if releases.newest > LAST_WITH_BUG {
+            return None;
+        }
+        let settings = self.configured_topic_defaults(broker, key, releases);
+        self.find_forgotten(broker, key, settings.first()?, releases)
+    }
+
+    /// `setting` is what would otherwise give the topic config `key` its default.
+    // Kafka: DynamicLogConfig.reconfigure of 3.8.0 rebuilds the defaults of topics from the first
+    // synonym of each, and removes those whose first synonym is null.
+    pub(super) fn find_forgotten(
+        &self,
+        broker: i32,
+        key: &str,
+        setting: &Setting,
+        releases: ReleaseRange,
+    ) -> Option<ForgottenSetting> {
+        if releases.newest > LAST_WITH_BUG
+            || setting.source < ConfigSource::BrokerStatic
+            || setting.key == *broker_synonyms(key).first()?
+        {
+            return None;
+        }
+        let topic_config = configs::definition(ConfigResourceType::TOPIC, key)?;
+        if topic_config.is_default_in(releases.newest, setting.value.as_deref()) {
+            return None;
+        }
+
+        Some(ForgottenSetting {
+            setting: setting.clone(),
+            trigger: self.find_changed_topic_default(broker)?,
+            is_certain: releases.newest <= LAST_WITHOUT_FIX,
+        })
+    }
+
+    /// A dynamic config that gives topics a default, and does not just repeat the broker's file.
+    // Kafka: DynamicBrokerConfig.processReconfiguration compares the texts that were set.
+    fn find_changed_topic_default(&self, broker: i32) -> Option<Setting> {
+        for &key in configs::all().iter().filter_map(|known| known.broker_synonyms.first()) {
+            let settings = self.broker_settings(broker, key);
+            let Some(first) = settings.first() else { continue };
+            let repeats_file = settings
+                .iter()
+                .any(|it| it.source == ConfigSource::File && it.value == first.value);
+            if first.source < ConfigSource::BrokerStatic && !repeats_file {
+                return Some(first.clone());
+            }
+        }
+        None
+    }
+}
