@@ -248,3 +248,70 @@ def tiered_storage(c):
     c.edit([6], tiered)
     c.check("it starts with the other keys", c.restart(6) and c.can_write("old"))
     c.check_silence("tiered-storage-mismatch")
+
+
+@story
+def settings_of_controllers(c):
+    """Only the brokers have the counts of new topics, a session timeout and a check interval."""
+    misplaced = {
+        "broker.session.timeout.ms": 25000,
+        "default.replication.factor": 3,
+        "leader.imbalance.check.interval.seconds": 1,
+        "num.partitions": 3,
+    }
+    # Without a controlled shutdown, a broker leads until its session expires.
+    brokers = misplaced | {"controlled.shutdown.enable": "false"}
+    c.create(brokers=brokers, each={1: {"broker.session.timeout.ms": None}})
+    c.topic("orders", "6:4:5")
+
+    def is_led_by(broker):
+        return c.partitions()["orders", 0].leader == broker
+
+    c.do("kafka-topics --create --topic plain")
+    c.given("a new topic has one partition", ("plain", 1) not in c.partitions())
+    c.given("it has one replica", len(c.partitions()["plain", 0].replicas) == 1)
+    c.stop(6)
+    c.given("the session expires early", within(15, lambda: is_led_by(4)))
+    c.start(6)
+    c.settle()
+    c.given("the leader does not move back", not within(5, lambda: is_led_by(6)))
+
+    *others, last = misplaced
+    words = f"set {', '.join(others)} and {last} on the controllers"
+    c.audit("before").advises("config-mismatch", words)
+    c.edit([1], misplaced)
+    c.check("the controller starts", c.restart(1))
+    c.do("kafka-topics --create --topic wide")
+    c.check("a new topic has both counts", len(c.partitions()["wide", 2].replicas) == 3)
+    c.check("the leader moves back", within(10, lambda: is_led_by(6)))
+    c.check_silence("config-mismatch")
+    c.stop(6)
+    c.check("the session lasts", not within(15, lambda: is_led_by(4)))
+
+
+@story
+def settings_of_brokers(c):
+    """Only the controller has a retention of one day, a size limit, and no automatic topics."""
+    harmless = {"auto.create.topics.enable": "false", "message.max.bytes": 3000000}
+    retention = {"log.retention.hours": 24}
+    brokers = SMALL_CLUSTER | {"auto.create.topics.enable": None}
+    c.create([4], brokers=brokers, each={1: harmless | retention})
+    c.topic("orders", "4")
+    c.topic("large", "4")
+    c.write("orders", 100, age_ms=2 * DAY_MS)
+    time.sleep(3)
+    c.given("old messages are kept", c.read("orders") == 100)
+    c.given("a large message is refused", not c.can_write("large", size=LARGE))
+    c.write("automatic")
+    c.given("a topic is created automatically", ("automatic", 0) in c.partitions())
+
+    audit = c.audit("before")
+    audit.advises("config-mismatch", "enable and message.max.bytes on the brokers")
+    warning = audit.warning("config-mismatch", "set log.retention.hours on the brokers")
+    c.edit([4], harmless | retention)
+    c.check("large messages are accepted", c.restart(4) and c.can_write("large", size=LARGE))
+    c.write("another")
+    c.check("no topic is created automatically", ("another", 0) not in c.partitions())
+    c.check("the old messages are deleted", within(10, lambda: c.read("orders") == 0))
+    c.check("audit has warned of that", "delete messages" in warning, warning)
+    c.check_silence("config-mismatch")

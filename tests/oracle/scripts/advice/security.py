@@ -62,6 +62,25 @@ def authorizer_mismatch(c):
 
 
 @story
+def super_users_of_brokers(c):
+    """All nodes have an authorizer, but only the broker has super users."""
+    open_by_default = {"allow.everyone.if.no.acl.found": "true"}
+    c.create([4], every=AUTHORIZER_CLASS | open_by_default, brokers=SMALL_CLUSTER | SUPER_USERS)
+    c.topic("orders", "4")
+    c.do(acl("add", "alice", WRITE_ORDERS))
+    change = "kafka-configs --alter --topic orders --add-config segment.ms=3600000"
+    c.given("the super user writes", c.can_write("orders"))
+    c.given("it may not change the topic", not c.tool(change).is_accepted)
+
+    warning = c.audit("before").warning("config-mismatch", "set super.users on the controllers")
+    c.check("audit warns that this opens access", "open access" in warning, warning)
+    c.edit([1], SUPER_USERS)
+    c.check("it may change the topic", c.restart(1) and c.tool(change).is_accepted)
+    audit = c.audit("after")
+    c.check("the nodes agree", "config-mismatch" not in audit.codes, audit)
+
+
+@story
 def unenforced_acls(c):
     """The authorizer was disabled. It is enabled as advised, and then without the nodes' principal."""
     create_with_authorizer(c)
