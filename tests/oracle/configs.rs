@@ -15,3 +15,14 @@ fn files_are_refused_exactly_if_kafka_refuses_them() {
         assert!(status.success(), "{release}");
     }
 }
+
+#[test]
+fn kafka_accepts_what_we_propose_for_wrong_lines() {
+    let status = Command::new("python3")
+        .arg("-B")
+        .arg(project().join("tests/oracle/scripts/properties.py"))
+        .args(["lines", env!("CARGO_BIN_EXE_kraftlens"), "4.4.0", "1000"])
+        .status()
+        .unwrap();
+    assert!(status.success());
+}

@@ -2,6 +2,7 @@
 """Compares the checks of a server.properties with those of real Kafka.
 
 properties.py judge KRAFTLENS RELEASE SEEDS   for example: judge target/debug/kraftlens 3.9.2 300
+properties.py lines KRAFTLENS RELEASE COUNT   checks the corrections for that many wrong lines
 properties.py record                          asks Kafka again about tests/configs/answers.tsv
 
 Each seed gives two files: one with harmless edits, and one that also has mistakes. `judge` prints
@@ -12,6 +13,11 @@ The other results are only counted:
   warned        Kafka rejects a JAAS entry, a variable or a class, and kraftlens has a warning
   not checked   Kafka needs a JAAS file, and kraftlens says that it did not check that
   fails later   Kafka accepts it, but the node would fail to bind a port or to elect a leader
+
+`lines` misspells real keys, changes their units, and joins lines. It exits with 1 for any of these:
+  rejected      Kafka rejects the line that kraftlens proposes
+  other meaning That line sets something else, or another amount
+  overlooked    two settings are on one line, and kraftlens does not say so
 
 Kafka's answers are cached in target/oracle/config, so only the first run needs Java.
 """
@@ -26,6 +32,7 @@ import tempfile
 from collections import Counter, namedtuple
 from pathlib import Path
 
+from configs import wrong_lines
 from configs.files import ADVERTISED, LISTENERS, PROTOCOL_MAP, VALID_FILES, File
 from configs.mistakes import HARMLESS_EDITS, MISTAKES, apply_edits
 from support import kafka, kraftlens
@@ -161,6 +168,47 @@ def judge(binary, release, seed_count):
     return 1 if any(counts[result] for result in FAILURES) else 0
 
 
+def proposed_line(binary, release, base, wrong):
+    """Returns what kraftlens says about a wrong line, and the key and value that it proposes."""
+    with tempfile.NamedTemporaryFile(suffix=".properties") as file:
+        Path(file.name).write_text(f"{base}{wrong.text}\n")
+        output = kraftlens.output(binary, "audit", file.name, "--release", release, "-o", "json")
+
+    problems = json.loads(output)["configFiles"]["problems"]
+    fixes = "\n".join(fix["summary"] for problem in problems for fix in problem["fixes"])
+    if wrong.second:
+        return ("split" if "on a line of its own" in fixes else "overlooked"), None
+    if found := re.search(r"(?im)^replace \S+ with ([^\s=]+?)(?:=(\S+?))?\.?$", fixes):
+        return "proposed", (found[1], found[2] or wrong.value)
+    return ("no name" if problems else "not found"), None
+
+
+def judge_lines(binary, release, count):
+    """Prints the failures and a summary for each kind of mistake, and returns the exit status."""
+    base = (CONFIGS / "broker.properties").read_text()
+    lines = wrong_lines.generate(release, count, re.findall(r"(?m)^[^=]+", base))
+    results = {wrong: proposed_line(binary, release, base, wrong) for wrong in lines}
+    proposals = {wrong: line for wrong, (_, line) in results.items() if line}
+    texts = [f"{base}{key}={value}\n" for key, value in proposals.values()]
+    answers = dict(zip(proposals, ask_kafka(release, texts), strict=True))
+
+    counts = {kind: Counter() for kind in sorted({wrong.kind for wrong in lines})}
+    status = 0
+    for wrong, (result, line) in results.items():
+        if line and wrong_lines.meaning_of(*line) != wrong.meaning:
+            result = "other meaning"
+        elif line and not answers[wrong]["accepted"]:
+            result = "rejected"
+        counts[wrong.kind][result] += 1
+        if result in ("rejected", "other meaning", "overlooked"):
+            print(f"{result}: {wrong.text!r} -> {line} {answers.get(wrong, {}).get('message', '')}")
+            status = 1
+
+    for kind, counter in counts.items():
+        print(f"{kind}:", ", ".join(f"{count} {result}" for result, count in counter.most_common()))
+    return status
+
+
 def edited(role, changes):
     """Returns a valid file after the changes: `KEY=VALUE` sets a key, and `KEY` removes it."""
     lines = (CONFIGS / f"{role}.properties").read_text().splitlines()
@@ -189,6 +237,8 @@ def main(args):
     match args:
         case ["judge", binary, release, seed_count]:
             return judge(kraftlens.find(binary), release, int(seed_count))
+        case ["lines", binary, release, count]:
+            return judge_lines(kraftlens.find(binary), release, int(count))
         case ["record"]:
             record()
             return 0
