@@ -10,8 +10,8 @@ pub(super) enum Unit {
 }
 
 impl Unit {
-    /// Sizes are powers of 1024, like Kafka's defaults. `m` and `s` are no units: they could as well
-    /// be `ms` with a typo.
+    /// Sizes are powers of 1024, like Kafka's defaults. `m` and `s` are not units here, since they
+    /// could be `ms` with a typo.
     pub(super) fn parse(word: &str) -> Option<Self> {
         Some(match word {
             "ms" | "msec" | "msecs" | "millis" | "milliseconds" => Self::Time(1),
