@@ -297,6 +297,7 @@ pub mod unstable {
         pub use crate::history::shutdown::{BrokerStop, Shutdown, StopKind};
         pub use crate::history::{AffectedPartitions, BrokerPhase, PointInTime, Reassignment};
         pub use crate::image::Progress;
+        pub use crate::log::Break;
         pub use crate::model::nodes::EventTime;
     }
 

@@ -97,7 +97,7 @@ impl<'a> ConfigView<'a> {
     }
 
     fn resolve_inherited(&self, config: &ConfigKey, node: i32) -> Resolved {
-        let mut settings = self.configs_on(node).inherited_topic_settings(node, config.name);
+        let mut settings = self.effective().inherited_topic_settings(node, config.name);
         // Only the first synonym can be set dynamically.
         if let Some(key) = config.broker_synonyms.first() {
             self.apply_edits(&mut settings, node, key);
@@ -112,7 +112,7 @@ impl<'a> ConfigView<'a> {
 
     /// The value of a broker config on a node.
     pub(super) fn of_node(&self, node: i32, key: &str) -> Resolved {
-        let mut settings = self.configs_on(node).broker_settings(node, key);
+        let mut settings = self.effective().broker_settings(node, key);
         self.apply_edits(&mut settings, node, key);
         let first = settings.into_iter().find(|setting| setting.value.is_some());
 
@@ -133,10 +133,8 @@ impl<'a> ConfigView<'a> {
         self.files.iter().find(|file| file.node_id() == Some(node))
     }
 
-    /// A node without a file of its own is assumed to be like the brokers that have one.
-    fn configs_on(&self, node: i32) -> EffectiveConfigs<'a> {
-        let file = self.file_of(node).or_else(|| ServerProperties::choose_for_brokers(self.files));
-        EffectiveConfigs::new(self.image, file)
+    fn effective(&self) -> EffectiveConfigs<'a> {
+        EffectiveConfigs::from_files(self.image, self.files)
     }
 
     fn apply_edits(&self, settings: &mut Vec<Setting>, node: i32, key: &str) {

@@ -44,7 +44,7 @@ impl fmt::Display for Break {
 impl Log {
     /// What breaks the stretch that its state is built from, up to the cutoff. A log that merely
     /// ends early is unbroken: its state is old, but the cluster once had it.
-    pub fn find_break(&self) -> Option<Break> {
+    pub(crate) fn find_break(&self) -> Option<Break> {
         if self.archive_damage().is_some() {
             return Some(Break::DamagedArchive);
         }

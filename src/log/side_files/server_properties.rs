@@ -156,12 +156,6 @@ impl ServerProperties {
         dirs
     }
 
-    /// The file to take for the static configs of all brokers. A dedicated controller's file is no
-    /// evidence of them.
-    pub(crate) fn choose_for_brokers(files: &[Self]) -> Option<&Self> {
-        files.iter().find(|file| file.may_be_of_broker())
-    }
-
     /// Whether it has the role `broker`, or is an excerpt without any roles.
     pub(crate) fn may_be_of_broker(&self) -> bool {
         self.is_broker() || !self.has_roles()
