@@ -20,7 +20,7 @@ use crate::base::text::{HumanTime, TimeZone, escape_keeping_shell_quotes};
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
-use args::at_flag::{AtArg, MomentSpec};
+use args::at_flag::{AtArg, MomentSpec, settle};
 use args::global::GlobalArgs;
 use args::input_path;
 use clap::error::ErrorKind as ClapErrorKind;
@@ -301,6 +301,9 @@ impl Cli {
                 "relative to the last record, the requested time is {}",
                 HumanTime(time)
             ));
+        }
+        if !self.command.as_ref().is_some_and(Command::prints_kafka_tree) {
+            self.global.at = settle(when, self.global.at, path, &self.global);
         }
         Ok(())
     }

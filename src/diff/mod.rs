@@ -22,8 +22,8 @@ pub(crate) use comparison::RiskFilter;
 pub use comparison::{Comparison, Totals};
 pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use describe::{
-    describe_as_sentence, describe_registration_changes, describe_setting_change, describe_state,
-    format_ids, format_setting_value,
+    describe_as_sentence, describe_migrated, describe_registration_changes,
+    describe_setting_change, describe_state, format_ids, format_setting_value,
 };
 pub(crate) use replica_change::ReplicaChange;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};

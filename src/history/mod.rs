@@ -22,8 +22,8 @@ mod object_event;
 pub mod shutdown;
 
 pub use crate::model::nodes::BrokerPhase;
-pub(crate) use cluster::Interval;
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
+pub(crate) use cluster::{Interval, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use event_subject::EventSubject;
@@ -37,6 +37,7 @@ pub(crate) use events::event::{
 pub use events::index::HistoryIndex;
 pub use last_healthy::find_last_healthy;
 pub(crate) use last_healthy::{ProblemOnset, last_intact_offset};
+pub(crate) use log_activity::silence;
 pub(crate) use names::{
     ObjectName, Presence, ResolvedName, has_unnamed_topics, is_mentioned_in_log,
 };

@@ -51,7 +51,7 @@ pub(crate) struct Milestone {
     kind: Kind,
     /// `topic orders`, unescaped.
     object: String,
-    time: EventTime,
+    pub(crate) time: EventTime,
 }
 
 impl ObjectName {
@@ -160,7 +160,7 @@ impl Mentions {
         }
 
         let milestones = match event.kind {
-            ObjectEventKind::Created => &mut self.creations,
+            ObjectEventKind::Created | ObjectEventKind::Migrated => &mut self.creations,
             ObjectEventKind::Removed => &mut self.removals,
             _ => return,
         };

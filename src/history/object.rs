@@ -374,8 +374,13 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
         let is_in_snapshot =
             self.log.batch_of_record(record_ref).is_some_and(|batch| batch.in_snapshot());
+        let is_migrated =
+            change.before.is_none() && self.log.origin(record_ref).is_some_and(|it| it.is_migrated);
+        // The title would call it new.
+        let title = if is_migrated { None } else { title };
         let kind = match (change.before, change.after) {
             _ if is_in_snapshot => ObjectEventKind::InSnapshot,
+            _ if is_migrated => ObjectEventKind::Migrated,
             (None, _) => ObjectEventKind::Created,
             (Some(_), Some(_)) => ObjectEventKind::Changed,
             (Some(_), None) => ObjectEventKind::Removed,

@@ -15,6 +15,8 @@ named! {
         /// The object is in the initial snapshot, so it is unknown when it was set.
         InSnapshot = "held" => "in the snapshot",
         Created = "created" => "created",
+        /// The object was copied from ZooKeeper, so it is unknown when it was set.
+        Migrated = "migrated" => "migrated from ZooKeeper",
         /// The object was changed, or set to the same value again.
         Changed = "changed" => "changed",
         Removed = "removed" => "removed",

@@ -33,6 +33,7 @@ pub(crate) use batch::outline::read_outline;
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;
+pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
@@ -802,6 +803,7 @@ impl Log {
             position: reference.position(),
             in_snapshot: true,
             after: None,
+            is_migrated: false,
         })
     }
 

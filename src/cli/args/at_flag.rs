@@ -10,7 +10,7 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::history::{
     ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset, last_intact_offset,
 };
-use crate::log::{BaseSnapshot, Moment};
+use crate::log::{AtomicWrite, BaseSnapshot, Moment};
 use std::path::Path;
 
 /// The flag of commands that show one state.
@@ -19,7 +19,8 @@ pub(crate) struct AtArg {
     /// Show the state at this offset or time, or at last-healthy
     ///
     /// A time is RFC 3339 (2026-01-01T14:00:00Z) or a date, and UTC by default. `yesterday 14:00`,
-    /// `14:00` and `-2h` are relative to the last record.
+    /// `14:00` and `-2h` are relative to the last record. An offset inside a batch or a transaction
+    /// is moved to its end.
     #[arg(
         long,
         value_name = "OFFSET|TIME",
@@ -103,8 +104,55 @@ impl FromToArgs {
             }
             (from, _) => from,
         };
+        let to = match to {
+            Some(Moment::Offset(_)) => settle(self.to, to, path, global),
+            _ => to,
+        };
         Ok(HistoryBounds { from, to })
     }
+}
+
+/// Moves a moment out of the batch or the transaction that it is in, with a note. No node ever had
+/// the state in between. `moment` is what `spec` was resolved to.
+pub(crate) fn settle(
+    spec: Option<MomentSpec>,
+    moment: Option<Moment>,
+    path: &Path,
+    global: &GlobalArgs,
+) -> Option<Moment> {
+    let moment = moment?;
+    if spec == Some(MomentSpec::End) {
+        return Some(moment);
+    }
+    let Some((offset, write)) = find_split_write(moment, path, global) else { return Some(moment) };
+
+    let place = if write.is_transaction { "a transaction" } else { "a batch" };
+    let (settled, reason) = match write.last {
+        _ if spec == Some(MomentSpec::LastHealthy) => (write.before, ", so the state before it"),
+        Some(last) => (last, ", so the state at its end"),
+        None => (write.before, " that never ends, so the state before it"),
+    };
+    global.queue_note(format!(
+        "offset {offset} is inside {place}{reason} is used (offset {settled})"
+    ));
+    Some(Moment::Offset(settled))
+}
+
+/// Any error is reported when the state is read.
+fn find_split_write(
+    moment: Moment,
+    path: &Path,
+    global: &GlobalArgs,
+) -> Option<(Offset, AtomicWrite)> {
+    let log = global.with_moment(Some(moment)).with_own_queues().open_log(path).ok()?;
+
+    // A time after the records of a copy stays one, so that the answer says what is missing.
+    let is_after_records = !log.has_records_past_cutoff() || log.gap_after_cutoff().is_some();
+    if matches!(moment, Moment::Time(_)) && is_after_records {
+        return None;
+    }
+    let offset = log.cutoff_offset()?;
+    Some((offset, log.write_split_by(offset)?))
 }
 
 /// Resolves `--from` and `--to` against the log at a path. A time of day in `--to` is the first one

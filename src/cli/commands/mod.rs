@@ -82,6 +82,15 @@ impl Command {
         }
     }
 
+    /// Whether it prints what Kafka's own tools would, after any record.
+    pub(super) fn prints_kafka_tree(&self) -> bool {
+        match self {
+            Self::Tree(command) => command.has_kafka_format(),
+            Self::Shell(args) => args.compat,
+            _ => false,
+        }
+    }
+
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         match self {
             Self::Info(args) => check::info(args, global, console),

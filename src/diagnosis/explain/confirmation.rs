@@ -1,27 +1,41 @@
 //! Finds the cause that both a logged failure and the files show.
 //!
-//! The same code is not enough: a problem on another node, in another file or of another topic does
-//! not explain a message.
+//! The same code is not enough: a problem on another node, in another file, of another topic or
+//! from a later time does not explain a message.
 
-use super::catalog::{KnownMessage, MessageKind};
+use super::catalog::{Condition, KnownMessage, MessageKind};
+use super::incidents::{Incident, LogHistory};
 use super::server_log::{LoggedFailure, Subjects, partition_dir};
-use crate::base::ids::NodeId;
+use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::{Code, Problem, Subject, SubjectId};
+use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::diagnosis::rules::topics::no_offsets_topic;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
 use crate::evidence::{Cluster, Node};
+use crate::history::silence::MAX_FENCING_DELAY_MS;
 use crate::image::Image;
-use crate::log::file_name;
+use crate::log::{Log, file_name};
 
-/// The index of the cause in `diagnosis` that explains a failure.
+/// A cause that fits a failure.
+#[derive(Clone, Copy)]
+pub(crate) struct Confirmation {
+    /// Its index in the diagnosis.
+    pub index: usize,
+    /// False if the files do not show that it held at the time of the failure, and for its subject.
+    pub is_certain: bool,
+}
+
+/// The cause in `diagnosis` that explains a failure.
 pub(crate) fn find_confirming_cause(
     failure: &LoggedFailure,
     cluster: &Cluster,
     diagnosis: &Diagnosis,
-) -> Option<usize> {
+    history: &LogHistory,
+) -> Option<Confirmation> {
     let message = failure.message?;
     let subjects = &failure.subjects;
+    let image = diagnosis.audited_state.image();
 
     let mut candidates = Vec::new();
     for (index, cause) in diagnosis.causes.iter().enumerate() {
@@ -33,21 +47,108 @@ pub(crate) fn find_confirming_cause(
                 continue;
             };
             if is_in_other_file(problem, subjects)
-                || is_about_other_objects(problem, subjects, diagnosis.audited_state.image())
+                || is_about_other_objects(problem, subjects, image)
                 || is_about_other_config(problem, message, subjects)
             {
                 continue;
             }
+
+            // Files have no history, and a node that fails to start meets the last state.
+            let mut timing = TimeMatch::Same;
+            if !failure.is_of_startup && !matches!(cause.scope, Scope::Files | Scope::Node) {
+                timing = compare_times(problem, failure, image.log(), history);
+            }
+            if timing == TimeMatch::Other {
+                continue;
+            }
+
             candidates.push(Candidate {
                 lacks_offset: subjects.offset.is_none()
                     || problem.location.offset != subjects.offset,
                 is_only_a_note: !cause.needs_action(),
                 likelihood,
                 index,
+                is_certain: timing == TimeMatch::Same && !may_spare_partition(problem, failure),
             });
         }
     }
-    Some(candidates.into_iter().min()?.index)
+    let best = candidates.into_iter().min()?;
+    Some(Confirmation { index: best.index, is_certain: best.is_certain })
+}
+
+/// The index of the cause in `diagnosis` that reports an incident.
+pub(crate) fn find_cause_of_incident(incident: &Incident, diagnosis: &Diagnosis) -> Option<usize> {
+    let is_lasting_loss = incident.condition() == Condition::UncleanElection;
+    if incident.period.until.is_some() && !is_lasting_loss {
+        return None;
+    }
+
+    let codes = incident.condition().codes();
+    let subjects = incident.subjects();
+    let is_its_subject = |id: &SubjectId| match id {
+        SubjectId::Node(node) => incident.absences().iter().any(|it| it.broker == node.0),
+        SubjectId::Partition(topic, number) => subjects.contains(&*format!("{topic}-{number}")),
+        _ => false,
+    };
+    diagnosis.causes.iter().position(|cause| {
+        cause.problems().any(|problem| {
+            codes.iter().any(|code| has_code(problem, *code))
+                && problem.subjects.ids().any(is_its_subject)
+        })
+    })
+}
+
+/// Whether the message is about a partition, and the problem only about other nodes.
+fn may_spare_partition(problem: &Problem, failure: &LoggedFailure) -> bool {
+    let ids = Vec::from_iter(problem.subjects.ids());
+    !failure.is_of_startup
+        && failure.subjects.partition.is_some()
+        && ids
+            .iter()
+            .all(|id| matches!(id, SubjectId::Node(node) if Some(*node) != failure.logged_by))
+}
+
+/// Whether a problem existed when a failure was logged.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum TimeMatch {
+    Same,
+    Other,
+    Unknown,
+}
+
+fn compare_times(
+    problem: &Problem,
+    failure: &LoggedFailure,
+    log: &Log,
+    history: &LogHistory,
+) -> TimeMatch {
+    let Some(logged) = history.last_time_of(failure) else { return TimeMatch::Unknown };
+    let Some(recorded) = first_record_time(problem, log) else { return TimeMatch::Unknown };
+
+    // The record of any other problem may only be the last one that shows it.
+    let begins_with_record = problem.code.has(Property::Transient)
+        || problem.subjects.listed.iter().all(|subject| subject.event.is_some());
+    if recorded.millis_since(logged) > MAX_FENCING_DELAY_MS && begins_with_record {
+        return TimeMatch::Other;
+    }
+
+    // If the history could have explained this message, it would have.
+    if recorded <= logged && history.covers(logged) && failure.conditions().is_empty() {
+        return TimeMatch::Same;
+    }
+    TimeMatch::Unknown
+}
+
+/// `None` if any subject's record has no time, as in a snapshot.
+fn first_record_time(problem: &Problem, log: &Log) -> Option<Timestamp> {
+    let mut times = Vec::new();
+    for Subject { location, .. } in &problem.subjects.listed {
+        if !log.has_segment(location.file.as_ref()?) {
+            return None;
+        }
+        times.push(log.trusted_batch_at(location.offset?)?.header.max_timestamp);
+    }
+    times.into_iter().min()
 }
 
 /// The least is the best.
@@ -58,6 +159,7 @@ struct Candidate {
     /// Its position among the causes of the message.
     likelihood: usize,
     index: usize,
+    is_certain: bool,
 }
 
 /// Whether these may be the files of the node that logs under this id.
@@ -107,47 +209,30 @@ fn is_in_other_file(problem: &Problem, subjects: &Subjects) -> bool {
 }
 
 fn is_about_other_objects(problem: &Problem, subjects: &Subjects, image: &Image) -> bool {
-    // Lagging replicas explain a message about a node only if they all point to that node.
-    if let Some(node) = subjects.node
-        && subjects.topic.is_none()
-        && [Code::UNDER_MIN_ISR, Code::UNDER_REPLICATED_PARTITION].contains(&problem.code)
-    {
-        return !problem.faulty_nodes.contains(&node);
-    }
-
-    if !problem.has_itemized_subjects() || !problem.subjects.are_all_listed() {
+    if !problem.has_itemized_subjects() {
         return false;
     }
-    let mut nodes = Vec::new();
-    for id in problem.subjects.ids() {
-        if let SubjectId::Node(node) = id {
-            nodes.push(*node);
-        }
-    }
-    if let Some(node) = subjects.node
-        && subjects.topic.is_none()
-        && !nodes.is_empty()
-    {
-        return !nodes.contains(&node);
+
+    // A state that comes and goes explains only the errors about what it names.
+    let must_name_it = problem.code.has(Property::Transient);
+    if !must_name_it && !problem.subjects.are_all_listed() {
+        return false;
     }
 
-    let Some(topic) = subjects.topic.as_ref().and_then(|name| image.topics().by_name(name)) else {
-        return false;
-    };
-    let mut partitions = problem.subjects.ids().filter_map(SubjectId::partition).peekable();
-    if partitions.peek().is_some() {
-        return !partitions.any(|(name, index)| {
-            name == &**topic.name() && subjects.partition.is_none_or(|id| index == id)
+    let ids = Vec::from_iter(problem.subjects.ids());
+    if let Some(name) = &subjects.topic {
+        let partitions = Vec::from_iter(ids.iter().filter_map(|id| id.partition()));
+        let is_named = partitions.iter().any(|(topic, index)| {
+            topic == name && subjects.partition.is_none_or(|id| *index == id)
         });
+        // The message may have the topic's ID in place of its name.
+        let can_compare = !partitions.is_empty() && image.topics().by_name(name).is_some();
+        return !is_named && (must_name_it || can_compare);
     }
 
-    // A broker only explains the trouble of partitions that it has.
-    let Some(partition) = subjects.partition.and_then(|index| topic.partition(index)) else {
-        return false;
-    };
-    nodes.retain(|node| image.cluster().brokers().contains_key(&node.0));
-    let replicas = image.partition_view(partition).replicas;
-    !nodes.is_empty() && !replicas.iter().any(|id| nodes.contains(&NodeId(id)))
+    let Some(node) = subjects.node else { return false };
+    let is_named = ids.contains(&&SubjectId::Node(node)) || problem.faulty_nodes.contains(&node);
+    !is_named && (must_name_it || ids.iter().any(|id| matches!(id, SubjectId::Node(_))))
 }
 
 /// One code covers many settings, so the setting has to agree too.

@@ -594,6 +594,21 @@ pub(crate) fn describe_as_sentence(
     }
 }
 
+/// Like [`describe_as_sentence`], for an object that a migration has copied from ZooKeeper.
+pub(crate) fn describe_migrated(
+    difference: &Difference,
+    image: &Image,
+    reveals_secrets: bool,
+) -> String {
+    if difference.kind() != Kind::Acl {
+        let sentence = describe_as_sentence(difference, image, reveals_secrets);
+        return format!("{sentence}, migrated from ZooKeeper");
+    }
+    let describer =
+        Describer { before: image, after: image, reveals_secrets, is_cross_cluster: false };
+    format!("ACL migrated from ZooKeeper: {}", describer.describe_non_topic(difference))
+}
+
 /// What a node has registered differently, one phrase each: its rack, endpoints and log
 /// directories. Its state and its release are left out.
 pub(crate) fn describe_registration_changes(difference: &Difference, image: &Image) -> Vec<String> {

@@ -1,6 +1,7 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
 mod unreached;
+pub(crate) mod watched;
 
 use super::events::effects::MAX_KEPT_NAMES;
 use super::{ClusterEvent, Coverage, Elapsed, HistoryBounds, PointInTime};
@@ -57,7 +58,7 @@ pub struct Interval {
     pub start: PointInTime,
     /// The first record of the event that ended it, or the last record of the log.
     pub end: PointInTime,
-    /// Set if it began in a gap between two copies, at some point from this time to `start`.
+    /// Set if it began in a gap between two copies or in a silence, from this time to `start`.
     pub not_before: Option<Timestamp>,
     /// Whether it was already the case where the log begins.
     pub began_before_log: bool,

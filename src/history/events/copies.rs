@@ -25,7 +25,7 @@ impl HistoryRecorder {
 
             for difference in server_properties_differences(&previous.file, &copy.file) {
                 if self.selects_difference(&difference) {
-                    let update = Box::new(self.object_update(difference, false));
+                    let update = Box::new(self.object_update(difference, false, false));
                     let event = ClusterEvent {
                         not_before: Some(previous.time),
                         ..ClusterEvent::new(ClusterEventKind::OtherObject(update), point(copy))

@@ -45,6 +45,12 @@ impl fmt::Display for Durations {
     }
 }
 
+/// ` for at least 6m`, for what may have begun before its record.
+fn describe_minimum(elapsed: Elapsed) -> String {
+    let so_far = if elapsed.is_ongoing { " so far" } else { "" };
+    format!(" for at least {elapsed:#}{so_far}")
+}
+
 fn format_partition_count(count: u64) -> String {
     counted(Thousands(count), "partition", "partitions")
 }
@@ -72,6 +78,7 @@ impl TopicChange {
         let count = format_partition_count(partition_count);
         match self {
             Self::Created => format!("topic {name} created ({count})"),
+            Self::Migrated => format!("topic {name} migrated from ZooKeeper ({count})"),
             Self::Deleted => format!("topic {name} deleted ({count})"),
             Self::PartitionsAdded => format!("{count} added to topic {name}"),
         }
@@ -96,7 +103,11 @@ impl ClusterEvent {
 
     fn title_with_duration(&self, elapsed: Option<Elapsed>) -> String {
         let took = elapsed.map_or_else(String::new, |elapsed| format!(" in {elapsed:#}"));
-        let elapsed = elapsed.map_or_else(String::new, |elapsed| format!(" {elapsed}"));
+        let elapsed = match elapsed {
+            None => String::new(),
+            Some(elapsed) if self.follows_silence => describe_minimum(elapsed),
+            Some(elapsed) => format!(" {elapsed}"),
+        };
         match &self.kind {
             Kind::Election { leader, epoch, previous_leader, .. } => {
                 let again = if *previous_leader == Some(*leader) { " again" } else { "" };
@@ -114,7 +125,7 @@ impl ClusterEvent {
             Kind::Topic { change, name, partition_count, .. } => {
                 change.describe(name, *partition_count)
             }
-            Kind::OtherPartitionChanges => self.effects.describe(None).join("; "),
+            Kind::OtherPartitionChanges => self.effects.describe(self).join("; "),
             Kind::OtherObject(update) => update.description.clone(),
             Kind::MissingOffsets { first, last } => {
                 format!("offsets {first}-{last} are missing or damaged")
@@ -155,6 +166,7 @@ impl ClusterEvent {
     /// Describes this event's step as that of all `members`.
     fn node_title(&self, members: &[Self]) -> String {
         let (role, phrase) = match self.kind {
+            Kind::Broker(..) if self.may_be_clean_stop => ("broker", "stopped or down"),
             Kind::Broker(_, change) => ("broker", change.label()),
             Kind::Controller(_, change) => ("controller", change.label()),
             _ => ("broker", "restarted with different static configs"),
@@ -178,6 +190,7 @@ impl ClusterEvent {
                 let longest = group.children.iter().map(|other| other.duration).max().flatten();
                 match longest.filter(|longest| longest.ms >= 1000 || longest.is_ongoing) {
                     _ if is_repeated => format!("{title} {count} times, until {until}"),
+                    _ if group.children.iter().any(|other| other.follows_silence) => title,
                     Some(longest) if are_ongoing => format!("{title} {longest}"),
                     Some(longest) if !longest.is_ongoing => {
                         format!("{title} for up to {longest:#}")
@@ -192,13 +205,19 @@ impl ClusterEvent {
                 )
             }
             Kind::Topic { change: TopicChange::Created, .. } => format!("{count} topics created"),
+            Kind::Topic { change: TopicChange::Migrated, .. } => {
+                format!("{count} topics migrated from ZooKeeper")
+            }
             Kind::Topic { change: TopicChange::Deleted, .. } => format!("{count} topics deleted"),
             Kind::Topic { .. } => format!("partitions added to {count} topics"),
-            Kind::OtherObject(update) => match update.id.kind() {
-                model::Kind::Acl => format!("{count} ACLs changed"),
-                model::Kind::Scram => format!("{count} credentials changed"),
-                kind => format!("{count} {} changed", kind.plural()),
-            },
+            Kind::OtherObject(update) => {
+                let verb = if update.is_migrated { "migrated from ZooKeeper" } else { "changed" };
+                match update.id.kind() {
+                    model::Kind::Acl => format!("{count} ACLs {verb}"),
+                    model::Kind::Scram => format!("{count} credentials {verb}"),
+                    kind => format!("{count} {} {verb}", kind.plural()),
+                }
+            }
             _ => format!("partitions changed repeatedly, until {until}"),
         }
     }
@@ -302,7 +321,15 @@ impl ClusterEvent {
             }),
             _ => {}
         }
-        details.extend(self.effects.describe(self.duration));
+        details.extend(self.effects.describe(self));
+        if let Some(time) = self.not_before
+            && self.follows_silence
+        {
+            details.push(format!(
+                "it failed at or before this time, as the log was silent after {}",
+                HumanTime(time)
+            ));
+        }
         details
     }
 
@@ -313,17 +340,17 @@ impl ClusterEvent {
             details => format!("{}: {}", self.title(), details.join("; ")),
         };
         match self.not_before {
-            Some(time) => {
+            Some(time) if !self.follows_silence => {
                 format!("{summary} (between {} and {})", HumanTime(time), HumanTime(self.end.time))
             }
-            None => summary,
+            _ => summary,
         }
     }
 }
 
 impl PartitionEffects {
-    /// One phrase for each effect. `cause` is how long their cause lasted.
-    fn describe(&self, cause: Option<Elapsed>) -> Vec<String> {
+    /// One phrase for each effect. `cause` is the event that has them.
+    fn describe(&self, cause: &ClusterEvent) -> Vec<String> {
         let mut phrases = Vec::new();
         for (effect, verbs) in [
             (Effect::WentOffline, ["goes offline", "go offline"]),
@@ -339,7 +366,7 @@ impl PartitionEffects {
                 ["moves to another log directory", "move to another log directory"],
             ),
         ] {
-            phrases.extend(self.describe_effect(effect, verbs, cause));
+            phrases.extend(self.describe_effect(effect, verbs, Some(cause)));
         }
         phrases.extend(self.describe_unclean_elections());
         phrases.extend(self.describe_isr_departures());
@@ -371,7 +398,7 @@ impl PartitionEffects {
         &self,
         effect: Effect,
         [one, many]: [&str; 2],
-        cause: Option<Elapsed>,
+        cause: Option<&ClusterEvent>,
     ) -> Option<String> {
         if self.count(effect) == 0 {
             return None;
@@ -379,7 +406,7 @@ impl PartitionEffects {
         let (subject, is_one) = self.describe_partitions(effect);
         let text = format!("{subject} {}", if is_one { one } else { many });
 
-        let is_implied = match (self.durations(effect), cause) {
+        let is_implied = match (self.durations(effect), cause.and_then(|it| it.duration)) {
             (Some(durations), Some(cause)) if cause.is_ongoing => {
                 let mut both = durations;
                 both.add(cause.into());
@@ -387,7 +414,14 @@ impl PartitionEffects {
             }
             _ => false,
         };
-        Some(if is_implied { text } else { text + &self.describe_duration(effect) })
+        let duration = match self.durations(effect) {
+            _ if is_implied => String::new(),
+            Some(durations) if cause.is_some_and(|it| it.follows_silence) => {
+                describe_minimum(durations.shortest)
+            }
+            _ => self.describe_duration(effect),
+        };
+        Some(text + &duration)
     }
 
     /// ` for 6m`, or nothing if the effect has no duration.
@@ -501,6 +535,14 @@ impl Interval {
             durations.add(Elapsed { ms, is_ongoing: false }.into());
         }
         durations
+    }
+
+    /// `for 6m`, or a lower bound if it may have begun before its record.
+    pub(crate) fn describe_length(&self) -> String {
+        if self.not_before.is_some() {
+            return describe_minimum(self.durations().shortest).trim_start().to_owned();
+        }
+        self.durations().to_string()
     }
 
     /// What was the case: `broker 2 down`.

@@ -45,9 +45,14 @@ pub struct ClusterEvent {
     pub start: PointInTime,
     /// Its last record.
     pub end: PointInTime,
-    /// If it only shows in a snapshot after a gap, when that gap begins. It happened between then
-    /// and `start`.
+    /// If it only shows in a snapshot after a gap, or in a fencing after a silence, when that
+    /// begins. It happened between then and `start`.
     pub not_before: Option<Timestamp>,
+    /// Whether it is a failure that was recorded after a silence. Its durations are lower bounds.
+    pub(crate) follows_silence: bool,
+    /// Whether it is the fencing of a broker that led nothing, which may have been stopped cleanly.
+    // Kafka: BrokerHeartbeatManager.calculateNextBrokerState then skips the controlled shutdown.
+    pub(crate) may_be_clean_stop: bool,
     pub effects: PartitionEffects,
     /// How long the broker stayed down, the leader led, or the restart took. `None` for events
     /// without a duration.
@@ -142,6 +147,8 @@ named! {
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub(crate) enum TopicChange {
         Created = "topic-created",
+        /// It was copied from ZooKeeper, and is older.
+        Migrated = "topic-migrated",
         Deleted = "topic-deleted",
         PartitionsAdded = "partitions-added",
     }
@@ -201,6 +208,8 @@ pub(crate) struct ObjectUpdate {
     pub id: Id,
     pub subject: EventSubject,
     pub action: Action,
+    /// Whether it was copied from ZooKeeper, and is older.
+    pub is_migrated: bool,
     /// What happened, unescaped.
     pub description: String,
     /// The value of a config or quota, or the level of a feature. `None` if the object did not
@@ -216,6 +225,8 @@ impl ClusterEvent {
             start: point,
             end: point,
             not_before: None,
+            follows_silence: false,
+            may_be_clean_stop: false,
             effects: PartitionEffects::default(),
             duration: None,
             children: Vec::new(),
@@ -259,6 +270,9 @@ impl ClusterEvent {
             K::StaticConfigChange { .. } => "broker-reconfigured",
             K::Topic { change, .. } => change.name(),
             K::OtherPartitionChanges => "partitions-changed",
+            K::OtherObject(update) if update.is_migrated => {
+                return format!("{}-migrated", update.id.kind());
+            }
             K::OtherObject(update) => return format!("{}-{}", update.id.kind(), update.action),
             K::MissingOffsets { .. } => "missing",
             K::Reset(reset) => reset.event_name(),

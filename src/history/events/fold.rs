@@ -206,7 +206,9 @@ fn is_same_change_across_nodes(a: &ClusterEvent, b: &ClusterEvent) -> bool {
             && b.effects.is_empty()
     };
     match (&a.kind, &b.kind) {
-        (Kind::Broker(_, change), Kind::Broker(_, other)) => change == other && is_close(SECOND_MS),
+        (Kind::Broker(_, change), Kind::Broker(_, other)) => {
+            change == other && a.may_be_clean_stop == b.may_be_clean_stop && is_close(SECOND_MS)
+        }
         (Kind::Controller(_, change), Kind::Controller(_, other)) => {
             change == other && is_close(SECOND_MS)
         }
@@ -273,6 +275,7 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     match (&a.kind, &b.kind) {
         (Kind::OtherObject(a), Kind::OtherObject(b)) => {
             a.id.kind() == b.id.kind()
+                && a.is_migrated == b.is_migrated
                 && !is_level(&a.id)
                 && !is_level(&b.id)
                 && is_within(SECOND_MS)

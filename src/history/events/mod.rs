@@ -21,7 +21,8 @@ use super::{Coverage, EventSubject};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::base::problem::Defect;
 use crate::diff::{
-    Action, Difference, describe_as_sentence, describe_setting_change, for_each_record_diff,
+    Action, Difference, describe_as_sentence, describe_migrated, describe_setting_change,
+    for_each_record_diff,
 };
 use crate::history::events::event::{
     BrokerChange, ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
@@ -195,6 +196,7 @@ impl HistoryRecorder {
         offline_counts: Vec<(PointInTime, u64)>,
         coverage: Coverage,
     ) -> ClusterHistory {
+        self.mark_intervals_after_silences();
         let events = std::mem::take(&mut self.events);
         let events = self.select_and_fold(events);
         let mut intervals = std::mem::take(&mut self.intervals);
@@ -218,6 +220,23 @@ impl HistoryRecorder {
             self.prepend_former_log(&mut history);
         }
         history
+    }
+
+    /// What began with a failure that was recorded late may be as old as that failure.
+    fn mark_intervals_after_silences(&mut self) {
+        let late = self.events.iter().filter(|event| event.follows_silence);
+        let by_start: BTreeMap<Offset, &ClusterEvent> =
+            late.map(|event| (event.start.offset, event)).collect();
+
+        for interval in &mut self.intervals {
+            let start = interval.start.offset;
+            if let Some((_, event)) = by_start.range(..=start).next_back()
+                && start <= event.end.offset
+                && interval.severity().is_some()
+            {
+                interval.not_before = event.not_before;
+            }
+        }
     }
 
     /// Folds the events, and applies the bounds and the selection.
@@ -267,7 +286,9 @@ impl HistoryRecorder {
 
     fn mark_inferred(&self, events: &mut [ClusterEvent]) {
         for event in events {
-            event.not_before = self.log().gap_ending_at(event.start.offset).map(|gap| gap.from);
+            if let Some(gap) = self.log().gap_ending_at(event.start.offset) {
+                event.not_before = Some(gap.from);
+            }
             self.mark_inferred(&mut event.children);
         }
     }
@@ -309,6 +330,10 @@ impl HistoryRecorder {
         origin.map_or(self.history_start, |origin| {
             PointInTime { offset: origin.offset, time: origin.time }.max(self.history_start)
         })
+    }
+
+    fn is_migrated(&self, record_ref: RecordRef) -> bool {
+        self.log().origin(record_ref).is_some_and(|origin| origin.is_migrated)
     }
 
     /// Adds an event and returns its index.
@@ -426,6 +451,7 @@ impl HistoryRecorder {
         change: &Change,
         only_side_effects: bool,
     ) -> Vec<ClusterEvent> {
+        let is_migrated = self.is_migrated(record_ref);
         let mut events = Vec::new();
         for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
             // Voters that come and go are controller events.
@@ -435,7 +461,7 @@ impl HistoryRecorder {
                 && !has_own_event_kind
                 && self.selects_difference(&difference)
             {
-                let update = Box::new(self.object_update(difference, is_side_effect));
+                let update = Box::new(self.object_update(difference, is_side_effect, is_migrated));
                 events.push(ClusterEvent::new(
                     ClusterEventKind::OtherObject(update),
                     self.log_point_of(record_ref),
@@ -460,7 +486,12 @@ impl HistoryRecorder {
         self.options.selection.selects_object(&RecordSubject { kind, id, ..subject })
     }
 
-    fn object_update(&self, difference: Difference, is_side_effect: bool) -> ObjectUpdate {
+    fn object_update(
+        &self,
+        difference: Difference,
+        is_side_effect: bool,
+        is_migrated: bool,
+    ) -> ObjectUpdate {
         let reveal = self.options.reveals_secrets;
         let values = difference.old_and_new(if difference.kind() == Kind::Feature {
             "level"
@@ -474,6 +505,7 @@ impl HistoryRecorder {
             Id::Config(_, key) | Id::StaticConfig(_, key) if is_side_effect => {
                 describe_setting_change(key, before.as_ref(), after.as_ref())
             }
+            _ if is_migrated => describe_migrated(&difference, &self.empty_image, reveal),
             _ => describe_as_sentence(&difference, &self.empty_image, reveal),
         };
         let record = difference.after_record.or(difference.before_record);
@@ -483,6 +515,7 @@ impl HistoryRecorder {
             id: difference.id,
             subject,
             action: difference.action,
+            is_migrated,
             description,
             before,
             after,

@@ -5,6 +5,7 @@ use super::node_changes::{BrokerLife, controller_change};
 use crate::base::ids::{Epoch, NodeId};
 use crate::diff::{Action, describe_registration_changes, for_each_record_diff};
 use crate::history::shutdown::has_clean_shutdown_file;
+use crate::history::silence::{MIN_SILENCE_MS, Silence};
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime,
     ReleaseChange,
@@ -16,8 +17,6 @@ use crate::model::{Id, Object, ObjectData, RecordSubject};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A shorter silence before an election is the usual time between two records.
-const MIN_NO_LEADER_MS: i64 = 2_000;
 /// After this long without a leader, the last known state of the brokers says nothing.
 const BROKER_STATE_EXPIRY_MS: i64 = 60_000;
 
@@ -83,12 +82,33 @@ impl HistoryRecorder {
             if matches!(change, BrokerChange::Started | BrokerChange::StartedUncleanly) {
                 self.events[index].registration_changes = self.registration_changes(image_change);
             }
+            if matches!(change, BrokerChange::Down | BrokerChange::StartedUncleanly) {
+                self.note_doubts_about_failure(id, index);
+            }
             self.flush_transitions();
             index
         });
         if state != old_state {
             self.enter_broker_phase(id, state, event);
         }
+    }
+
+    /// Marks the failure of a broker that may be older than its record, or no failure at all.
+    fn note_doubts_about_failure(&mut self, id: i32, index: usize) {
+        let Some(tracked) = self.nodes.brokers.get(&id) else { return };
+        let last_seen = self.intervals[tracked.interval_index].start.offset;
+        let start = self.events[index].start;
+        let silence = Silence::hiding_failure(self.log(), last_seen, start.offset);
+        let is_inferred = self.log().gap_ending_at(start.offset).is_some();
+
+        let event = &mut self.events[index];
+        if let Some(silence) = silence {
+            event.not_before = Some(silence.start.time);
+            event.follows_silence = true;
+        }
+        event.may_be_clean_stop = event.kind == ClusterEventKind::Broker(id, BrokerChange::Down)
+            && !is_inferred
+            && !self.partitions.was_just_deposed(NodeId(id), start);
     }
 
     /// Ends the broker's interval, and begins the next one with `event`.
@@ -287,7 +307,7 @@ impl HistoryRecorder {
         let start = self.log_point_of(new.record);
         let silent_since = self
             .previous_batch_end
-            .filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_NO_LEADER_MS);
+            .filter(|last| self.has_seen_no_op && start.millis_since(*last) >= MIN_SILENCE_MS);
         let old = self.nodes.leader.take();
         if let Some(old) = &old {
             self.close_interval(old.interval_index, silent_since.unwrap_or(start));
@@ -334,6 +354,7 @@ impl HistoryRecorder {
             && fencing.effects.is_empty()
         {
             fencing.kind = ClusterEventKind::Broker(id, BrokerChange::StoppedCleanly);
+            fencing.may_be_clean_stop = false;
             self.intervals[tracked.interval_index].kind =
                 IntervalKind::Broker { id, state: BrokerPhase::StoppedCleanly };
         }

@@ -37,6 +37,8 @@ pub(super) struct PartitionTracker {
     pending_since: Option<PointInTime>,
     /// Whether any of them has shrunk an ISR.
     has_pending_shrink: bool,
+    /// The batch in which each broker last lost a leadership, whether that is selected or not.
+    last_depositions: HashMap<NodeId, Option<PointInTime>>,
     /// The offline partitions, each with its index in `outages`.
     outage_by_partition: HashMap<(Uuid, i32), usize>,
     outages: Vec<Outage>,
@@ -137,6 +139,11 @@ impl PartitionTracker {
         self.pending_since.is_some_and(|first| now.millis_since(first) > MAX_CAUSE_DELAY_MS)
     }
 
+    pub(super) fn was_just_deposed(&self, broker: NodeId, now: PointInTime) -> bool {
+        let last = self.last_depositions.get(&broker).copied().flatten();
+        last.is_some_and(|last| now.millis_since(last) <= MAX_CAUSE_DELAY_MS)
+    }
+
     pub(super) fn known_topic_name(&self, topic: Uuid) -> Option<Arc<str>> {
         self.topic_names.get(&topic).cloned()
     }
@@ -193,7 +200,9 @@ impl HistoryRecorder {
         self.name_topic(topic);
         if !self.is_loading_initial_state {
             self.flush_transitions();
-            let kind = self.topic_event_kind(TopicChange::Created, topic.id(), 0);
+            let is_migrated = self.is_migrated(record);
+            let change = if is_migrated { TopicChange::Migrated } else { TopicChange::Created };
+            let kind = self.topic_event_kind(change, topic.id(), 0);
             self.push_event(kind, record, self.selects_object(Id::Topic(topic.id())));
         }
     }
@@ -271,6 +280,7 @@ impl HistoryRecorder {
         self.flush_transitions();
         let first = partitions.first()?.creation_record();
         let last = self.log_point_of(partitions.last()?.creation_record());
+        let is_migrated = self.is_migrated(first);
         let continues = self.last_unemitted_event().is_some_and(|event| {
             let ClusterEventKind::Topic { change, id: topic, partition_count, .. } = event.kind
             else {
@@ -278,7 +288,9 @@ impl HistoryRecorder {
             };
             topic == id
                 && change != TopicChange::Deleted
-                && (event.end.time == last.time || partition_count == 0)
+                && (event.end.time == last.time
+                    || partition_count == 0
+                    || (change == TopicChange::Migrated && is_migrated))
         });
         if !continues {
             let kind = self.topic_event_kind(TopicChange::PartitionsAdded, id, 0);
@@ -305,6 +317,9 @@ impl HistoryRecorder {
             self.flush_pending_shrinks();
         }
         self.track_isr_returns(topic, after);
+        if before.leader() != after.leader() {
+            self.partitions.last_depositions.insert(before.leader(), self.current_batch_end);
+        }
 
         let change = PartitionTransition {
             old_leader: if selected.leader { before.leader() } else { after.leader() },

@@ -292,7 +292,15 @@ impl HistoryRecorder {
             subject.principal = Some(format!("User:{user}"));
         }
         let action = Action::Removed;
-        let update = ObjectUpdate { id, subject, action, description, before: None, after: None };
+        let update = ObjectUpdate {
+            id,
+            subject,
+            action,
+            is_migrated: false,
+            description,
+            before: None,
+            after: None,
+        };
         self.flush_transitions();
         self.push_event(ClusterEventKind::OtherObject(Box::new(update)), record_ref, is_selected);
     }

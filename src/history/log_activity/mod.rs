@@ -5,6 +5,7 @@
 
 mod buckets;
 mod registrations;
+pub(crate) mod silence;
 mod stalls;
 
 pub use buckets::{RecordType, TimeBucket};

@@ -462,34 +462,6 @@ fn uptime_ms_after_cutoff(log: &Log) -> i64 {
     ahead
 }
 
-/// Whether the log continues for `ms` after `image`, during which exactly the brokers serve clients
-/// that do in `image`. False if none does.
-pub(crate) fn keeps_running_unchanged(image: &Image, ms: i64) -> bool {
-    let brokers = image.cluster().brokers().values();
-    let serving: BTreeSet<i32> =
-        brokers.filter(|it| !it.fenced && !it.in_controlled_shutdown).map(|it| it.id).collect();
-    let now = image.provenance();
-    let log = image.log().with_cutoff(None);
-
-    let later = log.split_batches_at_offset(now.offset).0..log.batch_count();
-    for batch in later.filter_map(|index| log.batch(index)).filter(Batch::may_be_applied) {
-        if batch.header.max_timestamp.millis_since(now.time) >= ms {
-            // A new epoch after a silence may be a restart of the whole cluster.
-            return !serving.is_empty() && batch.header.epoch == now.epoch;
-        }
-        for (offset, event) in broker_events(&batch, &mut false, false) {
-            match event {
-                E::Unfenced if offset > now.offset => return false,
-                E::ShutdownStarted(id) | E::FencedUncleanly(id) if serving.contains(&id) => {
-                    return false;
-                }
-                _ => {}
-            }
-        }
-    }
-    false
-}
-
 /// The voters that are combined nodes and whose broker is down or leaving, if the others are no
 /// majority.
 pub(crate) fn stopped_voters_if_no_quorum(image: &Image) -> Option<Vec<i32>> {

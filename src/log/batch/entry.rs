@@ -348,6 +348,7 @@ impl<'a> Batch<'a> {
             time,
             in_snapshot: self.in_snapshot(),
             after: self.log.gap_ending_at(offset).map(|gap| gap.from),
+            is_migrated: !self.in_snapshot() && self.log.is_migrated(record),
         }
     }
 
@@ -374,6 +375,8 @@ pub struct Origin {
     pub in_snapshot: bool,
     /// Set if the record is only inferred from two states: the time of the earlier one.
     pub after: Option<Timestamp>,
+    /// Whether the record is a copy of an older object in ZooKeeper, made by a migration (KIP-866).
+    pub is_migrated: bool,
 }
 
 impl Origin {

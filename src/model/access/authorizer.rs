@@ -16,6 +16,8 @@ pub struct Authorizer {
     pub settings: AuthorizerSettings,
     /// Whether records are lost, so that nothing follows from the absence of an ACL.
     pub(crate) may_lack_acls: bool,
+    /// Whether a later record shows that an authorizer was enabled.
+    pub(super) has_later_acl: bool,
 }
 
 /// What the authorizer answers, and why.
@@ -51,6 +53,7 @@ impl Authorizer {
             acls: AclSet::from_image(image),
             settings: AuthorizerSettings::new(image, files),
             may_lack_acls: image.is_incomplete(),
+            has_later_acl: false,
         }
     }
 
@@ -102,6 +105,7 @@ impl Authorizer {
     pub(crate) fn is_probably_disabled(&self) -> bool {
         !self.settings.knows_authorizer()
             && !self.may_lack_acls
+            && !self.has_later_acl
             && self.acls.iter().next().is_none()
     }
 

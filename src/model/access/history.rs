@@ -2,13 +2,15 @@
 
 use super::past_settings::{PastSettings, RolePeriods};
 use super::settings::AUTHORIZER_KEY;
-use super::{Acl, AclSet, Authorizer, Deciders, Period};
+use super::{Acl, AclSet, Authorizer, Deciders, Period, Resources, Scope};
 use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::image::{
     Broker, Change, EventFilter, Image, Observer, RecordResolver, ReplayPass, State,
 };
+use crate::kafka::codes::AclOperation;
 use crate::log::{FormerLog, Log, Reset, ServerProperties};
 use crate::model::nodes::EventTime;
+use crate::record::{AccessControlEntryRecord, RegisterBrokerRecord};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -51,7 +53,11 @@ impl AccessHistory {
         }
         let last_known = Vec::from_iter(last_known.into_values());
 
-        let authorizer = Authorizer::new(image, if files.is_empty() { &last_known } else { files });
+        let mut authorizer =
+            Authorizer::new(image, if files.is_empty() { &last_known } else { files });
+        if authorizer.is_probably_disabled() {
+            authorizer.has_later_acl = gets_acl_before_restart(image);
+        }
         let supports_ranges = authorizer.acls.supports_ranges;
         let mut pass = ReplayPass::new(
             log,
@@ -245,6 +251,21 @@ impl Observer for AccessRecorder<'_> {
     }
 }
 
+/// Whether an ACL is created after this state, and before any broker restarts. Creating one takes
+/// an authorizer, and enabling that takes a restart.
+fn gets_acl_before_restart(image: &Image) -> bool {
+    let log = image.log();
+    let Some(cutoff) = log.cutoff_offset() else { return false };
+    let later = log.split_batches_at_offset(cutoff).0..log.batch_count();
+    let batches =
+        log.folded_batches_in(later).filter(|it| it.may_be_applied() && !it.header.is_control());
+
+    let mut types =
+        batches.flat_map(|batch| batch.records().flatten()).filter_map(|it| it.api_key());
+    let deciding = [AccessControlEntryRecord::API_KEY, RegisterBrokerRecord::API_KEY];
+    types.find(|key| deciding.contains(key)) == Some(AccessControlEntryRecord::API_KEY)
+}
+
 fn record_time(log: &Log, record: RecordRef) -> Option<EventTime> {
     log.origin(record).as_ref().map(EventTime::from)
 }
@@ -260,6 +281,36 @@ impl AccessHistory {
     pub(crate) fn has_acl_for(&self, principal: &super::Principal) -> bool {
         self.all_acls.with_principal(principal).next().is_some()
             || self.former.as_ref().is_some_and(|former| former.1.has_acl_for(principal))
+    }
+
+    /// Whether the ACLs in the log are what the authorizer goes by, as far as the files show.
+    pub(crate) fn is_decided_by_acls(&self) -> bool {
+        self.authorizer.settings.custom_authorizer().is_none()
+            && self.all_acls.iter().next().is_some()
+    }
+
+    /// When the ACLs did not allow a request, each time with the DENY if there was one.
+    pub(crate) fn denials(
+        &self,
+        scope: &Scope,
+        operation: AclOperation,
+    ) -> Vec<(Period, Option<&Acl>)> {
+        let mut denials = Vec::new();
+        let mut decided = Vec::new();
+        for acl in self.all_acls.all_covering(scope).filter(|it| it.matches_operation(operation)) {
+            decided.push(acl.period);
+            if !acl.is_allow() {
+                denials.push((acl.period, Some(acl)));
+            }
+        }
+        denials.extend(Period::default().without(decided).into_iter().map(|it| (it, None)));
+        denials
+    }
+
+    /// When no ACL allowed anybody anything on a resource.
+    pub(crate) fn periods_without_grant(&self, resources: &Resources) -> Vec<Period> {
+        let grants = self.all_acls.for_resources(resources).filter(|acl| acl.is_allow());
+        Period::default().without(grants.map(|acl| acl.period).collect())
     }
 
     /// Whether any known value of `super.users` has this principal.

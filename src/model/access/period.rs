@@ -4,7 +4,7 @@ use crate::base::sort::sort_by_key;
 use crate::model::nodes::EventTime;
 
 /// A stretch of the log. Its ends are ordered by offset, because clocks can go back.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Period {
     /// The record with which it began. `None` if that is unknown.
     pub since: Option<EventTime>,
@@ -25,6 +25,17 @@ impl Period {
             Some(earliest_end) => earliest_end < since.time,
             None => since.after.is_some() && until.offset == since.offset,
         }
+    }
+
+    pub(crate) fn overlaps(self, other: Self) -> bool {
+        self.start_offset() <= other.end_offset() && other.start_offset() <= self.end_offset()
+    }
+
+    /// From the earlier start to the later end.
+    pub(crate) fn spanning(self, other: Self) -> Self {
+        let first = std::cmp::min_by_key(self, other, Self::start_offset);
+        let last = std::cmp::max_by_key(self, other, Self::end_offset);
+        Self { since: first.since, until: last.until }
     }
 
     pub(super) fn start_offset(&self) -> i64 {

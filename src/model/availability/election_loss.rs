@@ -7,7 +7,7 @@ use crate::image::{Partition, RecordResolver};
 /// Kafka also marks a partition as RECOVERING when its leader merely returns after a crash. What
 /// that crash itself lost shows only in the replicas' files.
 // Kafka: PartitionChangeBuilder.tryElection, LeaderRecoveryState.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum ElectionLoss {
     /// The only replica, or the last known leader, was elected again.
     Nothing,

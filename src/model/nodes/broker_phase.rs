@@ -6,7 +6,7 @@ use crate::source::RecordRef;
 
 named! {
     /// What a broker is doing.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
     pub enum BrokerPhase {
         /// Registered and unfenced.
         Up = "broker-up" => "up",

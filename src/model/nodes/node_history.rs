@@ -38,7 +38,7 @@ impl From<&Origin> for EventTime {
         Self {
             offset: origin.offset,
             time: origin.time,
-            is_exact: !origin.in_snapshot && origin.after.is_none(),
+            is_exact: !origin.in_snapshot && origin.after.is_none() && !origin.is_migrated,
             after: origin.after,
         }
     }
@@ -88,7 +88,7 @@ pub struct NodeHistory {
     last_self_registrations: BTreeMap<i32, RecordRef>,
     pub(super) voters: BTreeSet<NodeId>,
     has_dynamic_quorum: bool,
-    /// Each leader, with the start of the first of its consecutive epochs.
+    /// The winner of each election, and its time.
     pub(crate) leader_changes: Vec<(NodeId, EventTime)>,
     /// The registrations of each broker with which its static configs changed.
     static_config_changes: BTreeMap<i32, VecDeque<RecordRef>>,
@@ -242,9 +242,7 @@ impl Observer for &mut NodeHistory {
                 if !self.has_dynamic_quorum {
                     self.set_voters(after.voters.iter().copied().collect(), since);
                 }
-                if self.leader_changes.last().is_none_or(|(leader, _)| *leader != after.leader) {
-                    self.leader_changes.push((after.leader, since));
-                }
+                self.leader_changes.push((after.leader, since));
             }
             _ => {}
         }

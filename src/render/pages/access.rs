@@ -2,7 +2,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::text::{HumanTime, Thousands, counted, join_with_noun, to_sentence, truncate_end};
-use crate::history::HistoryBounds;
+use crate::history::{HistoryBounds, ObjectName, Presence};
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::Moment;
@@ -349,8 +349,13 @@ fn missing_topic_note(image: &Image, resources: &Resources) -> Option<String> {
         return None;
     }
 
-    let mut note = to_sentence(&format!("{resources} does not exist; ACLs apply to its name"));
     let selector = Selector::Named(Kind::Topic, (*resources.name).into());
+    let name = ObjectName { text: format!("topic:{}", resources.name), selector: selector.clone() };
+    if let Presence::Removed(removal) = name.resolve(image).presence {
+        return Some(format!("Topic {} was deleted {}.", resources.name, removal.time));
+    }
+
+    let mut note = to_sentence(&format!("{resources} does not exist; ACLs apply to its name"));
     if let Some(hint) = suggest_names(&selector, image, &[]) {
         note += &format!(" {}", to_sentence(&hint.to_string()));
     }

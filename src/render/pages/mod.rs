@@ -11,6 +11,6 @@ pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;
 pub(crate) mod recovery;
-mod server_log;
+pub(crate) mod server_log;
 pub(crate) mod verify;
 pub(crate) mod whatif;

@@ -1,16 +1,21 @@
 //! The failures of a server log, for `explain` and `audit --server-log`.
 
+use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
-use crate::base::text::{Thousands, truncate_end};
-use crate::diagnosis::explain::{CauseAnswer, KnownMessage, LoggedFailure, Subjects, Timing};
+use crate::base::text::{Rfc3339, Thousands, counted, join_and, truncate_end};
+use crate::diagnosis::explain::{
+    CauseAnswer, Entries, Incident, KnownMessage, LogHistory, LoggedFailure, Obstacle, Subjects,
+    Timing, Zone,
+};
 use crate::render::{Page, Row, Tone};
 
 const MAX_OTHER_FAILURES: usize = 5;
+const MAX_OTHER_INCIDENTS: usize = 20;
 const MAX_SHORT_QUOTE_COLUMNS: usize = 160;
 
 impl Page {
-    /// What Kafka logged, where, and about what.
-    pub(crate) fn add_logged_failure(&mut self, failure: &LoggedFailure) {
+    /// What Kafka logged, where, and about what. `times` are further rows that say when.
+    pub(crate) fn add_logged_failure(&mut self, failure: &LoggedFailure, times: Vec<Row>) {
         let mut rows = vec![Row::new(line_label(failure), with_count(&failure.text, failure))];
         if let Some(context) = &failure.context {
             rows.push(Row::new("Context", truncate_end(context, MAX_SHORT_QUOTE_COLUMNS)));
@@ -22,6 +27,7 @@ impl Page {
         if !subjects.is_empty() {
             rows.push(Row::new("Subject", subjects.join(", ")));
         }
+        rows.extend(times);
         if failure.timing == Timing::BeforeSuccessfulStart {
             rows.push(Row::note("The node has started successfully since then."));
         }
@@ -50,24 +56,45 @@ impl Page {
         self.paragraph(rows);
     }
 
-    /// One row for each failure but the leading one.
-    pub(crate) fn add_other_failures(&mut self, all: &[LoggedFailure], leading: &LoggedFailure) {
-        let mut others = all.iter().filter(|failure| !std::ptr::eq(*failure, leading));
-        let mut rows = Vec::new();
+    /// The entries that an incident explains, and the records behind it.
+    pub(crate) fn add_incident(&mut self, incident: &Incident, entries: &Entries) {
+        let failure = &entries.failure;
+        let mut rows = vec![Row::new(line_label(failure), with_count(&failure.text, failure))];
+        rows.extend(logged_row(entries));
+        for clause in incident.describe_records() {
+            rows.push(Row::new("Cause", clause));
+        }
+        for other in incident.entries.iter().filter(|it| it.failure.line != failure.line) {
+            rows.push(failure_row(&other.failure, failure));
+        }
+        self.paragraph(rows);
+    }
+
+    /// One row for each failure but the leading one. `history` has the entries of some messages
+    /// sorted by their causes, and these rows replace those of the messages.
+    pub(crate) fn add_other_failures(
+        &mut self,
+        all: &[LoggedFailure],
+        leading: &LoggedFailure,
+        history: &LogHistory,
+    ) {
+        let mut rows = incident_rows(history, leading);
+        for (obstacle, entries) in &history.unexplained {
+            if entries.failure.line != leading.line {
+                rows.push(unexplained_row(*obstacle, entries, leading));
+            }
+        }
+        if history.omitted_count > 0 {
+            let entries = counted(history.omitted_count, "more entry was", "more entries were");
+            rows.push(Row::new("", format!("{entries} not looked up")));
+        }
+
+        let mut others = all.iter().filter(|failure| {
+            failure.line != leading.line
+                && (failure.is_of_startup || !history.has_entries_like(failure))
+        });
         for failure in others.by_ref().take(MAX_OTHER_FAILURES) {
-            let mut text = match failure.message {
-                Some(message) => message.meaning.to_owned(),
-                None => truncate_end(&failure.text, MAX_SHORT_QUOTE_COLUMNS),
-            };
-            if let Some(node) = failure.logged_by
-                && failure.logged_by != leading.logged_by
-            {
-                text = format!("Node {node}: {text}");
-            }
-            if failure.timing == Timing::BeforeSuccessfulStart {
-                text.push_str(" The node has started since.");
-            }
-            rows.push(Row::new(line_label(failure), with_count(&text, failure)));
+            rows.push(failure_row(failure, leading));
         }
         rows.extend(Row::and_n_more(others.count() as u64));
 
@@ -77,6 +104,85 @@ impl Page {
             self.rows(rows);
         }
     }
+}
+
+fn failure_row(failure: &LoggedFailure, leading: &LoggedFailure) -> Row {
+    let mut text = match failure.message {
+        Some(message) => message.meaning.to_owned(),
+        None => truncate_end(&failure.text, MAX_SHORT_QUOTE_COLUMNS),
+    };
+    if let Some(node) = failure.logged_by
+        && failure.logged_by != leading.logged_by
+    {
+        text = format!("Node {node}: {text}");
+    }
+    if failure.timing == Timing::BeforeSuccessfulStart {
+        text.push_str(" The node has started since.");
+    }
+    Row::new(line_label(failure), with_count(&text, failure))
+}
+
+fn incident_rows(history: &LogHistory, leading: &LoggedFailure) -> Vec<Row> {
+    let mut others = history
+        .incidents
+        .iter()
+        .filter(|incident| incident.entries.iter().all(|it| it.failure.line != leading.line));
+
+    let mut rows = Vec::new();
+    for incident in others.by_ref().take(MAX_OTHER_INCIDENTS) {
+        let first = &incident.entries[0];
+        let count: u64 = incident.entries.iter().map(|it| it.failure.count).sum();
+        let mut remarks = vec![counted(count, "entry", "entries")];
+        remarks.extend(incident.describe_ending().map(str::to_owned));
+        match first.zone {
+            _ if first.wall.is_none() => remarks.push("if logged at that time".to_owned()),
+            Zone::Assumed(zone) => remarks.push(format!("if logged in {zone}")),
+            Zone::Known(_) | Zone::Unknown => {}
+        }
+        let text = format!("{} ({})", incident.describe(), remarks.join(", "));
+        rows.push(Row::new(line_label(&first.failure), text));
+    }
+    rows.extend(Row::and_n_more(others.count() as u64));
+    rows
+}
+
+fn unexplained_row(obstacle: Obstacle, entries: &Entries, leading: &LoggedFailure) -> Row {
+    let subjects = join_and(&entries.subjects);
+    let reason = match obstacle {
+        Obstacle::NotFound => format!("no cause was found for {subjects}"),
+        Obstacle::NotCovered => "the metadata does not cover that time".to_owned(),
+        Obstacle::NoSubject => "the partition, node or user is not named".to_owned(),
+    };
+    let mut row = failure_row(&LoggedFailure { count: 1, ..entries.failure.clone() }, leading);
+    row.text += &format!(" ({}, {reason})", counted(entries.failure.count, "entry", "entries"));
+    row
+}
+
+/// When some entries were logged, in their own time zone.
+pub(crate) fn logged_row(entries: &Entries) -> Option<Row> {
+    let (first, last) = entries.wall?;
+    let [first, last] = [first, last].map(describe_wall_time);
+
+    let mut text = first.join(" ");
+    if last != first {
+        let end = if last[0] == first[0] { &last[1..] } else { &last[..] };
+        text += &format!(" to {}", end.join(" "));
+    }
+    text += &match entries.zone {
+        Zone::Known(zone) => format!(" ({zone})"),
+        Zone::Assumed(zone) => format!(" (assumed to be {zone})"),
+        Zone::Unknown => " (time zone unknown)".to_owned(),
+    };
+    if let Some(node) = entries.failure.logged_by {
+        text += &format!(", by node {node}");
+    }
+    Some(Row::new("Logged", text))
+}
+
+/// The date and the time of day as they were logged, whichever zone other times are shown in.
+fn describe_wall_time(wall: Timestamp) -> [String; 2] {
+    let text = Rfc3339(wall).to_string();
+    [0..10, 11..19].map(|range| text.get(range).unwrap_or_default().to_owned())
 }
 
 fn line_label(failure: &LoggedFailure) -> String {

@@ -51,7 +51,7 @@ pub(crate) struct EventRow {
 }
 
 /// An event of the timeline, or a phase of a restart.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct EventStep {
     pub(crate) start: PointInTime,
     pub(crate) last_offset: Offset,

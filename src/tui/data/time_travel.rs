@@ -9,8 +9,8 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{Rfc3339, TimeSpec, escape};
 use crate::history::find_last_healthy;
-use crate::image::{Progress as _, State, StepSize, Timeline};
-use crate::log::Moment;
+use crate::image::{Progress as _, State, StepSize, Timeline, TimelinePoint};
+use crate::log::{AtomicWrite, Moment};
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use std::sync::Arc;
 
@@ -317,19 +317,15 @@ fn offset_range(timeline: &Timeline) -> Option<(Offset, Offset)> {
 
 /// The event that a step leads to. A step back undoes the last event, so it leads to the one before
 /// that, however long the log has been idle since.
-fn adjacent_event<'s>(
-    steps: &[&'s EventStep],
-    from: Offset,
-    forward: bool,
-) -> Option<&'s EventStep> {
+fn adjacent_event(steps: &[EventStep], from: Offset, forward: bool) -> Option<&EventStep> {
     let (past, future) = steps.split_at(steps.partition_point(|step| step.last_offset <= from));
     if forward {
-        return future.first().copied();
+        return future.first();
     }
 
     let is_inside_next = future.first().is_some_and(|next| next.start.offset <= from);
     let undone = if is_inside_next { from } else { past.last()?.last_offset };
-    past.iter().rfind(|step| step.last_offset < undone).copied()
+    past.iter().rfind(|step| step.last_offset < undone)
 }
 
 /// Where a step by event stops, and the offset after which its changes begin. Beyond the events it
@@ -344,7 +340,10 @@ fn step_by_event(
     let mut available = Vec::new();
     for step in steps {
         if ranges.iter().any(|range| (range.first..=range.last).contains(&step.last_offset)) {
-            available.push(step);
+            // The events of one batch are one step.
+            let batch = timeline.log().trusted_batch_at(step.last_offset);
+            let last_offset = batch.map_or(step.last_offset, |it| it.header.last_offset());
+            available.push(EventStep { last_offset, ..step.clone() });
         }
     }
     if let Some(event) = adjacent_event(&available, from, forward) {
@@ -374,8 +373,10 @@ fn apply_moves(
     let mut marked = None;
     let mut message = None;
     let mut before_event = None;
+    let mut previous = target;
     for to in moves {
         before_event = None;
+        previous = target;
         match to {
             Destination::Event { forward } => {
                 match step_by_event(timeline, steps, target, *forward) {
@@ -436,17 +437,74 @@ fn apply_moves(
         return Err(blocked.to_owned());
     }
 
+    let Some(last_move) = moves.last() else { return Ok(None) };
     let mut mark = None;
     if let Some(offset) = marked {
         let point = timeline.state_at(offset, StepSize::Record, progress);
-        mark = point.map_err(|error| describe_error(&error))?.map(MarkedState::from_point);
+        if let Some(point) = point.map_err(|error| describe_error(&error))? {
+            let settled = settle(timeline, point, last_move, previous, progress)?;
+            mark = settled.map(|(point, _)| MarkedState::from_point(point));
+        }
     }
+
     let point = match before_event {
         Some(since) => timeline.state_with_changes_since(target, since, progress),
         None => timeline.state_at(target, last, progress),
     };
-    let point = point.map_err(|error| describe_error(&error))?;
-    Ok(point.map(|point| LoadedState { mark, message, ..LoadedState::from_point(point) }))
+    let Some(point) = point.map_err(|error| describe_error(&error))? else { return Ok(None) };
+    let settled = settle(timeline, point, last_move, previous, progress)?;
+    Ok(settled.map(|(point, notice)| LoadedState {
+        mark,
+        message: message.or(notice),
+        ..LoadedState::from_point(point)
+    }))
+}
+
+/// Moves a state out of the batch or the transaction that it is in, since no node ever had it.
+/// Returns a message if that is not where the user asked to go. None if canceled.
+fn settle(
+    timeline: &mut Timeline,
+    point: TimelinePoint,
+    last_move: &Destination,
+    previous: Offset,
+    progress: &TaskProgress,
+) -> Result<Option<(TimelinePoint, Option<&'static str>)>, String> {
+    let log = point.state.image().log();
+    let write = match point.state.open_transaction() {
+        _ if point.is_end => None,
+        Some(_) => log.write_split_by(point.offset),
+        None => log.batch_split_by(point.offset).and_then(|_| log.write_split_by(point.offset)),
+    };
+    let Some(write) = write else { return Ok(Some((point, None))) };
+
+    // A step must get past the write, or the next one would begin where this one did.
+    let (offset, notice) = match (last_move, write.last) {
+        (Destination::Event { forward: true } | Destination::Batch { forward: true }, last) => {
+            (last.or(timeline.last_offset()).unwrap_or(write.before), None)
+        }
+        (Destination::Event { .. } | Destination::Batch { .. }, last) => {
+            (last.filter(|last| *last < previous).unwrap_or(write.before), None)
+        }
+        (Destination::LastHealthy, _) => (write.before, None),
+        (Destination::Offset(_) | Destination::MomentText(_), _) => {
+            (write.stand_in(), Some(describe_settling(write)))
+        }
+    };
+
+    let settled = if offset == write.before {
+        timeline.state_at(offset, StepSize::Batch, progress)
+    } else {
+        timeline.state_with_changes_since(offset, write.before, progress)
+    };
+    Ok(settled.map_err(|error| describe_error(&error))?.map(|point| (point, notice)))
+}
+
+fn describe_settling(write: AtomicWrite) -> &'static str {
+    match write.last {
+        None => "that is inside a transaction that never ends; showing the state before it",
+        Some(_) if write.is_transaction => "that is inside a transaction; showing its end",
+        Some(_) => "that is inside a batch; showing its end",
+    }
 }
 
 /// The end of a typed range. Of two times of day, the second is the first one after the start.
@@ -486,7 +544,14 @@ fn resolve_moment(
             Ok(offset) if !text.starts_with(['+', '-']) => Moment::Offset(Offset(offset)),
             _ => {
                 let spec = text.parse::<TimeSpec>().map_err(|error| error.to_string())?;
-                let time = spec.resolve(from.time.unwrap_or(end), end);
+                let mut time = spec.resolve(from.time.unwrap_or(end), end);
+                // As for `--at`, a time of day means the day before only if the log has that.
+                if spec.has_moved_to_other_day(time, from.time.unwrap_or(end))
+                    && first_time.is_some_and(|first| time < first)
+                    && !clamps_to_start
+                {
+                    time = spec.first_after(end).unwrap_or(time);
+                }
                 // Times are shown to the second, so the time of an event must include that event.
                 let is_exact_second =
                     time.0 % 1000 == 0 && text.matches(':').count() == 2 && !clamps_to_start;

@@ -21,16 +21,17 @@ fn keys_travel_in_time() {
     for (text, expected, message) in [
         ("", 235, None),
         ("J", 235, Some("end")),
-        // `kraftlens history` ends with the events at 197-212, 213-230 and 231-232.
+        // `kraftlens history` ends with the events at 197-212, 213-230 and 231-232. The first two
+        // are in one batch.
         ("K", 230, None),
-        ("K", 212, None),
+        ("K", 195, None),
         ("J", 230, None),
-        (":@220<Enter>K", 212, None),
+        (":@220<Enter>", 230, Some("inside a batch")),
         (":@232<Enter>J", 235, None),
         // Among records, a step is a batch. NoOp records are skipped.
         ("8K", 234, None),
         ("K7", 232, None),
-        (":@100<Enter>", 100, None),
+        (":@102<Enter>", 102, None),
         // The last record of that second, although it is a NoOp.
         (":06:05:00<Enter>", 179, None),
         (":end<Enter>", 235, None),
@@ -59,6 +60,39 @@ fn keys_travel_in_time() {
 }
 
 /// The log ends with a shutdown that the brokers announced from offset 201 on.
+/// The transactions are at offsets 6-16, 17-24, and from 26 to the end at 32.
+#[test]
+fn no_state_is_inside_a_batch_or_a_transaction() {
+    let mut model = open_tree("sample-snapshots/transactions", (80, 24));
+    for (text, expected, message) in [
+        (":@3<Enter>", 5, Some("inside a batch")),
+        (":@5<Enter>", 5, None),
+        (":@12<Enter>", 16, Some("inside a transaction")),
+        (":@28<Enter>", 25, Some("never ends")),
+        ("8K", 24, None),
+        ("K", 16, None),
+        ("K", 5, None),
+        ("J", 16, None),
+        ("J", 24, None),
+        ("J", 32, None),
+    ] {
+        keys(&mut model, text);
+        assert_eq!(offset(&model), expected, "after {text}");
+        if let Some(message) = message {
+            assert!(model.status_message.as_ref().unwrap().contains(message), "after {text}");
+        }
+    }
+}
+
+/// The log has neither 18:00 of its last day, nor of the day before.
+#[test]
+fn a_time_of_day_means_the_same_day_as_for_at() {
+    let mut model = open_tree(DEMO, (80, 24));
+    let end = offset(&model);
+    keys(&mut model, ":12:50<Enter>:18:00<Enter>");
+    assert_eq!(offset(&model), end);
+}
+
 #[test]
 fn l_goes_to_last_healthy_moment() {
     let mut model = open_tree(DYNAMIC, (80, 24));
@@ -98,8 +132,8 @@ fn mark_is_compared_with_other_moments() {
     line_with(&model, &["3003"]);
     for (typed, range) in [
         ("$", "186 --to 235"),
-        (":100..186<Enter>$", "100 --to 186"),
-        (":120..<Enter>$", "120 --to 235"),
+        (":100..186<Enter>$", "102 --to 186"),
+        (":120..<Enter>$", "121 --to 235"),
     ] {
         keys(&mut model, typed);
         assert_eq!(model.status_message, Some(format!("kraftlens diff {DYNAMIC} --from {range}")));
@@ -184,8 +218,8 @@ fn travel_into_truncated_log_is_refused() {
     let message = model.status_message.as_deref().unwrap();
     assert!(message.contains("changed"), "{message}");
     // Data that was already read is still available.
-    keys(&mut model, ":@200<Enter>");
-    assert_eq!(offset(&model), 200);
+    keys(&mut model, ":@230<Enter>");
+    assert_eq!(offset(&model), 230);
 }
 
 /// A table's selection survives time travel, even through offsets at which the object does not

@@ -57,7 +57,7 @@ fn filters_take_kafka_terms_as_aliases() {
         ("brokers", "state = up", "state = active"),
         ("topics", "underReplicated > 0", "under-replicated > 0"),
     ] {
-        let rows = |test| output(&["list", NODE, kind, "--at=205", "-ojsonl", "--where", test]);
+        let rows = |test| output(&["list", NODE, kind, "--at=196", "-ojsonl", "--where", test]);
         assert_ne!(rows(ours), "", "{ours}");
         assert_eq!(rows(ours), rows(alias), "{alias}");
     }

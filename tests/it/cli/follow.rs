@@ -207,6 +207,23 @@ fn history_follows_and_reports_truncation() {
     assert_eq!(follower.interrupt(), (String::new(), Some(0)));
 }
 
+#[test]
+fn records_from_the_end_include_those_after_a_truncation() {
+    let mut node = Writer::new(&[topic("orders", 1)]);
+    let kept = std::fs::read(&node.segment).unwrap();
+    node.write(&config("orders", "lost"));
+    let follower =
+        Follower::start(&["records", "--format", "csv", "--from", "end"], node.dir.path());
+    follower.wait_for("offset,");
+
+    std::fs::write(&node.segment, &kept).unwrap();
+    node.next = 1;
+    node.epoch = 2;
+    node.write(&config("orders", "12345"));
+    assert!(follower.wait_for("12345").starts_with("1,"));
+    follower.interrupt();
+}
+
 /// As with `| head -1`: the command must exit even if no more records are written.
 #[test]
 fn follow_ends_when_stdout_closes() {

@@ -127,7 +127,7 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
         "partitions/offline",
         &[(Error, "broker-down"), (Error, "offline-partition"), (Warning, "recovering-partition")],
     ),
-    ("records/acls-and-every-type/every-type", &[]),
+    ("records/acls-and-every-type/every-type", &[(Warning, "stopping-broker")]),
     ("records/nearly-empty-cluster", &[]),
     ("segments/idle-log-of-no-ops", &[]),
     ("elections/dead-quorum-among-more-nodes/two-voters", &[(Warning, "failed-elections")]),
@@ -210,7 +210,8 @@ fn partial_copies_of_real_nodes_raise_no_alarm() {
     ] {
         assert_eq!(codes(node), [""; 0], "{node}");
     }
-    assert_eq!(codes("kafka-4.4.0-dynamic/controller-3003"), ["removed-controller"]);
+    // This copy ends while broker 3, with the only replica of a partition, is shut down.
+    assert_eq!(codes("kafka-4.4.0-dynamic/controller-3003"), ["removed-controller", "broker-down"]);
 }
 
 /// Partitions 0, 1 and 2 are offline. Partition 0 waits for broker 2. Partition 1 was last led by

@@ -121,7 +121,15 @@ fn healthy_restarts_raise_no_alarm() {
         for batch in sweep::one_in(8, batches) {
             let offset = batch.header.last_offset();
             let then = Arc::new(log.reopen(Some(offset), BaseSnapshot::Newest).unwrap());
-            assert_eq!(codes(&assess_log(then)), [""; 0], "{node} at {offset}");
+            let answer = assess_log(then);
+            let mut found = codes(&answer);
+
+            // Until the last broker stops, the others' partitions with one replica are an outage.
+            let brokers = answer.cluster.best_node().state().image().cluster().brokers();
+            if brokers.values().any(|broker| broker.in_controlled_shutdown) {
+                found.retain(|code| !["broker-down", "stopping-broker"].contains(code));
+            }
+            assert_eq!(found, [""; 0], "{node} at {offset}");
         }
     }
 }
@@ -154,12 +162,13 @@ fn metadata_advice_is_not_applied_to_partitions() {
         })
     };
     let answer = append("garbage");
-    assert_eq!(codes(&answer), ["bad-side-file"; 2], "{}", describe(&answer));
+    let expected = ["bad-side-file", "bad-side-file", "broker-down"];
+    assert_eq!(codes(&answer), expected, "{}", describe(&answer));
     let mut moves = edits(&answer);
     moves.retain(|(_, edit)| !matches!(edit, FileEdit::WriteMetaProperties { .. }));
     let [(_, FileEdit::MoveAway { paths })] = moves[..] else { panic!("{}", describe(&answer)) };
     assert!(paths.iter().all(|path| path.parent().unwrap().ends_with(METADATA)), "{paths:?}");
-    assert_eq!(codes(&append("\r")), [""; 0]);
+    assert_eq!(codes(&append("\r")), ["broker-down"]);
 }
 
 #[test]
@@ -408,8 +417,9 @@ fn zeroed_offset_checkpoint_stops_broker() {
             fs::write(node.join("replication-offset-checkpoint"), text).unwrap()
         }))
     };
-    assert_eq!(with("\0\0\0\0"), ["bad-side-file"]);
-    assert_eq!(with(""), [""; 0]);
+    // This node stopped first, and its copy ends with a partition offline.
+    assert_eq!(with("\0\0\0\0"), ["bad-side-file", "broker-down"]);
+    assert_eq!(with(""), ["broker-down"]);
 }
 
 /// metadata.version was raised to 3.8-IV0.

@@ -34,7 +34,7 @@ fn exit_status_follows_diff_convention() {
         (vec![intact, damaged], 2, "the comparison is incomplete"),
         (vec![&path, damaged], 2, "crc-mismatch"),
         (vec![&path, "--from", "100", "--to", "200"], 1, ""),
-        (vec![&path, "--from", "100", "--to", "200", "--only", "token"], 0, ""),
+        (vec![&path, "--from", "102", "--to", "196", "--only", "token"], 0, ""),
         (vec![&path], 2, "--from"),
         (vec![&path, "--to", "100"], 2, "--from"),
         (vec![&path, &path, "--at", "100"], 2, "'--at'"),
@@ -398,7 +398,7 @@ fn csv_matches_jsonl_rows() {
         );
     }
     let csv =
-        kraftlens(["diff", &path, "--from", "9", "--to", "11", "--only", "configs", "-o", "csv"])
+        kraftlens(["diff", &path, "--from", "2", "--to", "11", "--only", "configs", "-o", "csv"])
             .out;
     assert_eq!(
         csv.lines().nth(1),

@@ -719,7 +719,7 @@ fn messages_of_deleted_topic_are_warning_unless_broker_runs() {
 fn partition_waiting_a_minute_for_stopped_broker_is_an_error() {
     let node = case("brokers/healthy-restarts/kafka-4.4.0/k1");
     let end = assess_path(&node).cluster.best_node().state().image().provenance().time;
-    for (seconds, expected) in [(5, Severity::Info), (90, Severity::Error)] {
+    for (seconds, expected) in [(5, Severity::Warning), (90, Severity::Error)] {
         let mut options = DiagnoseOptions::default();
         options.audit_options.now = Some(Timestamp(end.0 + seconds * 1000));
         let answer = assess_only(evidence(std::slice::from_ref(&node), &[]), &options);

@@ -8,7 +8,11 @@ pub(crate) mod object;
 #[cfg(feature = "cli")]
 mod coverage;
 #[cfg(feature = "cli")]
+mod incidents;
+#[cfg(feature = "cli")]
 mod one_story;
+#[cfg(feature = "cli")]
+mod past;
 #[cfg(feature = "cli")]
 mod same_answers;
 #[cfg(feature = "cli")]

@@ -10,13 +10,13 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 /// A directory from an archive, for as long as this value lives.
-struct Unpacked {
+pub(super) struct Unpacked {
     dir: PathBuf,
     _temp: TempDir,
 }
 
 impl Unpacked {
-    fn new(archive: &str, name: &str) -> Self {
+    pub(super) fn new(archive: &str, name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
         let dir = unpack(&project().join("tests/operations").join(archive), name, temp.path());
         Self { dir, _temp: temp }
@@ -26,7 +26,7 @@ impl Unpacked {
         Self::new("stories.tar.zst", name)
     }
 
-    fn path(&self, name: &str) -> String {
+    pub(super) fn path(&self, name: &str) -> String {
         arg(&self.dir.join(name)).to_owned()
     }
 }

@@ -157,13 +157,13 @@ fn metadata_shell_commands_work_at_prompt() {
 fn moments_can_be_marked_and_compared() {
     let mut session = Session::browse(SAMPLE);
     session.wait_for("1 Overview").press(":partitions<Enter>").wait_for("Partitions: 1/19");
-    session.press(":@163<Enter>").wait_for("(offset 163) · ");
-    session.wait_for("partition orders-2  leader 3 -> 2");
+    session.press(":@172<Enter>").wait_for("(offset 172) · ");
+    session.wait_for("inControlledShutdown no -> yes");
     // The mark is set at the offset that the preceding keys selected.
-    session.press("m").wait_for("mark at 163");
+    session.press("m").wait_for("mark at 172");
     session.press(":@186<Enter>").wait_for("(offset 186) · ").press("D");
     session.wait_for("Changes: ").wait_for("3003");
-    session.press("$").wait_for("--from 163 --to 186");
+    session.press("$").wait_for("--from 172 --to 186");
     // Commands use the same offset.
     session.press(":list voters<Enter>").wait_for("Voters: 1/2");
     session.press("$").wait_for(&format!("list {SAMPLE} voters --at 186"));

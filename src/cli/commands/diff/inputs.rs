@@ -4,7 +4,7 @@ use super::DiffArgs;
 use crate::base::error::ErrorKind;
 use crate::base::problem::Severity;
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
-use crate::cli::args::at_flag::resolve_period;
+use crate::cli::args::at_flag::{resolve_period, settle};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters};
@@ -194,6 +194,10 @@ impl<'a> DiffInputs<'a> {
             let from = args.from.map(|when| when.resolve_start(first, of_first));
             let to = args.to.map(|when| when.resolve_end(second, of_second));
             HistoryBounds { from: from.transpose()?, to: to.transpose()? }
+        };
+        let period = HistoryBounds {
+            from: settle(args.from, period.from, first, of_first),
+            to: settle(args.to, period.to, second, of_second),
         };
         let from = of_first.with_moment(period.from);
         let to = of_second.with_moment(period.to).with_own_queues();

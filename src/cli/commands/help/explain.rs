@@ -5,7 +5,7 @@ use crate::base::problem::{Code, Command};
 use crate::base::text::{capitalize, distance_if_similar};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::explain::{Explanation, LoggedFailure, ServerLog};
+use crate::diagnosis::explain::{Explanation, LogHistory, LoggedFailure, ServerLog};
 use crate::diagnosis::rule_runner::{all_codes, find_rule};
 use crate::diff::RiskCode;
 use crate::render::formats::json;
@@ -154,11 +154,11 @@ fn failures_page(failures: &[LoggedFailure], file: &str) -> Page {
 
     let unknown = "kraftlens does not know this error. Its innermost cause is below.";
     page.line(first.message.map_or(unknown, |message| message.meaning), Tone::Heading);
-    page.add_logged_failure(first);
+    page.add_logged_failure(first, Vec::new());
     if let Some(message) = first.message {
         page.add_possible_causes(message, &[]);
     }
-    page.add_other_failures(failures, first);
+    page.add_other_failures(failures, first, &LogHistory::default());
 
     if first.message.is_none_or(|message| message.codes().next().is_some()) {
         let audit =

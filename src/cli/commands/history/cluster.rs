@@ -211,7 +211,8 @@ fn build_page(
             } else {
                 String::new()
             };
-            let text = format!("{} {}{cause}{earlier}", interval.title(), interval.durations());
+            let text =
+                format!("{} {}{cause}{earlier}", interval.title(), interval.describe_length());
             days.add_line(
                 interval.start.time,
                 text,

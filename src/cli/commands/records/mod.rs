@@ -137,7 +137,7 @@ pub(crate) fn run(
     check_from_not_after_to(bounds.from, bounds.to)?;
     let object = object.map(|name| global.disambiguate(&name, &path));
     let selector = object.as_ref().map(|name| name.selector.clone());
-    let filter = RecordFilter { types, object: selector, bounds };
+    let mut filter = RecordFilter { types, object: selector, bounds };
     let files = files_to_print(&log);
 
     global.print_queued_messages(console);
@@ -171,6 +171,10 @@ pub(crate) fn run(
     let summary = RecordWalker::new(TopicNames::default(), &filter, &transactions, &mut printer)
         .print_files(&log, files)?;
     if let Some(session) = &mut session {
+        // After a truncation, new records have offsets below the old end.
+        if args.from == Some(MomentSpec::End) {
+            filter.bounds.from = None;
+        }
         defects = follow::follow(session, &filter, transactions, &mut printer)?;
     }
     printer.emit(|formatter, out| formatter.finish(out))?;

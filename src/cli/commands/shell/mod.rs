@@ -46,7 +46,7 @@ pub(crate) struct ShellArgs {
 
     /// Print what kafka-metadata-shell 4.3.1 prints, byte for byte
     #[arg(long)]
-    compat: bool,
+    pub(super) compat: bool,
 
     #[command(flatten)]
     pub(crate) at: AtArg,

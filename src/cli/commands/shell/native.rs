@@ -219,8 +219,11 @@ impl<'a> NativeShell<'a> {
             return Err(usage_error("--schema can only be given when the shell starts"));
         }
         let mut global = self.global.with_flags_from(&line.global);
-        let at = line.command.as_ref().and_then(Command::at);
-        let at = at.map(|when| when.resolve(&self.path, &global)).transpose()?;
+        let when = line.command.as_ref().and_then(Command::at);
+        let mut at = when.map(|when| when.resolve(&self.path, &global)).transpose()?;
+        if !line.command.as_ref().is_some_and(Command::prints_kafka_tree) {
+            at = cli::args::at_flag::settle(when, at, &self.path, &global);
+        }
         global.at = if cli::accepts_flag(name, "at") { at.or(self.global.at) } else { None };
         if !line.global.properties_paths.is_empty() {
             global.properties_paths = line.global.properties_paths;

@@ -57,6 +57,12 @@ pub(crate) struct CatArgs {
     format: CatFormat,
 }
 
+impl CatArgs {
+    pub(super) fn has_kafka_format(&self) -> bool {
+        self.format == CatFormat::Kafka
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum CatFormat {
     /// Readable text; the layout may change

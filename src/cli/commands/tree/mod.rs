@@ -50,6 +50,14 @@ impl TreeCommand {
         }
     }
 
+    pub(super) fn has_kafka_format(&self) -> bool {
+        match self {
+            Self::Ls(_) | Self::Find(_) => false,
+            Self::Cat(args) => args.has_kafka_format(),
+            Self::Tree(args) => args.has_kafka_format(),
+        }
+    }
+
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
         // Going on would answer from a part of the files.
         let is_file = |entry: &&String| is_log_file(&Storage::Disk, Path::new(entry));

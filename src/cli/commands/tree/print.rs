@@ -42,6 +42,12 @@ pub(crate) struct TreeArgs {
     format: TreeFormat,
 }
 
+impl TreeArgs {
+    pub(super) fn has_kafka_format(&self) -> bool {
+        matches!(self.format, TreeFormat::Kafka | TreeFormat::KafkaJsonl)
+    }
+}
+
 /// The formats of trees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum TreeFormat {

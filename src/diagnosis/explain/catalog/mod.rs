@@ -3,8 +3,10 @@
 
 use super::server_log::compile;
 use crate::base::problem::Code;
+use crate::base::text::named;
 use crate::diagnosis::rule_runner::all_codes;
 use crate::diagnosis::rules::find_rule;
+use crate::diagnosis::rules::partitions::{recovering_partition, unclean_election};
 use crate::kafka::configs::checks::Check;
 use itertools::Itertools as _;
 use regex::Regex;
@@ -57,6 +59,34 @@ pub struct KnownMessage {
     /// The checks of a server.properties that find everything for which Kafka logs it.
     #[serde(skip)]
     pub(super) checks: Vec<Check>,
+    /// What explains it if it held for its subject at its time, the best explanation first.
+    #[serde(skip)]
+    pub(super) conditions: Vec<Condition>,
+}
+
+named! {
+    /// Something that holds for a while, and that the metadata log shows.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[cfg_attr(test, derive(schemars::JsonSchema))]
+    #[serde(rename_all = "kebab-case")]
+    pub(crate) enum Condition {
+        /// The node was not up as a broker, or had fallen silent as the active controller.
+        NodeDown = "node-down",
+        /// The partition had no leader.
+        Offline = "offline",
+        /// Its leader had failed or was shutting down, and had not been replaced yet.
+        LeaderDown = "leader-down",
+        /// It refused writes with acks=all.
+        UnderMinIsr = "under-min-isr",
+        /// It had replicas outside the ISR.
+        UnderReplicated = "under-replicated",
+        /// It had an unclean election, and not all replicas had caught up with the new leader.
+        UncleanElection = "unclean-election",
+        /// The topic did not exist.
+        NoTopic = "no-topic",
+        /// No ACL allowed the request, or one denied it.
+        Denied = "denied",
+    }
 }
 
 /// What part a message plays in a log. Those that say most about a failure come first.
@@ -176,6 +206,7 @@ impl KnownMessage {
             contexts: Vec::new(),
             settings: Vec::new(),
             checks: Vec::new(),
+            conditions: Vec::new(),
         };
 
         for line in lines {
@@ -190,6 +221,12 @@ impl KnownMessage {
                         message.checks.push(Check::ALL.into_iter().find(|it| it.name() == name)?);
                     }
                 }
+                "while" => {
+                    for name in value.split(' ') {
+                        let condition = Condition::ALL.into_iter().find(|it| it.name() == name)?;
+                        message.conditions.push(condition);
+                    }
+                }
                 "means" => message.meaning = value,
                 "code" => message.causes.push(PossibleCause::parse_problem(value)?),
                 "cause" => message.causes.push(PossibleCause { code: None, text: value.into() }),
@@ -198,6 +235,22 @@ impl KnownMessage {
             }
         }
         Some(message)
+    }
+}
+
+impl Condition {
+    /// The problems under which `audit` reports it.
+    pub(crate) fn codes(self) -> Vec<Code> {
+        match self {
+            Self::NodeDown | Self::LeaderDown => vec![Code::BROKER_DOWN],
+            Self::Offline => vec![Code::OFFLINE_PARTITION],
+            Self::UnderMinIsr => vec![Code::UNDER_MIN_ISR],
+            Self::UnderReplicated => vec![Code::UNDER_REPLICATED_PARTITION],
+            Self::UncleanElection => {
+                vec![unclean_election::RULE.code(), recovering_partition::RULE.code()]
+            }
+            Self::NoTopic | Self::Denied => Vec::new(),
+        }
     }
 }
 

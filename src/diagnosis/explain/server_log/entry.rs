@@ -1,8 +1,8 @@
 //! Joins lines into entries, and splits an entry into its chain of causes.
 
+use super::clock::{LogTime, UtcOffset};
 use super::compile;
 use crate::base::ids::Timestamp;
-use crate::base::text::parse_time;
 use itertools::Itertools as _;
 use regex::Regex;
 use std::sync::LazyLock;
@@ -19,7 +19,6 @@ static HEADER: LazyLock<Regex> = LazyLock::new(|| {
     let level = r"\[?(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)[\] :]";
     compile(&format!("^(?:{up_to_time})??(?:{thread})??{level}"))
 });
-static TIME: LazyLock<Regex> = LazyLock::new(|| compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d"));
 static FRAME_LINE: LazyLock<Regex> = LazyLock::new(|| compile(&format!("^(?:{FRAME})")));
 static ANY_FRAME: LazyLock<Regex> = LazyLock::new(|| compile(&format!(" (?:{FRAME})")));
 static EXCEPTION_LINE: LazyLock<Regex> =
@@ -48,13 +47,15 @@ pub(super) struct Entry {
     pub frames: String,
     /// What precedes the message.
     pub header: String,
+    /// The true time, if a container runtime or journald has put it before the line.
+    prefix_time: Option<Timestamp>,
     has_exception: bool,
     /// Whether the lines now arriving belong to a suppressed exception, which is no cause.
     is_in_suppressed: bool,
 }
 
 impl Entry {
-    pub(super) fn new(line: u64, text: &str) -> Self {
+    pub(super) fn new(line: u64, text: &str, prefix_time: Option<Timestamp>) -> Self {
         let text = text.trim();
         let header = find_header(text).unwrap_or_default();
         let level = match header.trim_end_matches([']', ' ', ':']).rsplit([' ', '[']).next() {
@@ -70,6 +71,7 @@ impl Entry {
             text: text[header.len()..].trim_start().to_owned(),
             frames: String::new(),
             header: header.to_owned(),
+            prefix_time,
             has_exception: level == Level::Absent && CAUSE_START.is_match(text),
             is_in_suppressed: false,
         }
@@ -128,6 +130,17 @@ impl Entry {
         parse_header_time(&self.header)
     }
 
+    /// Its time, with the zone if the line shows that.
+    pub(super) fn zoned_time(&self) -> Option<LogTime> {
+        let Some(mut time) = LogTime::find(&self.header) else {
+            return Some(LogTime { wall: self.prefix_time?, zone: Some(UtcOffset(0)) });
+        };
+        if let (None, Some(utc)) = (time.zone, self.prefix_time) {
+            time.zone = UtcOffset::between(time.wall, utc);
+        }
+        Some(time)
+    }
+
     /// The message and each exception in it, innermost first.
     pub(super) fn cause_chain(&self) -> Vec<String> {
         // A trace that was pasted as one line still has its frames.
@@ -163,7 +176,7 @@ pub(super) fn reports_death(line: &str) -> bool {
 }
 
 pub(super) fn parse_header_time(header: &str) -> Option<Timestamp> {
-    parse_time(&format!("{}Z", TIME.find(header)?.as_str().replace(' ', "T")))
+    Some(LogTime::find(header)?.wall)
 }
 
 /// The beginning of a line up to its level, if it has one.

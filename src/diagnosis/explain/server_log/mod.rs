@@ -3,15 +3,20 @@
 //! Lines lose their prefixes, are sorted by the process that wrote them, and are joined into
 //! entries. The innermost cause of each entry is looked up in the catalog.
 
+mod clock;
 mod entry;
+mod occurrences;
 mod prefix;
 mod process;
 mod subjects;
 
+pub(super) use clock::{Anchor, AnchorEvent};
+pub use clock::{LogTime, UtcOffset};
+pub(super) use occurrences::{Occurrences, Run, Series};
 pub use subjects::Subjects;
-pub(super) use subjects::partition_dir;
+pub(super) use subjects::{DeniedRequest, Target, partition_dir};
 
-use super::catalog::KnownMessage;
+use super::catalog::{Condition, KnownMessage};
 use crate::base::ids::NodeId;
 use process::Process;
 use regex::{Regex, RegexBuilder};
@@ -35,6 +40,9 @@ pub struct ServerLog {
     pub has_log_entries: bool,
     /// The user and group ID that Kafka runs as, if a start script printed them.
     pub user: Option<(u32, u32)>,
+    pub(super) occurrences: Occurrences,
+    /// By [`LoggedFailure::process`].
+    pub(super) anchors: BTreeMap<usize, Vec<Anchor>>,
 }
 
 /// A known message, or an error that is not known. Its texts are shortened and without secrets, but
@@ -61,6 +69,15 @@ pub struct LoggedFailure {
     pub subjects: Subjects,
     /// Whether it still matters at the end of the log.
     pub timing: Timing,
+    /// Which of the containers or units in the log wrote it.
+    #[serde(skip)]
+    pub process: usize,
+    /// The time of the last entry that has it.
+    #[serde(skip)]
+    pub last_time: Option<LogTime>,
+    /// Whether the node had not come up yet, as far as the log shows.
+    #[serde(skip)]
+    pub is_of_startup: bool,
 }
 
 /// Where a failure is in the life of its process.
@@ -76,6 +93,18 @@ pub enum Timing {
     BeforeSuccessfulStart,
 }
 
+impl LoggedFailure {
+    /// What explains it if it held at its time.
+    pub(crate) fn conditions(&self) -> &'static [Condition] {
+        self.message.map_or(&[], |message| &message.conditions)
+    }
+
+    /// Whether both have the same known message.
+    pub(crate) fn has_message_of(&self, other: &Self) -> bool {
+        self.message.zip(other.message).is_some_and(|(one, other)| one.id == other.id)
+    }
+}
+
 impl ServerLog {
     /// Reads any bytes to their end.
     ///
@@ -86,6 +115,7 @@ impl ServerLog {
         let mut bytes = Vec::new();
         let mut number = 0;
         let mut user = None;
+        let mut occurrences = Occurrences::default();
         while input.by_ref().take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut bytes)? > 0 {
             if bytes.len() == MAX_LINE_BYTES && !bytes.ends_with(b"\n") {
                 input.skip_until(b'\n')?;
@@ -93,21 +123,25 @@ impl ServerLog {
             number += 1;
             let line = String::from_utf8_lossy(&bytes);
             user = find_user(&line).or(user);
-            add_line(&mut processes, number, line.trim_end_matches(['\r', '\n']));
+            let line = line.trim_end_matches(['\r', '\n']);
+            add_line(&mut processes, &mut occurrences, number, line);
             bytes.clear();
         }
 
         let mut ranked = Vec::new();
         let mut has_log_entries = false;
+        let mut anchors = BTreeMap::new();
         for mut process in processes.into_values() {
             let unfinished = std::mem::take(&mut process.partial_line);
-            process.add_line(number, &unfinished);
+            process.add_line(number, &unfinished, None, &mut occurrences);
+            process.close_entry(&mut occurrences);
             has_log_entries |= process.last_entry_line.is_some();
+            anchors.insert(process.index, std::mem::take(&mut process.anchors));
             ranked.extend(process.finish());
         }
         ranked.sort_by(|(one, _), (other, _)| one.cmp(other));
         let failures = ranked.into_iter().map(|(_, failure)| failure).collect();
-        Ok(Self { failures, has_log_entries, user })
+        Ok(Self { failures, has_log_entries, user, occurrences, anchors })
     }
 }
 
@@ -118,7 +152,12 @@ fn find_user(line: &str) -> Option<(u32, u32)> {
     Some((found[1].parse().ok()?, found[2].parse().ok()?))
 }
 
-fn add_line(processes: &mut BTreeMap<String, Process>, number: u64, line: &str) {
+fn add_line(
+    processes: &mut BTreeMap<String, Process>,
+    occurrences: &mut Occurrences,
+    number: u64,
+    line: &str,
+) {
     let mut payload = prefix::unwrap_line(line, |source| processes.contains_key(source));
 
     // These two write about all programs of a host. Kafka's death belongs to Kafka's own log, where
@@ -135,14 +174,15 @@ fn add_line(processes: &mut BTreeMap<String, Process>, number: u64, line: &str) 
     if processes.len() >= MAX_PROCESSES && !processes.contains_key(&payload.source) {
         payload.source.clear();
     }
-    let process = processes.entry(payload.source).or_default();
+    let index = processes.len();
+    let process = processes.entry(payload.source).or_insert_with(|| Process::new(index));
 
     if process.partial_line.len() < MAX_LINE_BYTES {
         process.partial_line.push_str(&payload.text);
     }
     if !payload.is_partial {
         for line in std::mem::take(&mut process.partial_line).lines() {
-            process.add_line(number, line);
+            process.add_line(number, line, payload.time, occurrences);
         }
     }
 }

@@ -1,6 +1,8 @@
 //! Removes what Docker, Kubernetes, journald and JSON layouts put around a line.
 
+use super::clock::LogTime;
 use super::compile;
+use crate::base::ids::Timestamp;
 use regex::Regex;
 use serde_json::Value;
 use std::borrow::Cow;
@@ -15,6 +17,8 @@ pub(super) struct Payload<'a> {
     pub text: Cow<'a, str>,
     /// Whether the container runtime has split a long line, and the rest follows.
     pub is_partial: bool,
+    /// The time in the prefix, if that has a zone.
+    pub time: Option<Timestamp>,
 }
 
 const SYSLOG_TIME: &str = r"\w{3} [ \d]\d [\d:.]+";
@@ -84,10 +88,15 @@ pub(super) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
         }
     }
 
+    // Only the first line of an entry needs its time.
+    if !rest.starts_with('\t') {
+        payload.time = LogTime::find(&line[..line.len() - rest.len()]).and_then(LogTime::utc);
+    }
+
     // rsyslog writes a tab as #011.
     payload.text = rest.replace("#011", "\t").into();
     while payload.text.starts_with('{')
-        && let Some(inner) = unwrap_json(&payload.text)
+        && let Some(inner) = unwrap_json(&payload.text, &mut payload.time)
     {
         payload.text = inner.into();
     }
@@ -95,12 +104,15 @@ pub(super) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
 }
 
 /// Reads Docker's json-file, `journalctl -o json`, and the Logstash and ECS layouts of Log4j. The
-/// result is shorter than `line`.
-fn unwrap_json(line: &str) -> Option<String> {
+/// result is shorter than `line`. Sets `prefix_time` if Docker has added one.
+fn unwrap_json(line: &str, prefix_time: &mut Option<Timestamp>) -> Option<String> {
     let object: Value = serde_json::from_str(line).ok()?;
     let first_of = |paths: &[&str]| paths.iter().find_map(|path| object.pointer(path)?.as_str());
 
     let mut text = first_of(&["/log", "/MESSAGE", "/message"])?.to_owned();
+    if let Some(time) = first_of(&["/time"]).and_then(LogTime::find) {
+        *prefix_time = time.utc();
+    }
     if let Some(level) = first_of(&["/level", "/log.level"]) {
         let time = first_of(&["/@timestamp", "/timestamp"]).unwrap_or_default();
         text = format!("[{time}] {level} {text}");

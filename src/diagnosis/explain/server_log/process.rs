@@ -1,10 +1,12 @@
 //! Follows one Kafka process through its starts and stops, and ranks its failures.
 
+use super::clock::{Anchor, collect_anchor};
 use super::entry::{Entry, Level, head, parse_header_time, reports_death};
-use super::subjects::{Subjects, find_logging_node};
+use super::occurrences::{Occurrences, SeriesKey};
+use super::subjects::{Subjects, Target, find_logging_node};
 use super::{LoggedFailure, Timing, compile};
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::catalog::{CATALOG, MessageKind};
+use crate::diagnosis::explain::catalog::{CATALOG, Identified, MessageKind};
 use crate::kafka::secrets::redact_log_message;
 use regex::Regex;
 use std::cmp::Reverse;
@@ -12,7 +14,7 @@ use std::sync::LazyLock;
 
 /// How many different unknown errors are kept.
 const MAX_UNKNOWN_ERRORS: usize = 5;
-const MAX_QUOTE_BYTES: usize = 400;
+pub(super) const MAX_QUOTE_BYTES: usize = 400;
 /// A failure that was last logged this long before a stop did not cause it. Kafka's timeouts for
 /// registering and for reporting a failed disk are much shorter.
 const MAX_MS_FROM_CAUSE_TO_STOP: i64 = 10 * 60 * 1000;
@@ -72,7 +74,6 @@ struct Tracked {
     strength: Strength,
     /// The launch in which it was last logged.
     launch: Launch,
-    last_time: Option<Timestamp>,
 }
 
 impl Tracked {
@@ -93,6 +94,9 @@ enum Phase {
 
 #[derive(Default)]
 pub(super) struct Process {
+    /// Its position among the processes of the log.
+    pub index: usize,
+    pub anchors: Vec<Anchor>,
     /// The beginning of a line that the container runtime has split.
     pub partial_line: String,
     open_entry: Option<Entry>,
@@ -102,6 +106,8 @@ pub(super) struct Process {
     phase: Phase,
     /// Whether the current launch has come up.
     is_started: bool,
+    /// Whether the log has the first lines of the current launch.
+    has_seen_launch: bool,
     /// Of the last entry that had one. The report of a death has no time of its own.
     last_header: String,
     failures: Vec<Tracked>,
@@ -110,27 +116,42 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub(super) fn add_line(&mut self, number: u64, line: &str) {
+    pub(super) fn new(index: usize) -> Self {
+        Self { index, ..Self::default() }
+    }
+
+    /// `prefix_time` is the true time of the line, if its prefix has that.
+    pub(super) fn add_line(
+        &mut self,
+        number: u64,
+        line: &str,
+        prefix_time: Option<Timestamp>,
+        occurrences: &mut Occurrences,
+    ) {
         if line.trim().is_empty() {
             return;
         }
         if self.open_entry.as_mut().is_some_and(|entry| entry.try_append(line)) {
             return;
         }
+        self.close_entry(occurrences);
 
-        let next = Entry::new(number, line);
+        let next = Entry::new(number, line, prefix_time);
         if next.level != Level::Absent {
             self.last_entry_line = Some(number);
         }
-        if let Some(complete) = self.open_entry.replace(next) {
-            self.add_entry(&complete);
-            if !complete.header.is_empty() {
-                self.last_header = complete.header;
-            }
+        self.open_entry = Some(next);
+    }
+
+    pub(super) fn close_entry(&mut self, occurrences: &mut Occurrences) {
+        let Some(entry) = self.open_entry.take() else { return };
+        self.add_entry(&entry, occurrences);
+        if !entry.header.is_empty() {
+            self.last_header = entry.header;
         }
     }
 
-    fn add_entry(&mut self, entry: &Entry) {
+    fn add_entry(&mut self, entry: &Entry, occurrences: &mut Occurrences) {
         if entry.level == Level::Debug {
             return;
         }
@@ -139,6 +160,7 @@ impl Process {
         }
         if entry.level == Level::Info {
             self.follow_progress(entry);
+            collect_anchor(&mut self.anchors, &entry.header, &entry.text);
         }
         // A launch with a bad config may log nothing before its error.
         if self.phase != Phase::Running && FAILED_BEFORE_STARTUP.is_match(&entry.text) {
@@ -159,7 +181,7 @@ impl Process {
             );
         }
         if may_be_failure {
-            self.add_failure(entry, is_fatal);
+            self.add_failure(entry, is_fatal, occurrences);
         }
         if is_fatal {
             if !self.is_started {
@@ -173,6 +195,7 @@ impl Process {
         let text = &entry.text;
         if LAUNCHED.is_match(text) {
             self.begin_launch(entry);
+            self.has_seen_launch = true;
         } else if text.contains(STARTED) {
             self.mark_started(entry);
         } else if self.phase == Phase::Running && text.contains(CAUGHT_UP) {
@@ -202,6 +225,7 @@ impl Process {
         self.launch.time = entry.time().or(self.launch.time);
         self.launch.number += 1;
         self.is_started = false;
+        self.has_seen_launch = false;
         self.phase = Phase::Running;
     }
 
@@ -231,7 +255,7 @@ impl Process {
     /// At a fatal error, marks what cannot have led to it.
     fn set_aside_survived_failures(&mut self, stop: Option<Timestamp>) {
         for tracked in self.failures.iter_mut().filter(|tracked| tracked.launch <= self.launch) {
-            let age = stop.zip(tracked.last_time).map(|(stop, last)| stop.0 - last.0);
+            let age = stop.zip(tracked.failure.last_time).map(|(stop, last)| stop.0 - last.wall.0);
             let max_age = if tracked.is_kind(&RETRIED) {
                 MAX_MS_BETWEEN_RETRIES
             } else {
@@ -260,7 +284,7 @@ impl Process {
         }
     }
 
-    fn add_failure(&mut self, entry: &Entry, is_fatal: bool) {
+    fn add_failure(&mut self, entry: &Entry, is_fatal: bool, occurrences: &mut Occurrences) {
         let chain = entry.cause_chain();
         let found = CATALOG.identify(&chain, &[&entry.text, &entry.frames]);
         let message = found.map(|found| found.message);
@@ -268,6 +292,16 @@ impl Process {
             return;
         };
         let Some(innermost) = chain.first() else { return };
+        let time = entry.zoned_time();
+
+        if let Some(message) = message
+            && !message.conditions.is_empty()
+            && !self.is_retrying_at_startup(message.kind)
+        {
+            let target = Target::find(message, &chain);
+            let key = SeriesKey { process: self.index, message: message.id, target };
+            occurrences.add(key, entry.line, time, || self.describe(entry, &chain, found));
+        }
 
         // A repetition is only counted, unless it is the first of a new launch or incident.
         let same = self.failures.iter().position(|tracked| match tracked.failure.message {
@@ -281,7 +315,7 @@ impl Process {
             if tracked.launch > self.launch {
                 return;
             }
-            tracked.last_time = entry.time();
+            tracked.failure.last_time = time;
             let is_current =
                 tracked.launch == self.launch && tracked.failure.timing == Timing::Latest;
             if is_current && tracked.strength <= strength {
@@ -290,25 +324,53 @@ impl Process {
             count = self.failures.remove(index).failure.count;
         }
 
+        let failure = LoggedFailure { count, ..self.describe(entry, &chain, found) };
+        self.failures.push(Tracked { failure, strength, launch: self.launch });
+        self.limit_unknown_errors();
+    }
+
+    /// Whether the node is starting, and such a message is normal until the others answer.
+    fn is_retrying_at_startup(&self, kind: MessageKind) -> bool {
+        self.has_seen_launch && !self.is_started && RETRIED.contains(&kind)
+    }
+
+    /// `chain` is that of `entry`, and `found` the known message in it.
+    fn describe(
+        &self,
+        entry: &Entry,
+        chain: &[String],
+        found: Option<Identified<'static>>,
+    ) -> LoggedFailure {
+        use MessageKind::{Failure, General, Peer};
+        let message = found.map(|found| found.message);
+
         // The known message says more than the outermost one.
         let outer = match found {
             Some(found) if found.depth > 0 => chain.get(found.depth),
-            _ => chain[1..].last(),
+            _ => chain.iter().skip(1).next_back(),
         };
         let redacted: Vec<String> = chain.iter().map(|text| quote(text)).collect();
-        let failure = LoggedFailure {
+
+        // An excerpt lacks the first lines of its launch, so there the message has to tell.
+        let can_end_startup = message.is_none_or(|it| matches!(it.kind, Failure | General | Peer));
+        let is_starting = !self.is_started && (self.has_seen_launch || can_end_startup);
+        // A replica truncates its log while its broker starts, but that is no error of the start.
+        let has_cause_in_history =
+            message.is_some_and(|it| !it.conditions.is_empty() && !RETRIED.contains(&it.kind));
+
+        LoggedFailure {
             message,
-            text: quote(innermost),
+            text: redacted.first().cloned().unwrap_or_default(),
             context: outer.map(|text| quote(text)),
             line: entry.line,
-            count,
+            count: 1,
             logged_by: self.node,
             subjects: Subjects::find(&redacted),
             timing: Timing::Latest,
-        };
-        let last_time = entry.time();
-        self.failures.push(Tracked { failure, strength, launch: self.launch, last_time });
-        self.limit_unknown_errors();
+            process: self.index,
+            last_time: entry.zoned_time(),
+            is_of_startup: is_starting && !has_cause_in_history,
+        }
     }
 
     /// `None` for an entry that is not worth reporting.
@@ -346,10 +408,6 @@ impl Process {
     }
 
     pub(super) fn finish(mut self) -> Vec<(Rank, LoggedFailure)> {
-        if let Some(entry) = self.open_entry.take() {
-            self.add_entry(&entry);
-        }
-
         // A start does not bring back what Kafka truncated or set aside.
         for tracked in &mut self.failures {
             if tracked.launch < self.last_successful_launch
@@ -364,7 +422,7 @@ impl Process {
         let last_failed_launch = serious.map(|tracked| tracked.launch).max().unwrap_or_default();
 
         let mut ranked = Vec::new();
-        for Tracked { mut failure, strength, launch, .. } in self.failures {
+        for Tracked { mut failure, strength, launch } in self.failures {
             if launch < last_failed_launch {
                 failure.timing = failure.timing.max(Timing::Earlier);
             }

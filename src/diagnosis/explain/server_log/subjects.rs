@@ -1,7 +1,10 @@
 //! The nodes, files and objects that a message names.
 
 use super::compile;
+use super::entry::head;
+use super::process::MAX_QUOTE_BYTES;
 use crate::base::ids::{NodeId, Offset};
+use crate::diagnosis::explain::catalog::{Condition, KnownMessage};
 use regex::Regex;
 use serde::Serialize;
 use std::sync::LazyLock;
@@ -24,7 +27,32 @@ pub struct Subjects {
     pub config: Option<String>,
 }
 
+/// What to look up in the history of a cluster for an entry.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Target {
+    Node(NodeId),
+    /// By name or by ID.
+    Topic(String),
+    Partition(String, i32),
+    Request(DeniedRequest),
+}
+
+/// A request as the authorizer logs it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct DeniedRequest {
+    /// `User:alice`.
+    pub principal: String,
+    /// `DESCRIBE_CONFIGS`, or in older releases `DescribeConfigs`.
+    pub operation: String,
+    pub host: String,
+    /// `Topic`, `TransactionalId`.
+    pub resource_type: String,
+    pub resource_name: String,
+}
+
 struct Patterns {
+    request: Regex,
+    partition_by_id: Regex,
     node: Regex,
     path: Regex,
     partition: Regex,
@@ -45,15 +73,23 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
         r"(?:topic named|topic as|TopicRecord for) ([\w.-]*\w)",
         r"topic=([\w.-]+)",
         r"topic creation failed for ([\w.-]+)",
-        r"topics: \[([\w.-]+)",
+        r"topics:? \[([\w.-]+)",
         r"[Tt]opic ([\w.-]+) (?:currently|not present)",
         r"\{([\w.-]+)=[A-Z_]{12}",
         r"(?i:topic (?:with )?id) ([\w-]{22})",
     ];
     let before_partition =
         r"[Pp]artition(?:[ =]|: )|(?:record\(s\)|log|directories) for |records to ";
+    // Kafka: StandardAuthorizerData.buildAuditMessage.
+    let request = concat!(
+        r"Principal = ([ -~]+) is Denied [Oo]peration = (\w+) from host = ([!-~]+) ",
+        r"on resource = (\w+):LITERAL:([ -~]+) for request",
+    );
     Patterns {
-        node: compile(r"(?i)\b(?:broker|controller|node|voter)(?: id| with id)? (\d+)\b"),
+        request: compile(request),
+        partition_by_id: compile(r"topicId ([\w-]{22}), partition (\d+)"),
+        // Kafka 4.4 writes the connection to a group's coordinator as `node +1`.
+        node: compile(r"(?i)\b(?:broker|controller|node|voter)(?: id| with id)? \+?(\d+)\b"),
         path: compile(&paths.join("|")),
         partition: compile(&format!(r"(?:{before_partition})([\w.-]+-\d+)\b")),
         topic: compile(&topics.join("|")),
@@ -68,15 +104,14 @@ impl Subjects {
     /// `chain` has the innermost cause first.
     pub(super) fn find(chain: &[String]) -> Self {
         let path = first_capture(&PATTERNS.path, chain).map(|path| path.trim_end_matches('.'));
-        let named_partition = first_capture(&PATTERNS.partition, chain);
-        let partition = named_partition.or_else(|| partition_dir(path?)).and_then(split_partition);
+        let partition = find_partition(chain).or_else(|| split_partition(partition_dir(path?)?));
         let topic = match partition {
             Some((topic, _)) => Some(topic),
             None => first_capture(&PATTERNS.topic, chain),
         };
 
         Self {
-            node: first_number(&PATTERNS.node, chain).map(NodeId),
+            node: find_node(chain),
             path: path.map(str::to_owned),
             topic: topic.map(str::to_owned),
             partition: partition.map(|(_, index)| index),
@@ -86,9 +121,58 @@ impl Subjects {
     }
 }
 
+impl Target {
+    /// `chain` has the innermost cause first. This runs for every entry of the message, so it looks
+    /// only for what its conditions are about.
+    pub(super) fn find(message: &KnownMessage, chain: &[String]) -> Option<Self> {
+        if message.conditions.contains(&Condition::NodeDown) {
+            return find_node(chain).map(Self::Node);
+        }
+
+        if message.conditions.contains(&Condition::Denied)
+            && let Some(found) = first_match(&PATTERNS.request, chain)
+        {
+            let (_, [principal, operation, host, resource_type, name]) = found.extract();
+            return Some(Self::Request(DeniedRequest {
+                principal: principal.to_owned(),
+                operation: operation.to_owned(),
+                host: host.to_owned(),
+                resource_type: resource_type.to_owned(),
+                resource_name: name.to_owned(),
+            }));
+        }
+
+        match find_partition(chain) {
+            Some((topic, index)) => Some(Self::Partition(topic.to_owned(), index)),
+            None => Some(Self::Topic(first_capture(&PATTERNS.topic, chain)?.to_owned())),
+        }
+    }
+}
+
+fn find_node(chain: &[String]) -> Option<NodeId> {
+    const MAX_COORDINATOR_ID: i32 = 1_000_000;
+    let id: i32 = first_number(&PATTERNS.node, chain)?;
+
+    // Kafka: AbstractCoordinator used to count down from the highest ID for its own connection.
+    let from_highest = i32::MAX - id;
+    Some(NodeId(if from_highest <= MAX_COORDINATOR_ID { from_highest } else { id }))
+}
+
+/// The name or the ID of a topic, and the number of a partition.
+fn find_partition(chain: &[String]) -> Option<(&str, i32)> {
+    if let Some(found) = first_match(&PATTERNS.partition_by_id, chain) {
+        let (_, [topic, index]) = found.extract();
+        return Some((topic, index.parse().ok()?));
+    }
+    split_partition(first_capture(&PATTERNS.partition, chain)?)
+}
+
+fn first_match<'a>(pattern: &Regex, chain: &'a [String]) -> Option<regex::Captures<'a>> {
+    chain.iter().find_map(|text| pattern.captures(head(text, MAX_QUOTE_BYTES)))
+}
+
 fn first_capture<'a>(pattern: &Regex, chain: &'a [String]) -> Option<&'a str> {
-    let found = chain.iter().find_map(|text| pattern.captures(text))?;
-    Some(found.iter().skip(1).flatten().next()?.as_str())
+    Some(first_match(pattern, chain)?.iter().skip(1).flatten().next()?.as_str())
 }
 
 fn first_number<T: std::str::FromStr>(pattern: &Regex, chain: &[String]) -> Option<T> {

@@ -1,7 +1,8 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::{add_stalled_reassignments, find_stalled};
-use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, will_stay_offline};
+use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, severity_of_routine};
 use crate::diagnosis::rules::framework::*;
+use crate::history::silence::Silence;
 use crate::kafka::timing::MAX_RESTART_MS;
 
 pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::State(check), {
@@ -100,9 +101,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 is_shutdown_an_outage(context, broker) || is_lasting_outage(context, partition)
             })
         });
-        let is_outage = is_outage
-            || has_offline && (will_stay_offline(context) || is_serving_right_now(context));
-        violations.set_severity(if is_outage { Severity::Error } else { Severity::Info });
+        if is_outage || (has_offline && is_serving_right_now(context)) {
+            violations.set_severity(Severity::Error);
+        } else {
+            violations.set_severity(severity_of_routine(context, &ids, &counts));
+        }
     } else if counts.under_min_isr() > 0 {
         violations.set_severity(Severity::Error);
     }
@@ -167,7 +170,7 @@ impl Downtime {
             BrokerPhase::Starting => {
                 Self::Restarting { since, down_since: context.format_since(fenced_by) }
             }
-            _ => Self::Down { since },
+            _ => Self::Down { since: describe_silent_failure(context, broker).unwrap_or(since) },
         }
     }
 
@@ -185,6 +188,14 @@ impl Downtime {
             }
         }
     }
+}
+
+/// `since at least TIME`, if the broker may have failed while no controller could fence it.
+fn describe_silent_failure(context: &Context<'_>, broker: &Broker) -> Option<String> {
+    let log = context.log();
+    let fencing = log.origin(broker.fenced_change_record).filter(|it| !it.in_snapshot)?;
+    Silence::hiding_failure(log, log.origin(broker.registration)?.offset, fencing.offset)?;
+    Some(format!("since at least {}", HumanTime(fencing.time)))
 }
 
 /// Adds the fix steps, including the case of a lost disk.

@@ -1,14 +1,14 @@
 use crate::diagnosis::rules::framework::*;
-use crate::history::shutdown::keeps_running_unchanged;
+use crate::model::availability::AvailabilityCounts;
 
 pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Warning, Check::State(check), {
     title: "Brokers in controlled shutdown",
     summary: SummaryTemplate::WithNames("broker", "{is|are} in controlled shutdown"),
     meaning:
         "The broker has asked to shut down, and the controller is moving leadership of its \
-         partitions to other brokers. It is fenced once that is done. This is a note for the first \
-         ten minutes. After that, the broker is either hung but still sending heartbeats, or it \
-         stopped and cannot re-register.",
+         partitions to other brokers. It is fenced once that is done. For the first ten minutes \
+         this is a note, unless partitions are offline or reject writes. After that, the broker is \
+         either hung but still sending heartbeats, or it stopped and cannot re-register.",
     advice:
         "Check whether the process is still running, and if so, look in its server log for why it \
          is stuck. Any partitions it still leads have no other in-sync replica. If it leads none, \
@@ -18,7 +18,8 @@ pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Warning, Check:
     properties: [Transient],
 });
 
-/// For less than a minute, offline partitions may be the beginning of an orderly stop.
+/// For less than a minute, offline partitions may be the beginning of an orderly stop, which is
+/// worth a warning but is no error.
 pub(super) const MIN_OUTAGE_MS: i64 = 60_000;
 
 fn describe_leaderships(placement: &BrokerPartitionCounts<'_>) -> String {
@@ -37,9 +38,29 @@ pub(super) fn is_shutdown_an_outage(context: &Context<'_>, broker: &Broker) -> b
         && context.registered_brokers().any(|other| !other.fenced && !other.in_controlled_shutdown)
 }
 
-/// Of an earlier state, the later records show at once that offline partitions are an outage.
-pub(super) fn will_stay_offline(context: &Context<'_>) -> bool {
-    context.overrides.is_past_state && keeps_running_unchanged(context.image(), MIN_OUTAGE_MS)
+/// The severity of a stop or a restart of `ids` that has not taken too long. It is routine unless
+/// partitions fail because of it. After a stop of the whole cluster, no broker has kept serving.
+pub(super) fn severity_of_routine(
+    context: &Context<'_>,
+    ids: &[i32],
+    waiting: &AvailabilityCounts,
+) -> Severity {
+    if context.is_before_shutdown || waiting.under_min_isr() == 0 {
+        return Severity::Info;
+    }
+
+    let offset = |record| Some(context.log().origin(record)?.offset);
+    let away = ids.iter().filter_map(|id| context.image().cluster().brokers().get(id));
+    let departures =
+        away.map(|it| if it.fenced { it.fenced_change_record } else { it.shutdown_change_record });
+    let last_departure = departures.filter_map(offset).max();
+
+    let has_kept_serving = context.registered_brokers().any(|other| {
+        !other.fenced
+            && !other.in_controlled_shutdown
+            && offset(other.fenced_change_record) <= last_departure
+    });
+    if has_kept_serving { Severity::Warning } else { Severity::Info }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -66,12 +87,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         stopping.push(broker.id);
     }
 
+    let waiting = violations.count_partitions_waiting_for(context, stopping.iter().copied());
     if stuck.is_empty() {
-        violations.set_severity(Severity::Info);
+        violations.set_severity(severity_of_routine(context, &stopping, &waiting));
         violations.add_fix(
             "wait for it to stop. Any partitions that it still leads have no other in-sync replica, \
              and will then go offline",
         );
+        if waiting.under_min_isr() > 0 {
+            violations.add_fix("do not stop another broker until this one is back in the ISR");
+        }
     } else {
         let is = if stuck.len() == 1 { "is" } else { "are" };
         violations.set_summary(format!(
@@ -80,11 +105,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ));
     }
 
-    if violations.count_partitions_waiting_for(context, stopping).offline.count > 0 {
-        let is_outage =
-            context.registered_brokers().any(|broker| is_shutdown_an_outage(context, broker));
-        if is_outage || will_stay_offline(context) {
-            violations.set_severity(Severity::Error);
-        }
+    if waiting.offline.count > 0
+        && context.registered_brokers().any(|broker| is_shutdown_an_outage(context, broker))
+    {
+        violations.set_severity(Severity::Error);
     }
 }

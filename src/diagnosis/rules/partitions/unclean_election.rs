@@ -47,13 +47,28 @@ fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<St
     let before = image.partition_view(event.before);
     let mut complete =
         before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
-    let down = complete
-        .find(|id| context.brokers.is_down(*id) && now.replicas.iter().any(|other| other == *id))?;
+    let down = complete.find(|id| {
+        now.replicas.iter().any(|other| other == *id) && has_been_down_since(context, *id, event)
+    })?;
     let name = format!("{}-{}", topic.name(), event.after.id());
     Some(format!(
         "back up the directory {name} on broker {down} before you start it, because it would \
          truncate its log to match the new leader"
     ))
+}
+
+/// A broker that has been up since the election has already truncated its log.
+fn has_been_down_since(context: &Context<'_>, id: i32, election: &PartitionEvent<'_>) -> bool {
+    // The fencing that leads to an election is written just after it.
+    const MAX_FENCING_LAG_MS: i64 = 1_000;
+    if !context.brokers.is_down(id) {
+        return false;
+    }
+    let Some(broker) = context.image().cluster().brokers().get(&id) else { return true };
+
+    let time = |record| Some(context.log().origin(record)?.time);
+    let times = time(broker.fenced_change_record).zip(time(election.after.last_record()));
+    times.is_none_or(|(fenced, elected)| fenced.millis_since(elected) <= MAX_FENCING_LAG_MS)
 }
 
 /// Whether the election lost nothing, or recovering-partition already reports it.

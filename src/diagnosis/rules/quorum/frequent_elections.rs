@@ -7,8 +7,8 @@ pub(crate) const RULE: Rule = rule!("frequent-elections", Severity::Warning, Che
     meaning:
         "A healthy quorum keeps the same leader for weeks. While there is no leader, the metadata \
          cannot change, so no partition leaders are elected and no topics are created. This is \
-         reported after six elections at most 15 minutes apart. Elections around a controller \
-         restart are not counted.",
+         reported after six elections at most 15 minutes apart. Elections in the minute before a \
+         controller registers are part of its restart, and are not counted.",
     advice:
         "Check the controllers' server logs for what preceded each election, such as a fetch \
          timeout or a leader resigning. The usual causes are a slow metadata disk, CPU starvation, \
@@ -22,7 +22,7 @@ const MAX_ELECTION_GAP_MS: i64 = 900_000;
 /// More elections than a restart of every controller explains.
 const MIN_ELECTIONS: usize = 6;
 /// A controller registers within a minute of its start.
-const RESTART_WINDOW_MS: u64 = 60_000;
+const RESTART_WINDOW_MS: i64 = 60_000;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let activity = context.activity();
@@ -34,12 +34,15 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut starts: Vec<i64> =
         controllers.flat_map(|node| &node.registrations).map(|start| start.time.0).collect();
     // A machine that wakes up elects a leader, too.
-    starts.extend(activity.controller_gaps.iter().map(|gap| gap.to.0));
+    let awakenings = activity.controller_gaps.iter().map(|gap| gap.to.0);
+    starts.extend(awakenings.map(|time| time.saturating_add(RESTART_WINDOW_MS)));
     starts.sort_unstable();
+    // A registration needs a leader, so it follows the elections that its restart has caused.
     let is_without_restart = |election: &&LeaderElection| {
         let after = starts.partition_point(|start| *start < election.time.0);
-        let mut neighbors = starts[after.saturating_sub(1)..].iter().take(2);
-        !neighbors.any(|start| start.abs_diff(election.time.0) <= RESTART_WINDOW_MS)
+        starts
+            .get(after)
+            .is_none_or(|start| start.saturating_sub(election.time.0) > RESTART_WINDOW_MS)
     };
     let reported = [
         leader_without_followers::elections_without_followers(context),

@@ -2,11 +2,13 @@
 //! has a single entry.
 
 pub(crate) mod chunked_list;
+pub(crate) mod transactions;
 
 use super::entry::BatchEntry;
-use crate::base::ids::Position;
+use crate::base::ids::{Offset, Position};
 use chunked_list::ChunkedList;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
+use std::sync::OnceLock;
 
 /// The entries of all files, in order. Clones share their data.
 #[derive(Clone, Debug)]
@@ -14,6 +16,8 @@ pub(crate) struct BatchTable {
     entries: ChunkedList<BatchEntry>,
     /// One for each entry that is a run.
     runs: ChunkedList<RunIndexes>,
+    /// The offsets of the migration from ZooKeeper in these batches, once somebody has asked.
+    migration: OnceLock<Option<RangeInclusive<Offset>>>,
 }
 
 #[derive(Clone, Debug)]
@@ -24,7 +28,7 @@ struct RunIndexes {
 
 impl BatchTable {
     pub(crate) fn new() -> Self {
-        Self { entries: ChunkedList::new(), runs: ChunkedList::new() }
+        Self { entries: ChunkedList::new(), runs: ChunkedList::new(), migration: OnceLock::new() }
     }
 
     /// The number of batches.
@@ -45,6 +49,7 @@ impl BatchTable {
         }
         self.entries.append(entries);
         self.runs.append(runs);
+        self.migration.take();
     }
 
     /// A table of only the first `count` batches.

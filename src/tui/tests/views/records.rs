@@ -40,7 +40,7 @@ fn records_support_moving_filtering_and_jumping() {
     }
     // Setting a mark or toggling secrets keeps the selection; time travel moves it.
     for (text, selected) in
-        [("m", "offset 232"), ("S", "offset 232"), (":@163<Enter>", "offset 163")]
+        [("m", "offset 232"), ("S", "offset 232"), (":@172<Enter>", "offset 172")]
     {
         keys(&mut model, text);
         assert_eq!(selection(&model).0, selected, "after {text}");

@@ -138,7 +138,7 @@ fn offline_partition_is_an_error_at_once_if_the_cluster_is_seen_to_run() {
     let offline = partition(U, 0, &[3]).set("Leader", -1);
     let records = [topic("u", U), offline, stop];
     for (presence, expected) in
-        [(Presence::Running { has_caught_up: true }, Error), (Presence::Following, Info)]
+        [(Presence::Running { has_caught_up: true }, Error), (Presence::Following, Warning)]
     {
         let audit = audit_with_presence(&records, 1, presence);
         assert_eq!(severity(&audit, "broker-down"), Some(expected), "{presence:?}");

@@ -1,0 +1,368 @@
+//! The past of all brokers and of a few named partitions, for questions about many moments at once.
+//!
+//! The intervals of [`ClusterHistory`] join partitions, and name only the first of them. This keeps
+//! each state of each partition that was asked for, also of topics that were deleted.
+
+use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
+use crate::history::events::unseen::lacks_earlier_records;
+use crate::history::log_events::missing_offset_ranges;
+use crate::history::silence::{MAX_FENCING_DELAY_MS, Silence};
+use crate::history::{BrokerPhase, ClusterHistory, Coverage};
+use crate::image::{
+    Broker, Change, EventFilter, Image, Observer, Partition, RecordResolver, ReplayPass, State,
+    Topic,
+};
+use crate::log::{Log, ServerProperties};
+use crate::model::access::Period;
+use crate::model::availability::{
+    ElectionLoss, MIN_ISR_KEY, ReplicaSet, inherited_min_isr, refuses_writes, topic_min_isr,
+};
+use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::nodes::EventTime;
+use crate::source::RecordRef;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// Topics by name or by ID, each with the numbers of some of its partitions.
+pub(crate) type WatchList = BTreeMap<String, BTreeSet<i32>>;
+
+#[derive(Debug, Default)]
+pub(crate) struct WatchedHistory {
+    /// The first and the last time of each period whose states are known, oldest first.
+    pub covered: Vec<(Timestamp, Timestamp)>,
+    /// Whether the absence of an object means that it did not exist.
+    pub is_complete: bool,
+    /// By broker ID, oldest first.
+    pub absences: BTreeMap<i32, Vec<Absence>>,
+    /// When each controller stopped writing while it was the active one, oldest first.
+    pub silences: BTreeMap<NodeId, Vec<Silence>>,
+    /// When a broker registered, by its ID and its broker epoch.
+    pub registrations: BTreeMap<(i32, i64), Timestamp>,
+    /// By the keys of the [`WatchList`].
+    pub topics: BTreeMap<String, WatchedTopic>,
+}
+
+/// A period in which a broker was not up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Absence {
+    pub broker: i32,
+    /// How it began.
+    pub phase: BrokerPhase,
+    /// The record that shows it.
+    pub start: EventTime,
+    /// When the broker may have failed, which is earlier if it was fenced for lack of heartbeats.
+    pub earliest: Timestamp,
+    /// When it was up again.
+    pub end: Option<EventTime>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct WatchedTopic {
+    /// The topics that have had this name, oldest first.
+    pub lives: Vec<TopicLife>,
+    /// Each partition's states, oldest first.
+    pub partitions: BTreeMap<i32, Vec<PartitionState>>,
+}
+
+#[derive(Debug)]
+pub(crate) struct TopicLife {
+    pub name: Arc<str>,
+    pub period: Period,
+    /// Whether a partition had no leader when the topic was deleted.
+    pub was_deleted_offline: bool,
+}
+
+/// A partition from one record to the next. After a deletion, it has the default values.
+#[derive(Clone, Debug)]
+pub(crate) struct PartitionState {
+    pub since: EventTime,
+    pub partition_epoch: Option<i32>,
+    pub leader: Option<i32>,
+    pub is_offline: bool,
+    pub refuses_writes: bool,
+    /// The replicas that are not in the ISR, each with the time since when.
+    pub out_of_sync: BTreeMap<i32, Timestamp>,
+    /// While it is offline, the replicas that could lead it without an unclean election.
+    pub awaited: BTreeSet<i32>,
+    /// Set if it began with an election that Kafka marked as unclean.
+    pub election: Option<ElectionLoss>,
+}
+
+impl WatchedHistory {
+    /// Replays the files of `state` from their oldest snapshot on. `files` supply the
+    /// min.insync.replicas that brokers did not report.
+    pub(crate) fn read(state: &State, watched: &WatchList, files: &[ServerProperties]) -> Self {
+        // No state is known after missing records, but a later snapshot may be complete.
+        let mut log = ClusterHistory::longest_log(state.image().log());
+        if missing_offset_ranges(&log).next().is_some() {
+            log = Arc::clone(state.image().log());
+        }
+
+        let mut history = Self {
+            covered: covered_periods(&log),
+            is_complete: !lacks_earlier_records(&log) && !state.image().is_incomplete(),
+            ..Self::default()
+        };
+        for key in watched.keys() {
+            history.topics.insert(key.clone(), WatchedTopic::default());
+        }
+
+        let mut recorder = Recorder {
+            log: &log,
+            watched,
+            files,
+            history,
+            keys_by_topic: BTreeMap::new(),
+            changed: BTreeMap::new(),
+            unclean_elections: BTreeMap::new(),
+            changed_min_isr: None,
+            quorum_leader: None,
+        };
+        ReplayPass::new(&log, &mut recorder).read_all();
+        recorder.history
+    }
+}
+
+fn covered_periods(log: &Log) -> Vec<(Timestamp, Timestamp)> {
+    let first_missing = missing_offset_ranges(log).map(|(first, ..)| first).min();
+    let mut periods = Vec::new();
+    for stretch in Coverage::of_log(log).stretches {
+        if stretch.start.offset >= first_missing.unwrap_or(Offset(i64::MAX)) {
+            break;
+        }
+
+        // The snapshot that formatting writes has no time.
+        let mut start = stretch.start.time;
+        if stretch.start.offset < Offset(0)
+            && let Some(first) = log.applicable_batches().next()
+        {
+            start = first.header.max_timestamp;
+        }
+        if start.0 > 0 {
+            periods.push((start, stretch.end.time));
+        }
+    }
+    periods
+}
+
+struct Recorder<'a> {
+    log: &'a Log,
+    watched: &'a WatchList,
+    files: &'a [ServerProperties],
+    history: WatchedHistory,
+    /// The entries of `watched` that name each existing topic.
+    keys_by_topic: BTreeMap<Uuid, Vec<(&'a String, &'a BTreeSet<i32>)>>,
+    /// The watched partitions that the current batch has changed. Whether they refuse writes
+    /// depends on configs, so they wait here until the image is at hand.
+    changed: BTreeMap<(Uuid, i32), RecordRef>,
+    unclean_elections: BTreeMap<(Uuid, i32), ElectionLoss>,
+    changed_min_isr: Option<RecordRef>,
+    quorum_leader: Option<NodeId>,
+}
+
+impl Recorder<'_> {
+    fn time_of(&self, record: RecordRef) -> Option<EventTime> {
+        self.log.origin(record).as_ref().map(EventTime::from)
+    }
+
+    fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
+        for name in [&**topic.name(), &topic.id().to_string()] {
+            let Some(entry) = self.watched.get_key_value(name) else { continue };
+            self.keys_by_topic.entry(topic.id()).or_default().push(entry);
+
+            let life = TopicLife {
+                name: Arc::clone(topic.name()),
+                period: Period { since: self.time_of(record), until: None },
+                was_deleted_offline: false,
+            };
+            self.history.topics.entry(name.to_owned()).or_default().lives.push(life);
+        }
+    }
+
+    fn topic_deleted(&mut self, record: RecordRef, topic: &Topic) {
+        let Some(keys) = self.keys_by_topic.remove(&topic.id()) else { return };
+        let Some(since) = self.time_of(record) else { return };
+
+        for (key, _) in keys {
+            let Some(watched) = self.history.topics.get_mut(key) else { continue };
+            if let Some(life) = watched.lives.last_mut() {
+                life.period.until = Some(since);
+                life.was_deleted_offline = topic.partitions().iter().any(Partition::is_offline);
+            }
+            for states in watched.partitions.values_mut() {
+                states.push(PartitionState::absent(since));
+            }
+        }
+    }
+
+    fn partition_changed(&mut self, topic: Uuid, before: Option<&Partition>, after: &Partition) {
+        let Some(keys) = self.keys_by_topic.get(&topic) else { return };
+        if !keys.iter().any(|(_, numbers)| numbers.contains(&after.id())) {
+            return;
+        }
+
+        self.changed.insert((topic, after.id()), after.last_record());
+        if !before.is_some_and(Partition::is_recovering)
+            && let Some(loss) = ElectionLoss::of(after, RecordResolver::from_log(self.log))
+        {
+            self.unclean_elections.insert((topic, after.id()), loss);
+        }
+    }
+
+    fn broker_changed(&mut self, record: RecordRef, broker: &Broker, is_new: bool) {
+        let Some(time) = self.time_of(record) else { return };
+        if time.is_exact && broker.registration == record {
+            self.history.registrations.insert((broker.id, broker.epoch), time.time);
+        }
+
+        let mut phase = BrokerPhase::of(broker, RecordResolver::from_log(self.log));
+        let absences = self.history.absences.entry(broker.id).or_default();
+        if let Some(current) = absences.last_mut().filter(|it| it.end.is_none()) {
+            if phase == BrokerPhase::Up {
+                current.end = Some(time);
+            }
+            return;
+        }
+        if phase == BrokerPhase::Up {
+            return;
+        }
+
+        // A broker that registers while it counts as up has crashed.
+        if phase == BrokerPhase::Starting && !is_new {
+            phase = BrokerPhase::Down;
+        }
+        let mut earliest = time.time;
+        if phase == BrokerPhase::Down {
+            let silence = Silence::before(self.log, time.offset);
+            let last_seen = silence.map_or(time.time, |it| it.start.time);
+            earliest = Timestamp(last_seen.0.saturating_sub(MAX_FENCING_DELAY_MS));
+        }
+        absences.push(Absence { broker: broker.id, phase, start: time, earliest, end: None });
+    }
+
+    fn quorum_leader_changed(&mut self, record: RecordRef, leader: NodeId) {
+        if let Some(former) = self.quorum_leader.replace(leader)
+            && let Some(time) = self.time_of(record)
+            && let Some(silence) = Silence::before(self.log, time.offset)
+            && silence.end.offset == time.offset
+        {
+            self.history.silences.entry(former).or_default().push(silence);
+        }
+    }
+}
+
+impl Observer for &mut Recorder<'_> {
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::BulkNewPartitions
+    }
+
+    fn watches_topic(&self, topic: Uuid) -> bool {
+        self.keys_by_topic.contains_key(&topic)
+    }
+
+    fn on_change(&mut self, record: RecordRef, change: &Change) {
+        match change {
+            Change::Topic { after, .. } => self.topic_created(record, after),
+            Change::TopicRemoved { before, .. } => self.topic_deleted(record, before),
+            Change::Partition { topic, before, after } => {
+                self.partition_changed(*topic, before.as_ref(), after);
+            }
+            Change::Broker { before, after: Some(after), .. } => {
+                self.broker_changed(record, after, before.is_none());
+            }
+            Change::QuorumLeader { after } => self.quorum_leader_changed(record, after.leader),
+            Change::Config { key, .. } if **key == *MIN_ISR_KEY => {
+                self.changed_min_isr = Some(record);
+            }
+            _ => {}
+        }
+    }
+
+    fn between_batches(&mut self, image: &Image) {
+        if let Some(record) = self.changed_min_isr.take() {
+            for (topic, keys) in &self.keys_by_topic {
+                for number in keys.iter().flat_map(|(_, numbers)| *numbers) {
+                    self.changed.entry((*topic, *number)).or_insert(record);
+                }
+            }
+        }
+        if self.changed.is_empty() {
+            return;
+        }
+
+        let configs =
+            EffectiveConfigs::new(image, ServerProperties::choose_for_brokers(self.files));
+        for ((id, number), record) in std::mem::take(&mut self.changed) {
+            let election = self.unclean_elections.remove(&(id, number));
+            let Some(topic) = image.topics().by_id(id) else { continue };
+            let Some(partition) = topic.partition(number) else { continue };
+            let Some(since) = self.time_of(record) else { continue };
+
+            let min_isr = topic_min_isr(image, topic)
+                .unwrap_or_else(|| inherited_min_isr(&configs, partition.leader().0).0);
+            let state = PartitionState {
+                refuses_writes: refuses_writes(partition, min_isr, image),
+                election,
+                ..PartitionState::new(since, partition, image)
+            };
+            for (key, _) in self.keys_by_topic.get(&id).into_iter().flatten() {
+                if let Some(watched) = self.history.topics.get_mut(*key) {
+                    state.clone().append_to(watched.partitions.entry(number).or_default());
+                }
+            }
+        }
+    }
+}
+
+impl PartitionState {
+    fn absent(since: EventTime) -> Self {
+        Self {
+            since,
+            partition_epoch: None,
+            leader: None,
+            is_offline: false,
+            refuses_writes: false,
+            out_of_sync: BTreeMap::new(),
+            awaited: BTreeSet::new(),
+            election: None,
+        }
+    }
+
+    fn new(since: EventTime, partition: &Partition, image: &Image) -> Self {
+        let view = image.partition_view(partition);
+        let mut state = Self::absent(since);
+        state.partition_epoch = Some(partition.partition_epoch().0);
+        state.is_offline = partition.is_offline();
+        if state.is_offline {
+            let complete = view.isr.iter().chain(view.elr.iter());
+            state.awaited = complete.chain(view.last_known_elr.iter()).collect();
+        } else {
+            state.leader = Some(partition.leader().0);
+        }
+
+        let isr = ReplicaSet::new(view.isr);
+        for replica in view.replicas.iter().filter(|id| !isr.contains(*id)) {
+            state.out_of_sync.insert(replica, since.time);
+        }
+        state
+    }
+
+    fn append_to(mut self, states: &mut Vec<Self>) {
+        // A snapshot has its configs and its topics in any order, so only its last state counts.
+        if let Some(replaced) = states.pop_if(|last| last.since == self.since) {
+            self.election = self.election.or(replaced.election);
+        }
+
+        if let Some(last) = states.last() {
+            if self.partition_epoch == last.partition_epoch
+                && self.refuses_writes == last.refuses_writes
+            {
+                return;
+            }
+            for (replica, since) in &mut self.out_of_sync {
+                *since = last.out_of_sync.get(replica).copied().unwrap_or(*since);
+            }
+        }
+        states.push(self);
+    }
+}

@@ -1,0 +1,130 @@
+//! Earlier states are ones that a node had, and times are no more exact than the log.
+
+use super::coverage::DEMO;
+use super::one_story::Unpacked;
+use crate::cli::{codes, items, kraftlens, only_cluster, run_json};
+use serde_json::{Value, json};
+
+const TRANSACTIONS: &str = "sample-snapshots/transactions";
+
+fn unpack(name: &str) -> Unpacked {
+    Unpacked::new("past.tar.zst", name)
+}
+
+/// The batch at offsets 484000-484112 fences broker 2 with its last record.
+#[test]
+fn an_offset_inside_a_batch_is_moved_to_its_end() {
+    assert!(codes(&only_cluster(&["audit", DEMO, "--at", "484017"])).contains(&"broker-down"));
+    let diff = run_json(&["diff", DEMO, "--from", "484017", "--to", "484112"]);
+    assert_eq!(diff["changes"], json!([]));
+
+    // Kafka's tree is exact.
+    let tree = kraftlens(["tree", DEMO, "/image/provenance", "--at", "484017", "-o", "kafka"]);
+    assert!(tree.out.contains("offset 484017"), "{}", tree.out);
+}
+
+/// The transactions are at offsets 6-16, 17-24, and from 26 to the end. The last is open.
+#[test]
+fn a_moment_inside_a_transaction_is_moved_out_of_it() {
+    for (at, expected, is_moved) in [
+        ("5", 5, false),
+        ("6", 16, true),
+        ("12", 16, true),
+        ("2026-01-01T00:00:01Z", 16, true),
+        ("16", 16, false),
+        ("20", 24, true),
+        ("28", 25, true),
+    ] {
+        let ran = kraftlens(["cat", TRANSACTIONS, "/image/provenance", "--at", at]);
+        let words = Vec::from_iter(ran.out.split_whitespace()).join(" ");
+        assert!(words.contains(&format!("offset {expected} ")), "{at}: {}", ran.out);
+        assert_eq!(ran.err.contains("is inside"), is_moved, "{at}: {}", ran.err);
+    }
+}
+
+/// Brokers 4 to 7 are shut down in turn, from 02:55:10 to 02:55:18.
+#[test]
+fn a_controlled_shutdown_hides_no_outage() {
+    let files = unpack("restarts");
+    let stopped = files.path("stopped");
+    for (at, code, expected) in [
+        ("02:55:13", "under-replicated-partition", 0),
+        ("02:55:14", "under-min-isr", 1),
+        ("02:55:14", "offline-partition", 0),
+        ("02:55:16", "offline-partition", 1),
+        ("end", "offline-partition", 0),
+    ] {
+        let ran = kraftlens(["audit", &stopped, "--at", at, "--only", code]);
+        assert_eq!(ran.status, expected, "{at} {code}: {}", ran.out);
+    }
+}
+
+/// Broker 4 was down during the unclean election at 02:54:35, up from 02:54:40, and then shut down.
+#[test]
+fn a_replica_that_has_truncated_its_log_needs_no_backup() {
+    let files = unpack("restarts");
+    for (at, needs_backup) in [("02:54:39", true), ("02:55:14", false)] {
+        let stopped = files.path("stopped");
+        let cluster = only_cluster(&["audit", &stopped, "--at", at]);
+        assert_eq!(cluster["problems"].to_string().contains("back up"), needs_backup, "{at}");
+    }
+}
+
+fn rows_with<'a>(rows: &'a Value, key: &str, value: &str) -> Vec<&'a Value> {
+    items(rows).iter().filter(|row| row[key] == value).collect()
+}
+
+/// All nodes were dead from 02:56:02 to 02:58:41.
+#[test]
+fn an_outage_after_a_silence_may_be_as_old_as_the_silence() {
+    let files = unpack("restarts");
+    let offline_since = |name| {
+        let answer = run_json(&["history", &files.path(name), "--intervals"]);
+        rows_with(&answer["intervals"], "interval", "offline")[0]["notBefore"].clone()
+    };
+    assert!(offline_since("disk-full").as_str().unwrap().contains("T02:56:02"));
+    assert_eq!(offline_since("stopped"), Value::Null);
+
+    let leader = run_json(&["list", &files.path("disk-full"), "controllers"]);
+    let since = &rows_with(&leader["rows"], "state", "leader")[0]["since"];
+    assert!(since.as_str().unwrap().contains("T02:58:41"), "{since}");
+}
+
+#[test]
+fn history_says_what_it_cannot_tell() {
+    let files = unpack("restarts");
+    let after_silence =
+        kraftlens(["history", &files.path("disk-full"), "orders", "--from", "02:58"]);
+    // Broker 8 led nothing, and was stopped cleanly.
+    let without_leaders = kraftlens(["history", &files.path("upgrade"), "broker:8"]);
+    let migration = kraftlens(["history", &unpack("migrated").path(""), "--from", "00:02"]);
+    insta::assert_snapshot!([after_silence.out, without_leaders.out, migration.out].join("\n"));
+}
+
+#[test]
+fn what_a_migration_brought_over_is_older_than_the_migration() {
+    let files = unpack("migrated");
+    let path = files.path("");
+    let topics = run_json(&["list", &path, "topics", "--columns", "name,created,createdBefore"]);
+    for (name, is_older) in [("orders", true), ("returns", false)] {
+        let topic = rows_with(&topics["rows"], "name", name)[0];
+        assert_eq!(topic["createdBefore"].is_string(), is_older, "{topic}");
+    }
+
+    let events = run_json(&["history", &path, "--from", "00:02"]);
+    let kinds =
+        Vec::from_iter(items(&events["events"]).iter().filter_map(|it| it["event"].as_str()));
+    assert_eq!(kinds.iter().filter(|kind| kind.ends_with("-migrated")).count(), 5, "{kinds:?}");
+    assert_eq!(kinds.last(), Some(&"topic-created"));
+}
+
+/// The first ACL is created at 16:05:20, and a broker had registered at 16:05:03.
+#[test]
+fn a_later_acl_shows_an_authorizer_back_to_the_last_restart() {
+    let files = unpack("outages");
+    for (at, status) in [("16:05:11", 1), ("16:04:00", 2)] {
+        let question = ["User:billing", "topic:invoices", "--operation", "write", "--at", at];
+        let ran = kraftlens([&["access", &files.path("end")][..], &question].concat());
+        assert_eq!(ran.status, status, "{at}: {}", ran.out);
+    }
+}
