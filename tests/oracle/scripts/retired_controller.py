@@ -2,6 +2,7 @@
 """Carries out the steps of `preflight` for a retired controller, with real Kafka.
 
 retired_controller.py KRAFTLENS static|dynamic DIR
+retired_controller.py KRAFTLENS static-voter|static-combined|dynamic-combined DIR
 
 A cluster runs in DIR, which must not exist. One of its controllers is on an old release, and is
 retired, so that three voters remain. Retention then deletes every record that shows it as a voter.
@@ -9,6 +10,10 @@ Kafka refuses to upgrade the features. The drill takes the steps for stock Kafka
 `preflight -o json`, and runs them with Kafka's own tools, first for a level at which the controller
 cannot be unregistered, and then for one at which it can. After each stage, it checks the answers of
 `audit` and `preflight`. Exits with 0 if all of that worked.
+
+In the second form, the leader of four voters is retired while it runs, with the steps of
+`preflight --unregister`. The quorum must commit a change after each step and while each node is
+down, and `audit` must end without a warning.
 """
 
 import itertools
@@ -21,6 +26,7 @@ import sys
 import time
 from pathlib import Path
 
+from everyday import retirement, walk
 from support import clusters, kafka, kraftlens
 
 OLD_RELEASE = "3.9.2"
@@ -258,6 +264,8 @@ def carry_out(programs, steps):
             server = programs.start(*argv)
         elif argv:
             programs.run(*argv)
+        elif step["summary"] == f"stop controller {RETIRED} if it is still running":
+            print("  It was stopped long ago.")
         else:
             awaited = re.fullmatch('stop it when it logs "(.*)"', step["summary"])
             check(awaited and server, "the drill does not know how to do this")
@@ -341,11 +349,23 @@ def check_revert_script(binary):
     check("kafka-features.sh" not in script, "the script changes a feature level")
 
 
+def retire_a_live_voter(binary, layout, out):
+    walk.enter(out, retirement.RELEASE)
+    cluster = retirement.Retirement(binary, layout)
+    cluster.run()
+    cluster.kill_all()
+    print("passed")
+
+
 def main():
-    if len(sys.argv) != 4 or sys.argv[2] not in ("static", "dynamic"):
+    if len(sys.argv) != 4 or sys.argv[2] not in ("static", "dynamic", *retirement.LAYOUTS):
         print(__doc__)
         sys.exit(0 if "--help" in sys.argv else 2)
     binary = kraftlens.find(sys.argv[1])
+    if sys.argv[2] in retirement.LAYOUTS:
+        retire_a_live_voter(binary, sys.argv[2], Path(sys.argv[3]))
+        return
+
     if "ORACLE_ISOLATED" not in os.environ:
         subprocess.run([kafka.RUN, "fetch", OLD_RELEASE], check=True)
     kafka.isolate()

@@ -15,12 +15,12 @@ def unregistered_voter(c):
     c.topic("orders", "4")
 
     audit = c.audit("before")
-    audit.advises("unregistered-voter", "remove it from controller.quorum.voters on every node")
+    audit.advises("unregistered-voter", "from controller.quorum.voters on every other node")
     c.edit([1, 2, 4], static_voters(1, 2))
     audit = c.audit("edited")
     c.check("audit does not call its own advice an error", "static-voters" not in audit.alarms, audit)
 
-    audit.advises("static-voters", "restart them one at a time")
+    audit.advises("static-voters", "one at a time, ending with the leader")
     c.check("the nodes start", c.restart(2, 1, 4))
     c.check("the quorum works", c.tool("kafka-topics --create --topic more").is_accepted)
     c.check("writes work", c.can_write("orders"))

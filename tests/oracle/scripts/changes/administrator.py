@@ -99,6 +99,7 @@ class Administrator:
         self.cluster = cluster
         self.random = random.Random(seed)
         self.folder = folder
+        self.brokers = BROKERS
         self.topics = {}
         # The last value of each (entity, key).
         self.values = {}
@@ -123,6 +124,9 @@ class Administrator:
     def pick_topic(self):
         return self.random.choice(sorted(self.topics))
 
+    def pick_brokers(self, count):
+        return self.random.sample(self.brokers, count)
+
     def pick_setting(self, table):
         key = self.random.choice(list(table))
         return key, self.random.choice(table[key])
@@ -135,9 +139,9 @@ class Administrator:
     def create(self, name=None):
         unused_names = [name for name in TOPICS if name not in self.topics]
         name = name or self.random.choice(unused_names or TOPICS)
-        replica_count = self.random.randint(1, 3)
+        replica_count = self.random.randint(1, len(self.brokers))
         partition_count = self.random.randint(1, 3)
-        partitions = [self.random.sample(BROKERS, replica_count) for _ in range(partition_count)]
+        partitions = [self.pick_brokers(replica_count) for _ in range(partition_count)]
         configs = dict(self.pick_setting(TOPIC_CONFIGS) for _ in range(self.random.randint(0, 2)))
 
         command = f"kafka-topics --create --topic {name}"
@@ -158,7 +162,7 @@ class Administrator:
         name = self.pick_topic()
         partitions = [partition["replicas"] for partition in self.topics[name]]
         replica_count = len(partitions[0])
-        partitions.append(self.random.sample(BROKERS, replica_count))
+        partitions.append(self.pick_brokers(replica_count))
         # The tool wants equal lists for the old partitions too, and then ignores them.
         assignment = format_assignment((ids * 3)[:replica_count] for ids in partitions)
         options = f"--partitions {len(partitions)} --replica-assignment {assignment}"
@@ -175,12 +179,12 @@ class Administrator:
         candidates = []
         for name, partitions in sorted(self.topics.items()):
             count = len(partitions[0]["replicas"]) + step
-            if 1 <= count <= len(BROKERS):
+            if 1 <= count <= len(self.brokers):
                 candidates.append((name, count))
         name, count = self.random.choice(candidates or [(self.pick_topic(), 2)])
 
         moves = [
-            {"topic": name, "partition": number, "replicas": self.random.sample(BROKERS, count)}
+            {"topic": name, "partition": number, "replicas": self.pick_brokers(count)}
             for number in range(len(self.topics[name]))
         ]
         self.note(f"# move.json: {json.dumps(moves)}")
@@ -192,7 +196,7 @@ class Administrator:
         return self.set(f"--topic {self.pick_topic()}", *self.pick_setting(TOPIC_CONFIGS))
 
     def broker_config(self):
-        entity = broker_entity(self.random.choice(["", "", "", *BROKERS]))
+        entity = broker_entity(self.random.choice(["", "", "", *self.brokers]))
         return self.set(entity, *self.pick_setting(BROKER_CONFIGS))
 
     def other_value(self):
@@ -205,7 +209,7 @@ class Administrator:
 
     def more_threads(self):
         """Doubles num.io.threads once or twice, since Kafka allows no larger step."""
-        broker = self.random.choice(BROKERS)
+        broker = self.random.choice(self.brokers)
         now = int(self.cluster.broker_configs().get((broker, "num.io.threads"), 2))
         factors = (2, 4)[: self.random.randint(1, 2)]
         alter = f"kafka-configs --alter --broker {broker}"

@@ -103,13 +103,19 @@ class Cluster:
     def running(self, role=""):
         return [node for node in self.with_role(role) if self.nodes[node]["runs"]]
 
+    def jvm_key(self, node):
+        """Nodes with the same key share a JVM."""
+        return self.nodes[node]["release"]
+
+    def jvm(self, node):
+        key = self.jvm_key(node)
+        if key not in self.jvms:
+            self.jvms[key] = kafka.start_jvm(KAFKA_LOG, "nodes", self.nodes[node]["release"])
+        return self.jvms[key]
+
     def tell(self, node, line, must_succeed=True):
         """Sends a line to Nodes.java, with the node's server.properties in place of FILE."""
-        release = self.nodes[node]["release"]
-        if release not in self.jvms:
-            self.jvms[release] = kafka.start_jvm(KAFKA_LOG, "nodes", release)
-        jvm = self.jvms[release]
-
+        jvm = self.jvm(node)
         print(line.replace("FILE", f"live/node-{node}/server.properties"), file=jvm.stdin)
         answer = jvm.stdout.readline().strip()
         if answer != "ok" and must_succeed:
