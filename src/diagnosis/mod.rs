@@ -17,6 +17,7 @@ mod not_checked;
 pub mod rule_runner;
 pub(crate) mod rules;
 mod situation;
+pub(crate) mod voter_changes;
 
 pub use backup::BackupStatus;
 pub use causes::cause::{Cause, Scope};
@@ -268,7 +269,9 @@ fn audit_longest_replay(
 ) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
     if let Some(earliest) = metadata_files::reopen_from_earliest(&node.log) {
-        let audit = rule_runner::audit_with_progress(&earliest, options, progress)?;
+        let mut options = options.clone();
+        options.node_states.push((node.id(), node.state().clone()));
+        let audit = rule_runner::audit_with_progress(&earliest, &options, progress)?;
         let state = replayed.insert(audit.state.clone());
         let has_same_end =
             state.image().provenance().offset == node.state().image().provenance().offset;

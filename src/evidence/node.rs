@@ -8,7 +8,7 @@ use crate::base::lazy::get_or_init_racing;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
 use crate::evidence::snapshots_and_epochs::{check_epochs, check_startup_files};
-use crate::history::shutdown::NodeExit;
+use crate::history::shutdown::{NodeExit, has_outlived_its_broker};
 use crate::image::State;
 use crate::log::{
     Log, LogOptions, METADATA_DIR, MetaProperties, ReadDepth, Record, ServerProperties,
@@ -183,7 +183,9 @@ impl Node {
         if self.is_running() {
             return RunState::Running;
         }
-        if self.log_dirs.iter().any(|dir| dir.has_clean_shutdown_file) {
+        if self.log_dirs.iter().any(|dir| dir.has_clean_shutdown_file)
+            && !has_outlived_its_broker(&self.log)
+        {
             return RunState::Stopped;
         }
         match NodeExit::detect(&self.log) {

@@ -387,8 +387,8 @@ impl Code {
                 "A volume from another node or cluster is mounted here, or meta.properties was \
                  copied.",
                 REFUSES_TO_START,
-                "Mount the correct volume. Do not change the cluster.id of a log directory whose \
-                 data you need.",
+                "Mount the correct volume. Change its meta.properties only if you are sure that it \
+                 is the correct one.",
             ),
             Self::NoMetaProperties => help(
                 "The volume is new or not mounted, or meta.properties was deleted or left out of \

@@ -42,6 +42,8 @@ pub enum FixAction {
         verb: &'static str,
         /// Such as `controller 3000`.
         node: String,
+        /// The instruction that stops it, if it may still be running.
+        stop_first: Option<String>,
         /// The command.
         command: Command,
     },
@@ -307,6 +309,7 @@ impl FixAction {
             | Self::Recover(text) => text.clone(),
             Self::EditFiles(text) => format!("{text}. Make these changes as the Kafka user"),
             Self::Mount(volume) => volume.describe_mount("it"),
+            Self::Retire { verb, stop_first: Some(stop), .. } => format!("{stop}, and {verb} it"),
             Self::Retire { verb, node, .. } => format!("{verb} {node}"),
             Self::Format { disk, command, needs_second_audit, .. } => {
                 let mut text = format!("format {}", disk.display());

@@ -152,8 +152,6 @@ pub enum DefectSpecialCase {
     MayBeInDeletedSnapshot(String),
     /// The defect is in a snapshot that Kafka does not load.
     InUnusedSnapshot,
-    /// `quorum-state` lists other voters than the log.
-    QuorumStateVotersDiffer,
     /// The snapshot lacks a controller's registration that the log has.
     SnapshotLacksController,
     /// A configured log directory has other things in it, and nothing of Kafka's.

@@ -7,6 +7,8 @@ use crate::base::problem::{
 use crate::diagnosis::causes::cause::{Cause, Scope};
 use crate::diagnosis::findings::Symptom;
 use crate::diagnosis::rules::Property;
+use std::collections::HashSet;
+use std::ffi::OsStr;
 
 /// Causes, their symptoms, and when one follows from the other. An empty list stands for any code.
 type CausalLink = (&'static [Code], &'static [Code], fn(&Cause, &Cause) -> bool);
@@ -63,7 +65,20 @@ const CAUSAL_LINKS: &[CausalLink] = {
             &[UnregisteredDirectory],
             |_, symptom| symptom.problem.caused_by.is_some(),
         ),
-        (&[SnapshotDiffersFromLog], &[SnapshotsDisagree, Code::UNREGISTERED_BROKER], always),
+        (
+            &[SnapshotDiffersFromLog],
+            &[SnapshotsDisagree, Code::UNREGISTERED_BROKER, Code::ORPHAN_TOPIC_CONFIG],
+            always,
+        ),
+        // The rule names a faulty node only if that broker is fenced, and all its nodes are alike.
+        (&[Code::STATIC_VOTERS], &[Code::BROKER_DOWN], |cause, symptom| {
+            !cause.problem.faulty_nodes.is_empty()
+                && symptom.problem.subjects.count <= cause.nodes.len() as u64
+        }),
+        (&[MisplacedLogDir], &[UnexpectedDirectory], covers_symptom_nodes),
+        (&[], &[MissingReplica], |cause, symptom| {
+            cause.loses_records() && has_directories_of_other_topics(cause, symptom)
+        }),
         (&[Code::ELR_WITHOUT_FEATURE], &[PrematureRecordVersion], |cause, _| is_error(cause)),
         (&[Code::OTHER_DISTRIBUTION], &[UnknownRecordType, UnknownTag], |_, symptom| {
             !symptom.needs_action()
@@ -115,6 +130,16 @@ fn leads_symptom_partitions(cause: &Cause, symptom: &Cause) -> bool {
     led == Some(symptom.problem.subjects.count)
 }
 
+/// Whether each replica that the symptom misses is there, with a topic ID that the metadata lacks.
+fn has_directories_of_other_topics(cause: &Cause, symptom: &Cause) -> bool {
+    let Some(replicas) = symptom.incomplete_replicas() else { return false };
+    let orphans = cause.symptoms.iter().filter(|it| it.code == Code::OrphanDirectory);
+    let names: HashSet<_> =
+        orphans.filter_map(|it| it.location.file.as_deref()?.file_name()).collect();
+    covers_symptom_nodes(cause, symptom)
+        && replicas.partitions.iter().all(|it| names.contains(OsStr::new(&it.name())))
+}
+
 fn covers_symptom_objects(cause: &Cause, symptom: &Cause) -> bool {
     let all = &cause.problem.subjects;
     let some = &symptom.problem.subjects;
@@ -159,8 +184,13 @@ pub(crate) fn move_symptoms_under_causes(mut causes: Vec<Cause>) -> Vec<Cause> {
 
         let position = own_counts[found];
         own_counts.remove(index);
-        let problems = causes.remove(index).into_problems();
+        let mut symptom = causes.remove(index);
         let found = if found > index { found - 1 } else { found };
+        // The reason why a broker is down must not hide the partitions that wait for it.
+        if symptom.problem.code == Code::BROKER_DOWN {
+            causes[found].problem.consequences.append(&mut symptom.problem.consequences);
+        }
+        let problems = symptom.into_problems();
         causes[found].symptoms.splice(position..position, problems);
     }
     causes

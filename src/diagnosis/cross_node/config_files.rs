@@ -8,7 +8,7 @@ use crate::base::text::join_and;
 use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
 use crate::diagnosis::rules::framework::Rule;
 use crate::diagnosis::rules::static_configs::{
-    client_push_policy, client_push_size, config_mismatch, static_config_drift,
+    client_push_policy, client_push_size, config_mismatch, server_properties, static_config_drift,
     tiered_storage_mismatch, unread_config,
 };
 use crate::diagnosis::rules::voters::static_voters;
@@ -83,7 +83,7 @@ pub(super) fn check_files_without_nodes(
     let mut problems = Vec::new();
     for file in files {
         options.server_properties = Some(file.clone());
-        let found = check_file_without_node(state, &options);
+        let found = check_file_without_node(&server_properties::RULE, state, &options);
         if let Some(mut problem) = found.or_else(|| check_ports(state.image(), &all, file)) {
             problem.location = Location::file(&*file.path);
             problems.push(problem);
@@ -108,11 +108,13 @@ pub(super) fn check_voters_without_nodes(
     for (voters, files) in group_by_voters(files) {
         let mut options = options.clone();
         options.overrides.static_voters = None;
-        options.set_server_properties(Some(files[0].clone()));
+        // A wrong list does more harm on a controller.
+        let file = files.iter().find(|file| !file.is_only_broker()).unwrap_or(&files[0]);
+        options.set_server_properties(Some((*file).clone()));
 
-        for mut problem in run_state_rules(&[&static_voters::RULE], state, &options) {
+        if let Some(mut problem) = check_file_without_node(&static_voters::RULE, state, &options) {
             problem.summary = format!("in {}, {}", join_paths(&files), problem.summary);
-            problem.location = Location::file(&*files[0].path);
+            problem.location = Location::file(&*file.path);
             problem.add_identifying_facts(&voters);
             problems.push(problem);
         }

@@ -12,6 +12,7 @@ use crate::diagnosis::rules::quorum::failed_starts;
 use crate::diagnosis::rules::security::missing_bootstrap_user::formatted_credentials;
 use crate::diagnosis::{Cause, DiagnoseOptions, Scope};
 use crate::evidence::{Cluster, Node, RunState};
+use crate::history::shutdown::has_outlived_its_broker;
 
 /// `audit` is that of the copy to keep.
 pub(in crate::diagnosis) fn check_rules(
@@ -23,7 +24,9 @@ pub(in crate::diagnosis) fn check_rules(
     causes.extend(check_configs_of_absent_nodes(cluster, options));
     for problem in &audit.rule_problems {
         let problem = in_view_of_disks(problem.clone(), cluster);
-        if rule_runner::is_node_rule(problem.code) || is_wrong_voter_list(&problem, options) {
+        if rule_runner::is_node_rule(problem.code)
+            || is_wrong_voter_list(&problem, cluster, options)
+        {
             causes.push(Cause::new(problem, Scope::Node, [cluster.best_node_index]));
         } else {
             causes.push(Cause::new(problem, Scope::State, []));
@@ -75,10 +78,16 @@ pub(in crate::diagnosis) fn options_for_cluster(
     for index in cluster.one_copy_per_node() {
         let node = &cluster.nodes[index];
         let Some(id) = node.id() else { continue };
+        if has_outlived_its_broker(&node.log) {
+            audit_options.nodes_without_broker.push(id);
+        }
         if index == cluster.best_node_index {
             continue;
         }
 
+        if cluster.agrees_with_best(index) {
+            audit_options.node_states.push((Some(id), node.state().clone()));
+        }
         if node.run_state() == RunState::Stopped {
             audit_options.stopped_nodes.push(id);
         }
@@ -159,7 +168,7 @@ fn add_problems_of_other_copies(
         let audit_options = options_for_node(node, options);
         for mut problem in rule_runner::check_other_copy(node.state(), current, &audit_options) {
             let mut known = causes.iter().map(|cause| &cause.problem);
-            if is_wrong_voter_list(&problem, options) {
+            if is_wrong_voter_list(&problem, cluster, options) {
                 causes.push(Cause::new(problem, Scope::Node, [index]));
             } else if known.all(|it| it.code != problem.code || it.severity < problem.severity) {
                 problem.summary = format!("on {}, {}", cluster.node_name(index), problem.summary);
@@ -170,8 +179,9 @@ fn add_problems_of_other_copies(
     }
 }
 
-/// Such a list is a fault of its node: it has to be corrected before a start, and fails `verify`.
-fn is_wrong_voter_list(problem: &Problem, options: &DiagnoseOptions) -> bool {
+/// In a static quorum, such a list is a fault of its node, and fails `verify`.
+fn is_wrong_voter_list(problem: &Problem, cluster: &Cluster, options: &DiagnoseOptions) -> bool {
     let is_from_file = options.audit_options.overrides.static_voters.is_none();
-    is_from_file && problem.code == Code::STATIC_VOTERS && problem.severity == Severity::Error
+    let is_static = || cluster.best_node().state().image().quorum().voters().is_none();
+    is_from_file && problem.code == Code::STATIC_VOTERS && is_static()
 }

@@ -40,10 +40,6 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Fix {
         DefectSpecialCase::InUnusedSnapshot => {
             Fix::new("check the disk for errors. The state is not affected")
         }
-        DefectSpecialCase::QuorumStateVotersDiffer => Fix::new(
-            "compare controller.quorum.voters on all nodes. Two different lists can lead to two \
-             leaders",
-        ),
         DefectSpecialCase::ForeignLogDir => Fix::new(
             "correct log.dirs in server.properties. If that disk is meant for Kafka, use a new, \
              empty subdirectory",

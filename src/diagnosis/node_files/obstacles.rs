@@ -1,7 +1,12 @@
 //! Adds advice to what keeps a node from starting.
 
 use crate::base::problem::{Code, Command, Defect, Fix, Problem};
+use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::Node;
+use crate::evidence::log_dirs::{DirName, LogDir, METADATA_TOPIC};
+use crate::log::file_name;
+use std::collections::BTreeSet;
+use std::path::Path;
 
 /// For an obstacle that is no finding of its own.
 pub(super) fn describe_obstacle(defect: &Defect, node: &Node) -> Problem {
@@ -31,10 +36,43 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node) -> Problem {
                 "move quorum-state out of the log directory before starting this node again",
             ))
         }
+        (Code::MisplacedLogDir, _) => {
+            match node.log_dirs.iter().find(|disk| path.parent() == Some(&disk.path)) {
+                Some(outer) => advise_on_nested_dir(problem, path, outer),
+                None => problem,
+            }
+        }
         (Code::MissingReplica, _) => problem.fix(Fix::new(
             "mount the volume that the symlink points to. If this is a copy, include the \
              symlink's target",
         )),
         _ => problem,
     }
+}
+
+/// For a log directory inside the configured one, as when a container image expects another layout.
+fn advise_on_nested_dir(problem: Problem, nested: &Path, outer: &LogDir) -> Problem {
+    let use_it = format!(
+        "set log.dirs to {}, or mount that directory in place of {}. Nothing has to be moved",
+        nested.display(),
+        outer.path.display()
+    );
+
+    let mut topics = BTreeSet::new();
+    for entry in outer.storage.list(nested).unwrap_or_default() {
+        if let DirName::Partition { topic, .. } = DirName::parse(&file_name(&entry))
+            && topic != METADATA_TOPIC
+        {
+            topics.insert(topic.to_owned());
+        }
+    }
+    let mut clear = format!("take {} out of the log directory", join_and(&outer.unexpected_dirs));
+    if !topics.is_empty() {
+        let topics = join_with_noun("topic", &Vec::from_iter(topics));
+        clear += &format!(". The node then starts without {topics}");
+    }
+
+    problem
+        .fix(Fix::new(use_it))
+        .fix(Fix::edit_files(clear).when("if you do not need the data in there"))
 }

@@ -114,11 +114,15 @@ pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> 
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
-/// Like [`check_server_properties`], for a file whose node's directories were not passed.
-pub(super) fn check_file_without_node(state: &State, options: &AuditOptions) -> Option<Problem> {
+/// Runs a rule on a `server.properties` whose node's directories were not passed.
+pub(super) fn check_file_without_node(
+    rule: &'static Rule,
+    state: &State,
+    options: &AuditOptions,
+) -> Option<Problem> {
     let mut context = options.new_context(state, state.image().provenance().time);
     context.has_log_of_node = false;
-    run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
+    run_state_rule(rule, &context, options)?.into_problem()
 }
 
 /// Runs some of the rules that need only the final state, without a pass over the partitions.
@@ -150,7 +154,8 @@ pub(crate) fn check_other_copy(
     use super::rules::{metadata_log::missing_snapshot, voters::static_voters};
     let mut problems = Vec::new();
     for (rule, state) in [(&missing_snapshot::RULE, copy), (&static_voters::RULE, current)] {
-        let context = options.new_context(state, state.image().provenance().time);
+        let now = state.image().provenance().time;
+        let context = options.new_context(state, now).for_node(copy.image().log());
         problems.extend(run_state_rule(rule, &context, options).and_then(Violations::into_problem));
     }
     problems

@@ -27,6 +27,11 @@ pub struct AuditOptions {
     pub formatted_credentials: Vec<(NodeId, i8, Arc<str>)>,
     /// What the files of each node that was passed show about its process.
     pub node_presence: BTreeMap<NodeId, Presence>,
+    /// The state that each node would start with, and its ID. The audited state stands for its own
+    /// node unless that is listed too.
+    pub node_states: Vec<(Option<NodeId>, State)>,
+    /// The nodes whose process has run on since their broker was shut down.
+    pub nodes_without_broker: Vec<NodeId>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
     /// Previously accepted problems.
@@ -49,6 +54,8 @@ impl Default for AuditOptions {
             stopped_nodes: Vec::new(),
             formatted_credentials: Vec::new(),
             node_presence: BTreeMap::new(),
+            node_states: Vec::new(),
+            nodes_without_broker: Vec::new(),
             now: None,
             baseline: Baseline::default(),
             max_listed_objects: 100,
@@ -60,10 +67,11 @@ impl Default for AuditOptions {
 
 impl AuditOptions {
     /// Sets the node's own configuration, and takes the static voters from it unless they were
-    /// given.
+    /// given. A broker's list has no say in what the controllers do.
     pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
         if self.overrides.static_voters.is_none()
             && let Some(config) = &config
+            && !config.is_only_broker()
         {
             self.overrides.static_voters = config
                 .static_voters()
@@ -88,6 +96,8 @@ impl AuditOptions {
         );
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
         context.stopped_nodes = &self.stopped_nodes;
+        context.node_states = &self.node_states;
+        context.nodes_without_broker = &self.nodes_without_broker;
         context.formatted_credentials = &self.formatted_credentials;
         context.lists_counted_partitions = self.lists_counted_partitions;
         context.node_presence = Some(&self.node_presence);

@@ -42,6 +42,7 @@ impl Code {
     pub(crate) const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
     pub(crate) const REMOVED_DIRECTORY: Self = directory_assignment::removed_directory::RULE.code();
     pub(crate) const REPLACED_VOTER_DIRECTORY: Self = voters::replaced_voter_directory::RULE.code();
+    pub(crate) const ORPHAN_TOPIC_CONFIG: Self = configs::orphan_topic_config::RULE.code();
     pub(crate) const STATIC_VOTERS: Self = voters::static_voters::RULE.code();
     pub(crate) const SERVER_PROPERTIES: Self = static_configs::server_properties::RULE.code();
     pub(crate) const UNAVAILABLE_PARTITION: Self = partitions::unavailable_partition::RULE.code();

@@ -7,6 +7,7 @@
 use crate::base::ids::Offset;
 use crate::base::sort::sort_by_key;
 use crate::diff::{Difference, Selection, diff};
+use crate::evidence::snapshots_and_epochs::topic_with_extra_config;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::State;
 use crate::log::{FileKind, Log};
@@ -86,6 +87,10 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
                 &state,
                 &Selection::for_snapshot_contents(),
                 &mut |difference: Difference| {
+                    // The rule `orphan-topic-config` reports these.
+                    if topic_with_extra_config(&difference).is_some() {
+                        return Ok(());
+                    }
                     mismatch.differing_object_count += 1;
                     if mismatch.first_object_paths.len() < MAX_LISTED {
                         mismatch.first_object_paths.push(difference.path());

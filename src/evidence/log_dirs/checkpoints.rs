@@ -84,6 +84,11 @@ impl OffsetCheckpoints {
         entry.copied().unwrap_or_default()
     }
 
+    /// Whether any partition has a high watermark.
+    pub(crate) fn has_high_watermarks(&self) -> bool {
+        self.by_topic.values().flat_map(BTreeMap::values).any(|it| it.high_watermark.is_some())
+    }
+
     /// Whether a file that shows how far the logs went cannot be parsed.
     pub(crate) fn has_malformed_ends(&self) -> bool {
         self.malformed.contains(&HIGH_WATERMARKS) || self.malformed.contains(&RECOVERY_POINTS)

@@ -3,12 +3,10 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, NodeId, Offset};
-use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Severity};
+use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::image::State;
 use crate::log::{Batch, LeaderEpochs, Log, QuorumState};
 use crate::record::{self, ControlRecord};
-use itertools::Itertools;
-use std::collections::BTreeSet;
 
 /// Checks the epochs of a log and the files that record them.
 pub(crate) fn check_epochs(state: &State) -> Defects {
@@ -204,25 +202,6 @@ impl EpochTracker {
                         .kafka_behavior(
                             "Kafka does not compare them, so one epoch would have two leaders.",
                         ),
-                );
-            }
-            let sorted = |ids: &[NodeId]| ids.iter().copied().collect::<BTreeSet<_>>();
-            if let Some(voters) = &file.current_voters
-                && !voters.is_empty()
-                && sorted(voters) != sorted(&leader.voters)
-            {
-                let message = format!(
-                    "the voters in quorum-state differ from those recorded by the leader of epoch \
-                     {}",
-                    leader.epoch
-                );
-                defects.push(
-                    defect(message)
-                        .identified_by(leader.epoch)
-                        .expected_found(leader.voters.iter().join(", "), voters.iter().join(", "))
-                        .conflicts_with(location, "the leader change that lists the voters")
-                        .kafka_behavior("Kafka would use each node's own controller.quorum.voters.")
-                        .special_case(DefectSpecialCase::QuorumStateVotersDiffer),
                 );
             }
         }

@@ -4,11 +4,15 @@
 //! Nothing here affects the state, which `image` builds.
 
 mod epochs;
+mod leftover_configs;
 mod records;
 mod snapshot_against_replay;
 mod snapshot_structure;
 
 pub(crate) use epochs::check_epochs;
+pub(crate) use leftover_configs::{
+    TopicConfigKey, find_configs_of_only_one, topic_with_extra_config,
+};
 pub use snapshot_against_replay::check_snapshot_content;
 pub(crate) use snapshot_against_replay::find_unexplained_differences;
 

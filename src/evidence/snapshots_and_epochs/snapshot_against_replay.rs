@@ -4,6 +4,7 @@
 //! If they differ, nodes that start from the snapshot diverge from nodes that replay the log. Kafka
 //! never compares the two.
 
+use super::topic_with_extra_config;
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Severity};
 use crate::diff::{Action, Difference, Selection, diff};
@@ -11,7 +12,9 @@ use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
 use crate::kafka::features::ELR_VERSION;
-use crate::model::{FieldChange, Id, Value};
+use crate::model::{FieldChange, Id, Lifetimes, Value};
+use std::cell::LazyCell;
+use std::collections::HashSet;
 use std::convert::Infallible;
 use std::sync::Arc;
 
@@ -25,15 +28,9 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
         && has_same_end
     {
         let location = Location::file(Arc::clone(&snapshot.path));
-        let Ok(()) = diff(
-            replayed,
-            loaded,
-            &Selection::for_snapshot_contents(),
-            &mut |difference: Difference| {
-                defects.push(difference_defect(&difference, replayed, location.clone()));
-                Ok::<_, Infallible>(())
-            },
-        );
+        for_each_difference(replayed, loaded, |difference| {
+            defects.push(difference_defect(&difference, replayed, location.clone()));
+        });
     }
     defects
 }
@@ -41,14 +38,30 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
 /// The differences for which [`check_snapshot_content`] would report an error.
 pub(crate) fn find_unexplained_differences(replayed: &State, loaded: &State) -> Vec<Difference> {
     let mut found = Vec::new();
-    let Ok(()) = diff(replayed, loaded, &Selection::for_snapshot_contents(), &mut |difference| {
+    for_each_difference(replayed, loaded, |difference| {
         let defect = difference_defect(&difference, replayed, Location::default());
         if defect.severity == Severity::Error {
             found.push(difference);
         }
-        Ok::<_, Infallible>(())
     });
     found
+}
+
+/// Skips the configs that the snapshot has kept of a deleted topic. They are no fault of the file,
+/// and the rule `orphan-topic-config` reports them.
+fn for_each_difference(replayed: &State, loaded: &State, mut visit: impl FnMut(Difference)) {
+    let deleted_names = LazyCell::new(|| {
+        let deleted = Lifetimes::read(replayed.image()).changes.deleted_topics;
+        deleted.into_values().map(|topic| topic.name).collect::<HashSet<_>>()
+    });
+    let Ok(()) = diff(replayed, loaded, &Selection::for_snapshot_contents(), &mut |difference| {
+        let is_leftover = difference.action == Action::Added
+            && topic_with_extra_config(&difference).is_some_and(|it| deleted_names.contains(it));
+        if !is_leftover {
+            visit(difference);
+        }
+        Ok::<_, Infallible>(())
+    });
 }
 
 /// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at

@@ -2,7 +2,9 @@
 
 mod node_exit;
 
-pub(crate) use node_exit::{NodeExit, has_broker_files, has_clean_shutdown_file};
+pub(crate) use node_exit::{
+    NodeExit, has_broker_files, has_clean_shutdown_file, has_outlived_its_broker,
+};
 
 use super::PointInTime;
 use super::log_activity::LogActivity;
@@ -228,7 +230,9 @@ impl Shutdown {
             return self.is_likely_deliberate(before);
         }
         // A registration or election implies an active controller.
-        let has_kept_running = self.has_later_partition_elections || self.has_reregistered_broker();
+        let has_kept_running = self.has_later_partition_elections
+            || self.has_reregistered_broker()
+            || (self.controller_restart.is_some() && has_outlived_its_broker(before.log()));
         if has_kept_running
             || self.ms_to_end_ignoring_cutoff > Self::MAX_CONTROLLER_STOP_LAG_MS
             || self.has_crashed_broker(before)

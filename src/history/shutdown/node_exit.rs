@@ -43,12 +43,24 @@ impl NodeExit {
             Self::RunningOrKilled
         } else if was_closed {
             Self::CleanlyStopped
-        } else if log_dir_has_file(log, ".lock") && !has_clean_shutdown_file(log) {
+        } else if log_dir_has_file(log, ".lock")
+            && (!has_clean_shutdown_file(log) || was_closed_before_its_end(log))
+        {
             Self::RunningOrKilled
         } else {
             Self::Unknown
         }
     }
+}
+
+/// Whether a log has a producer snapshot that no roll of a segment accounts for. If there is none
+/// at its end, the log was closed there, and has grown since.
+fn was_closed_before_its_end(log: &Log) -> bool {
+    let files = log.dir().and_then(|dir| log.storage().list(dir).ok()).unwrap_or_default();
+    files.iter().any(|file| {
+        file.extension().is_some_and(|extension| extension == "snapshot")
+            && !log.storage().is_file(&file.with_extension("log"))
+    })
 }
 
 /// Whether a log that was closed at its present end has not been opened again. A disk without
@@ -58,6 +70,14 @@ fn has_stayed_closed(log: &Log) -> bool {
         return has_clean_shutdown_file(log);
     }
     log_dir_has_file(log, "meta.properties") && !log_dir_has_file(log, ".lock")
+}
+
+/// Whether this node was started again after its broker's clean shutdown, and has not opened its
+/// partitions since. That marker stays for good on a node that is only a controller now.
+pub(crate) fn has_outlived_its_broker(log: &Log) -> bool {
+    has_clean_shutdown_file(log)
+        && log_dir_has_file(log, ".lock")
+        && NodeExit::detect(log) == NodeExit::RunningOrKilled
 }
 
 /// Whether the broker of this node finished its last shutdown.

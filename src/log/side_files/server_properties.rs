@@ -201,6 +201,11 @@ impl ServerProperties {
         self.get_list("process.roles").is_some_and(|roles| roles.contains(&"controller"))
     }
 
+    /// Whether `process.roles` has `broker`, but not `controller`.
+    pub(crate) fn is_only_broker(&self) -> bool {
+        self.is_broker() && !self.is_controller()
+    }
+
     /// The security protocol of a listener, if `listener.security.protocol.map` has it.
     pub(crate) fn listener_protocol(&self, listener: &str) -> Option<&str> {
         let entries = self.get_list("listener.security.protocol.map")?;

@@ -282,8 +282,11 @@ impl Planner<'_> {
                     && !cause.problem.code.depends_on_release()
             }
             Scope::Node => {
-                let mut moved = self.planned_edits().flat_map(|(_, edit)| edit.moved_away_paths());
-                moved.any(|path| Some(&**path) == cause.problem.location.file.as_deref())
+                let mut alike = cause.problems().filter(|it| it.code == cause.problem.code);
+                alike.all(|problem| {
+                    let mut moved = self.planned_edits().flat_map(|(_, it)| it.moved_away_paths());
+                    moved.any(|path| Some(&**path) == problem.location.file.as_deref())
+                })
             }
             Scope::State => false,
         }

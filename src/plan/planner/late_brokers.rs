@@ -3,7 +3,7 @@
 
 use super::Planner;
 use crate::base::problem::Fix;
-use crate::base::text::join_all_with_noun;
+use crate::diagnosis::rules::brokers::start_order::describe_wait_for_leaders;
 use crate::evidence::NodeIndex;
 use crate::kafka::admin_commands::AdminCommand;
 use crate::model::nodes::admin_endpoints;
@@ -57,11 +57,7 @@ impl Planner<'_> {
 
         let at_risk = self.diagnosis.outcome.partitions.iter().filter(|it| !it.at_risk.is_empty());
         let topics: Vec<&str> = at_risk.map(|partition| &*partition.topic).dedup().collect();
-        let wait = format!(
-            "wait until the partitions of {} have leaders. Until then, an unclean election could \
-             choose a replica that is behind",
-            join_all_with_noun("topic", &topics)
-        );
+        let wait = describe_wait_for_leaders(&topics);
         self.plan.steps.push(Step::advice(Fix::new(wait)));
         self.push(Action::Start { nodes: late }, None);
     }

@@ -4,7 +4,7 @@ use super::{
     NoteSection, Reason, RecoverOptions, Refusal, Repair, choose_repair_after_preparations,
 };
 use crate::base::problem::{Code, Command, FixAction, Severity, SubjectId};
-use crate::diagnosis::{Cause, Scope};
+use crate::diagnosis::{Cause, Diagnosis, Scope};
 use crate::evidence::{Cluster, ForkKind, NodeIndex};
 use crate::kafka::levels;
 use crate::plan::{Action, Assessment, Condition, RecoverArgument, Safety, Step};
@@ -38,9 +38,7 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     }
 
     let mut options = assessment.evident_options();
-    // Beside an error, a deletion is most likely as it was meant.
-    let has_error = assessment.diagnosis.worst_severity() == Some(Severity::Error);
-    if has_error && !options.topics_to_undelete.is_empty() {
+    if !options.topics_to_undelete.is_empty() && !may_want_to_undelete(&assessment.diagnosis) {
         return;
     }
     let other_sides = other_sides_of_split_brain(cluster);
@@ -73,6 +71,13 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
         }
         Err(_) => {}
     }
+}
+
+/// A deletion is most likely as it was meant, unless the nodes were stopped just after it, and no
+/// error accounts for that.
+fn may_want_to_undelete(diagnosis: &Diagnosis) -> bool {
+    diagnosis.worst_severity() != Some(Severity::Error)
+        && diagnosis.actionable_causes().any(|cause| cause.problem.code == Code::DeletedTopicData)
 }
 
 /// The nodes of each history that competes with the copy to keep, the newest log first.

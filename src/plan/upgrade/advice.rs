@@ -7,6 +7,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Command, Fix};
 use crate::base::text::counted;
 use crate::diagnosis::rules::features::unsupported_feature::wait_for_snapshot;
+use crate::diagnosis::voter_changes::VoterChanges;
 use crate::image::{BrokerList, Image};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange, Endpoints};
 use crate::kafka::features::{self, KRAFT_VERSION};
@@ -261,10 +262,10 @@ impl Adviser<'_> {
                 let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
                 format!("start {names} on Kafka {release} or later, so that {registers}")
             }
-            (NodeTask::LeaveStaticVoters, _) => format!(
-                "remove {names} from controller.quorum.voters on every node, and restart the \
-                 controllers one at a time"
-            ),
+            (NodeTask::LeaveStaticVoters, _) => {
+                let ids = nodes.iter().filter_map(|node| node.id());
+                return ids.flat_map(|id| self.unlist(id)).map(UpgradeStep::from).collect();
+            }
             _ => {
                 return self
                     .removal_fixes(task, nodes)
@@ -274,6 +275,15 @@ impl Adviser<'_> {
             }
         };
         vec![Fix::new(action).into()]
+    }
+
+    /// The steps that take a controller out of `controller.quorum.voters`.
+    fn unlist(&self, id: i32) -> Vec<Fix> {
+        if self.cluster.live_voters.is_some() {
+            vec![VoterChanges::remove_from_unused_list(id)]
+        } else {
+            self.voter_changes().remove_voter(id, true)
+        }
     }
 
     /// The step that keeps the brokers' min.insync.replicas from being replaced.
@@ -340,8 +350,10 @@ impl Adviser<'_> {
                     format!("start broker {id} on the new release; if it is gone, {remove}");
                 self.fix_with_command(action, AdminCommand::UnregisterBroker(NodeId(id)))
             }
-            NodeTask::Decommission => self.retirement_fix(RetirementKind::Decommission, id),
-            _ => self.retirement_fix(RetirementKind::Unregister, id),
+            NodeTask::Decommission => {
+                self.voter_changes().retire(RetirementKind::Decommission, id, false)
+            }
+            _ => self.voter_changes().retire(RetirementKind::Unregister, id, false),
         });
         let more = (!others.is_empty()).then(|| {
             let replicas = if task == NodeTask::UnregisterBroker {
@@ -374,61 +386,27 @@ impl Adviser<'_> {
         if retirement.is_impossible() {
             return steps;
         }
-        if self.cluster.all_voters().into_iter().eq([id]) {
-            steps.push(Fix::new(format!(
-                "add another controller to the quorum, because {id} is the only voter. Then remove {id}"
-            )));
-        } else {
-            if self.cluster.is_voter(id) && self.cluster.brokers.contains_key(&id) {
-                steps.push(Fix::new(format!(
-                    "move all replicas away from node {id}, because it is also a broker"
-                )));
-            }
 
-            let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
-            steps.extend(voters.filter(|voter| voter.id == NodeId(id)).map(|voter| {
-                let action = format!(
-                    "make sure that the other voters are running, remove controller {id} from the \
-                     voters, and stop it"
-                );
-                self.fix_with_command(
-                    action,
-                    AdminCommand::RemoveController {
-                        id: voter.id,
-                        directory_id: voter.directory_id,
-                    },
-                )
-            }));
-
-            let static_voters = &self.cluster.static_voters;
-            if static_voters.ids.contains(&id) {
-                // With it stopped first, each restart would cost a quorum of three its majority.
-                steps.push(Fix::new(format!(
-                    "remove controller {id} from controller.quorum.voters on every other node, \
-                     restart those controllers one at a time, and stop controller {id}"
-                )));
-            } else if static_voters.source == VoterSource::Unknown
-                && kind == RetirementKind::Decommission
-                && self.cluster.is_voter(id)
-            {
-                steps.push(Fix::new(format!(
-                    "remove {id} from controller.quorum.voters on every node that still sets it, \
-                     and restart the controllers one at a time"
-                )));
-            }
+        let changes = self.voter_changes();
+        let static_voters = &self.cluster.static_voters;
+        let is_listed = static_voters.ids.contains(&id);
+        let is_voter = self.cluster.is_live_voter(id);
+        if is_voter {
+            // Patched Kafka refuses to decommission a controller that its own list still has.
+            let is_list_needed_but_unknown = static_voters.source == VoterSource::Unknown
+                && kind == RetirementKind::Decommission;
+            steps.extend(changes.remove_voter(id, is_listed || is_list_needed_but_unknown));
+        } else if is_listed {
+            steps.push(VoterChanges::remove_from_unused_list(id));
         }
         if outcome != RetirementOutcome::Unchanged {
-            steps.push(self.retirement_fix(kind, id));
+            steps.push(changes.retire(kind, id, is_voter));
         }
         steps
     }
 
-    fn retirement_fix(&self, kind: RetirementKind, id: i32) -> Fix {
-        let command = match kind {
-            RetirementKind::Decommission => AdminCommand::DecommissionController(NodeId(id)),
-            RetirementKind::Unregister => AdminCommand::UnregisterController(NodeId(id)),
-        };
-        self.fix_with_command(format!("{kind} controller {id}"), command)
+    fn voter_changes(&self) -> VoterChanges<'_> {
+        VoterChanges { image: self.image, cluster: self.cluster }
     }
 
     fn fix_with_command(&self, action: String, command: AdminCommand) -> Fix {

@@ -30,11 +30,15 @@ use crate::predict::upgrade::{
     Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
     FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note,
     Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates,
-    find_blockers, find_downgrade_losses, format_nodes, note_on_log_dirs, note_on_oauth,
+    find_blockers, find_downgrade_losses, format_nodes, note_on_broker_voters, note_on_log_dirs,
+    note_on_oauth,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
 use serde::Serialize;
+
+/// The newest release that the patch for KAFKA-20295 was ported to.
+const LAST_PATCHED_RELEASE: Release = Release::new(4, 3);
 
 /// The answer to a request.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -215,12 +219,18 @@ impl Preflight {
             steps.push(Fix::new(upgrade).into());
         }
 
-        let is_shared = |step: &&UpgradeStep| {
-            self.variant_verdicts.iter().all(|answer| answer.fixes.contains(step))
-        };
-        steps.extend(deciding.fixes.iter().filter(is_shared).cloned());
+        // Once the nodes run a release that the patch does not exist for, only stock Kafka is left.
+        let mut answers: Vec<&VariantVerdict> = self.variant_verdicts.iter().collect();
+        if self.request.needed_release() > Some(LAST_PATCHED_RELEASE) && answers.len() > 1 {
+            answers.retain(|answer| answer.variant == KafkaVariant::Stock);
+        }
+
+        let is_shared =
+            |step: &&UpgradeStep| answers.iter().all(|answer| answer.fixes.contains(step));
+        let first_fixes = answers.first().into_iter().flat_map(|answer| &answer.fixes);
+        steps.extend(first_fixes.filter(is_shared).cloned());
         // The patch's way is much shorter, so it comes first.
-        for answer in self.variant_verdicts.iter().rev() {
+        for answer in answers.iter().rev() {
             let condition = match answer.variant {
                 KafkaVariant::Stock => "with stock Kafka",
                 KafkaVariant::Patched => "with Aiven's patch for KAFKA-20295",
@@ -233,12 +243,30 @@ impl Preflight {
             return steps;
         }
 
+        // Checked with Kafka 4.4.0: a new leader may not know yet what the other voters support.
+        let mut update = "update the features".to_owned();
+        if self.restarts_controllers(deciding) {
+            update += ". If Kafka refuses just after a restart, try again in ten seconds";
+        }
         for command in &deciding.commands {
-            steps.push(Fix::new("update the features").command(command.clone()).into());
+            steps.push(Fix::new(&update).command(command.clone()).into());
         }
         let cleanup = adviser.cleanup_steps();
         steps.extend(cleanup.into_iter().map(UpgradeStep::from));
         steps
+    }
+
+    /// Whether the steps before the feature changes restart a voter.
+    fn restarts_controllers(&self, verdict: &VariantVerdict) -> bool {
+        self.retirements.iter().any(|retirement| retirement.is_voter == Some(true))
+            || verdict.remedy_actions().iter().any(|action| match action {
+                RemedyAction::RunRelease { node: BlockingNode::Controller(id), .. } => {
+                    self.cluster.is_voter(*id)
+                }
+                RemedyAction::RunRelease { node: BlockingNode::ActiveController, .. }
+                | RemedyAction::LeaveStaticVoters { .. } => true,
+                _ => false,
+            })
     }
 
     /// Adds the harm that no rule would find afterwards, with the steps that prevent it.
@@ -262,16 +290,8 @@ impl Preflight {
         }
     }
 
-    /// Adds what to know before following the steps. `prepared` is the cluster once the retired
-    /// controllers have left the quorum.
-    fn add_notes_on_steps(&mut self, state: &State, prepared: &ClusterFeatures) {
-        let remaining = prepared.all_voters().len();
-        if remaining < self.cluster.all_voters().len() && remaining < 3 {
-            let message = "fewer than three voters would remain, so the quorum could not survive \
-                           a failure: add a replacement first";
-            self.notes.push(Note { name: "few-voters", message: message.to_owned() });
-        }
-
+    /// Adds what to know before following the steps.
+    fn add_notes_on_steps(&mut self, state: &State) {
         let mut actions = self.variant_verdicts.iter().flat_map(VariantVerdict::remedy_actions);
         if actions.any(|action| matches!(action, RemedyAction::RunRelease { .. }))
             && state.defects().stored().iter().any(|defect| defect.code == Code::DraftVersion)
@@ -391,11 +411,12 @@ pub(crate) fn preflight(
     };
 
     preflight.notes.extend(note_on_log_dirs(&preflight.cluster, files));
+    preflight.notes.extend(note_on_broker_voters(image, files));
     preflight.notes.extend(note_on_oauth(&preflight.configs));
     preflight.decide(state);
 
     preflight.add_hazards(&adviser);
-    preflight.add_notes_on_steps(state, &prepared);
+    preflight.add_notes_on_steps(state);
     if preflight.retirements.iter().all(Retirement::is_accepted) {
         preflight.add_side_effects(state, overrides);
     }

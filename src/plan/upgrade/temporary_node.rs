@@ -7,6 +7,7 @@ use super::step::{ConfigFile, UpgradeStep};
 use crate::base::ids::NodeId;
 use crate::base::problem::Fix;
 use crate::base::text::join_all_with_noun;
+use crate::diagnosis::voter_changes::VoterChanges;
 use crate::image::Image;
 use crate::kafka::admin_commands::{format_storage_command, start_server_command};
 use crate::kafka::codes::SecurityProtocol;
@@ -39,7 +40,10 @@ pub(super) fn register_again(
     let start = Fix::new("start it");
     // Kafka: ControllerRegistrationManager.
     let stop = Fix::new("stop it when it logs \"Our registration has been persisted\"");
+    // Two processes with one ID overwrite each other's registration over and over.
+    let stop_old = Fix::new(VoterChanges { image, cluster }.describe_stop(id));
     let mut steps = vec![
+        stop_old.into(),
         UpgradeStep { file: Some(config_file(image, cluster, id)), ..create.into() },
         format.command(format_storage_command(cluster_id, path, is_dynamic)).into(),
         start.command(start_server_command(path)).into(),

@@ -77,9 +77,16 @@ fn check_unexpected_dirs(disk: &LogDir, defects: &mut Vec<Defect>) {
         if disk.metadata_dir.is_none() && name.starts_with(METADATA_TOPIC) {
             continue;
         }
+        let path = disk.path.join(&**name);
+        // Beside partitions, it is more likely a backup.
+        if disk.partitions.is_empty() && disk.storage.is_file(&path.join("meta.properties")) {
+            let summary = format!("directory {name} is a log directory inside the configured one");
+            defects.push(refusal(Code::MisplacedLogDir, path, summary).identified_by(name));
+            continue;
+        }
+
         let summary = format!("directory {name} is not named like a partition");
-        let defect = refusal(Code::UnexpectedDirectory, disk.path.join(&**name), summary);
-        defects.push(defect.identified_by(name));
+        defects.push(refusal(Code::UnexpectedDirectory, path, summary).identified_by(name));
     }
 }
 

@@ -72,6 +72,9 @@ pub struct ElectionOutcome {
     pub isr: Vec<i32>,
     /// The replicas that could lead.
     pub candidates: LeaderCandidates,
+    /// The replicas that are down and lack records, if an unclean election would take the first
+    /// that is back.
+    pub unclean_on_return: Vec<i32>,
 }
 
 /// A cluster without some of its parts.
@@ -238,7 +241,13 @@ impl<'a> Outage<'a> {
         if let Some(elected) = leader.filter(|id| !isr.contains(id)) {
             isr = vec![elected];
         }
-        ElectionOutcome { leader, is_unclean: lacks_messages, isr, candidates }
+
+        let mut unclean_on_return = Vec::new();
+        if leader.is_none() && self.cluster.unclean_policy.is_enabled(topic) {
+            unclean_on_return.extend(image.partition_view(partition).replicas.iter());
+            unclean_on_return.retain(|id| !candidates.electable_once_active.contains(id));
+        }
+        ElectionOutcome { leader, is_unclean: lacks_messages, isr, candidates, unclean_on_return }
     }
 
     /// How many of the complete replicas that failed together are electable when they return.

@@ -404,6 +404,9 @@ impl PartitionStart<'_> {
         if broker.node.is_changing(topic_id, partition) {
             return Some(Assumption::BeingChanged);
         }
+        if self.was_never_opened(broker, replica) {
+            return Some(Assumption::NeverCommitted);
+        }
 
         let can_wait = !replica.is_in_sync
             && !self.possible_leaders.contains(&broker.id)
@@ -416,6 +419,31 @@ impl PartitionStart<'_> {
         let known = broker.node.state().image().topics().by_id(topic_id);
         let is_new = known.and_then(|topic| topic.partition(partition)).is_none();
         is_new.then_some(Assumption::CreatedWhileDown)
+    }
+
+    /// Whether a broker has fetched the record that creates a replica, but no broker has acted on
+    /// it. They do so only once it is committed.
+    // Kafka: ReplicaManager.checkpointHighWatermarks lists every open partition every five seconds.
+    fn was_never_opened(&self, broker: &BrokerInventory<'_>, replica: &Replica<'_>) -> bool {
+        // Only on the disk with the metadata log are the checkpoints as recent as the record.
+        let Some(disk) = broker.node.log_dirs.first() else { return false };
+        if broker.run_state == RunState::Stopped
+            || disk.metadata_dir.is_none()
+            || disk.directory_id() != Some(replica.directory)
+            || self.assessment.copies().next().is_some()
+            || self.assessment.replicas.iter().any(|it| it.high_watermark.is_some())
+        {
+            return false;
+        }
+
+        let (topic_id, number) = self.id;
+        let image = broker.node.state().image();
+        let Some(topic) = image.topics().by_id(topic_id) else { return false };
+        let created =
+            topic.partition(number).and_then(|it| image.log().origin(it.creation_record()));
+        created.is_some_and(|it| !it.in_snapshot && it.epoch == image.provenance().epoch)
+            && disk.checkpoints.has_high_watermarks()
+            && disk.checkpoints.get(topic.name(), number).reached().is_none()
     }
 }
 

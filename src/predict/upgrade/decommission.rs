@@ -114,18 +114,21 @@ impl Retirement {
     }
 
     /// Applies it to `cluster` as an operator would, who first takes the controller out of the
-    /// quorum.
+    /// quorum. A voter that is also a broker leaves in both roles.
     pub(crate) fn carry_out(&self, cluster: &mut ClusterFeatures) {
         if self.is_impossible() {
             return;
         }
 
+        if cluster.is_live_voter(self.id) {
+            cluster.brokers.remove(&self.id);
+        }
         cluster.static_voters.ids.retain(|id| *id != self.id);
         if let Some(voters) = &mut cluster.live_voters {
             voters.retain(|id| *id != self.id);
         }
         if cluster.active_controller.id() == Some(self.id) {
-            cluster.active_controller.leader = None;
+            cluster.replace_leader();
         }
         retire(self.id, cluster);
     }

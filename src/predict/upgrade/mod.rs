@@ -31,7 +31,9 @@ pub(crate) use feature_verdict::Caveat;
 pub use feature_verdict::{FeatureVerdict, KafkaVariant, Refusal, decide_updates};
 pub use node::BlockingNode;
 pub(crate) use node::{RegisteredNode, format_nodes, supported_ranges_of_release};
-pub(crate) use notes::{Note, collect_notes, note_on_log_dirs, note_on_oauth};
+pub(crate) use notes::{
+    Note, collect_notes, note_on_broker_voters, note_on_log_dirs, note_on_oauth,
+};
 pub(crate) use request::RetirementKind;
 pub use request::{FeatureChange, Request};
 pub(crate) use static_configs::{ConfigProblem, StaticConfigCheck};

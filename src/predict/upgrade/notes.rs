@@ -5,7 +5,7 @@ use super::feature_verdict::{FeatureVerdict, KafkaVariant, decide_updates};
 use super::node::supported_range;
 use super::request::{FeatureChange, Request};
 use super::static_configs::StaticConfigCheck;
-use crate::base::text::{Thousands, join_and};
+use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
 use crate::kafka::codes::ConfigResourceType;
@@ -15,6 +15,7 @@ use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::kafka::releases::ReleaseRange;
 use crate::log::ServerProperties;
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 /// Something to know about a request. `audit` reports what is wrong with the registrations
 /// themselves.
@@ -37,7 +38,7 @@ impl Note {
             "records-missing"
                 | "finalized-out-of-range"
                 | "controllers-not-checked"
-                | "few-voters"
+                | "broker-voters"
                 | "new-or-retired"
                 | "draft-records"
                 | "ignored-dynamic-config"
@@ -62,6 +63,33 @@ pub(crate) fn note_on_log_dirs(
          every start"
     );
     Some(Note { name: "several-log-dirs", message })
+}
+
+/// Warns of brokers that list other voters than a static quorum has. Kafka does not look at that.
+pub(crate) fn note_on_broker_voters(image: &Image, files: &[ServerProperties]) -> Option<Note> {
+    let voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
+    if voters.is_empty() || image.quorum().voters().is_some() {
+        return None;
+    }
+
+    let mut brokers = Vec::new();
+    for file in files.iter().filter(|file| file.is_only_broker()) {
+        let listed = BTreeSet::from_iter(file.static_voters().unwrap_or_default());
+        if !listed.is_empty() && listed != voters {
+            brokers.extend(file.node_id());
+        }
+    }
+    if brokers.is_empty() {
+        return None;
+    }
+
+    let message = format!(
+        "controller.quorum.voters on {} does not match the voters, which are {}. That does not \
+         affect this request, but a broker cannot reach a leader that it does not list",
+        join_with_noun("broker", &brokers),
+        join_and(&voters)
+    );
+    Some(Note { name: "broker-voters", message })
 }
 
 /// No file shows a node's JVM properties, so this can only be a note.

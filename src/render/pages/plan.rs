@@ -76,7 +76,9 @@ pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: us
             Some(condition) => with_condition(&condition.describe(), &fix.text()),
             None => match fix.action {
                 // The heading has just named it.
-                FixAction::Retire { verb, .. } if has_one_subject => format!("{verb} it"),
+                FixAction::Retire { verb, stop_first: None, .. } if has_one_subject => {
+                    format!("{verb} it")
+                }
                 _ => fix.text(),
             },
         };

@@ -360,6 +360,10 @@ pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_
                 others => format!("offline until broker {} is back", join_or(others)),
             };
             match outcome.candidates.out_of_sync_active.as_slice() {
+                [] if !complete.is_empty() && !outcome.unclean_on_return.is_empty() => format!(
+                    "{until}; messages would be lost if broker {} is back first",
+                    join_or(&outcome.unclean_on_return)
+                ),
                 [] => until,
                 others => format!("{until}; broker {} lacks messages", join_or(others)),
             }

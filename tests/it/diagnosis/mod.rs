@@ -22,3 +22,5 @@ mod shared_causes;
 mod static_configs;
 #[cfg(feature = "cli")]
 mod unread_configs;
+#[cfg(feature = "cli")]
+mod working_cluster;

@@ -8,14 +8,14 @@ use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// A directory from one of the two archives, for as long as this value lives.
-struct Unpacked {
+/// A directory from one of the archives, for as long as this value lives.
+pub(super) struct Unpacked {
     dir: PathBuf,
     _temp: TempDir,
 }
 
 impl Unpacked {
-    fn new(archive: &str, name: &str) -> Self {
+    pub(super) fn new(archive: &str, name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
         let dir = unpack(&project().join("tests/operations").join(archive), name, temp.path());
         Self { dir, _temp: temp }
@@ -25,18 +25,18 @@ impl Unpacked {
         Self::new("cases.tar.zst", name)
     }
 
-    fn path(&self, name: &str) -> String {
+    pub(super) fn path(&self, name: &str) -> String {
         arg(&self.dir.join(name)).to_owned()
     }
 
-    fn audit(&self, name: &str) -> Value {
+    pub(super) fn audit(&self, name: &str) -> Value {
         only_cluster(&["audit", "-v", &self.path(name)])
     }
 }
 
 /// A problem of any severity.
 #[track_caller]
-fn problem<'a>(cluster: &'a Value, code: &str) -> &'a Value {
+pub(super) fn problem<'a>(cluster: &'a Value, code: &str) -> &'a Value {
     let mut all = items(&cluster["problems"]).iter();
     all.find(|problem| problem["code"] == code).unwrap_or_else(|| panic!("no {code}: {cluster}"))
 }
@@ -47,11 +47,11 @@ fn operations(cluster: &Value) -> Vec<Value> {
     all.map(|it| json!([it["operation"], it["nodes"], it["stuck"]])).collect()
 }
 
-fn fixes(problem: &Value) -> Vec<&str> {
+pub(super) fn fixes(problem: &Value) -> Vec<&str> {
     items(&problem["fixes"]).iter().map(|fix| fix["summary"].as_str().unwrap()).collect()
 }
 
-fn commands(problem: &Value) -> Vec<String> {
+pub(super) fn commands(problem: &Value) -> Vec<String> {
     let all = items(&problem["fixes"]).iter().filter_map(|fix| fix["command"]["argv"].as_array());
     all.map(|argv| argv.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" ")).collect()
 }

@@ -123,7 +123,9 @@ fn subcommands(steps: &Value) -> Vec<&str> {
 fn later_steps_do_not_bring_a_retired_controller_back() {
     let plan = ask("still-listed", "4.3 --decommission 3000");
 
-    assert_eq!(subcommands(&plan["steps"]), ["", "decommission-controller", "upgrade"]);
+    let mut commands = subcommands(&plan["steps"]);
+    commands.retain(|name| !name.is_empty());
+    assert_eq!(commands, ["describe", "decommission-controller", "upgrade"]);
     assert_eq!(plan["variants"][0]["remedy"], Value::Null);
 }
 
@@ -141,8 +143,8 @@ fn decommissioning_is_offered_only_if_it_has_not_been_done() {
 fn temporary_node_gets_the_voters_as_its_quorum_needs_them() {
     let temporary_node = |state, request| {
         let step = ask(state, request)["steps"][0].clone();
-        let quorum = items(&step["steps"][0]["file"]["lines"]).last().unwrap().clone();
-        let format = items(&step["steps"][1]["command"]["argv"]).to_vec();
+        let quorum = items(&step["steps"][1]["file"]["lines"]).last().unwrap().clone();
+        let format = items(&step["steps"][2]["command"]["argv"]).to_vec();
         (quorum, format.contains(&json!("--no-initial-controllers")))
     };
 
@@ -217,7 +219,7 @@ fn upgrade_that_allows_it_ends_with_unregistering() {
 fn retirement_that_leaves_two_voters_is_noted() {
     let is_noted = |state| {
         let answer = ask(state, "--decommission 3000");
-        items(&answer["notes"]).iter().any(|note| note["code"] == "few-voters")
+        answer["steps"][0]["summary"].as_str().unwrap().contains("add a replacement")
     };
 
     assert!(is_noted("still-listed"));

@@ -210,14 +210,20 @@ fn steps_remove_voter_then_retire_it_then_upgrade() {
     let both = ["metadata.version=26", "--decommission", "3003", "--decommission", "3000"];
     assert_eq!(
         verbs(&both),
-        ["remove-controller", "decommission-controller", "decommission-controller", "upgrade"]
+        [
+            "describe",
+            "remove-controller",
+            "decommission-controller",
+            "decommission-controller",
+            "upgrade"
+        ]
     );
     // A request that cannot succeed has no steps.
     assert_eq!(verbs(&["metadata.version=26", "--decommission", "7"]), [""; 0]);
 }
 
 #[test]
-fn combined_node_gives_up_its_replicas_before_it_is_stopped() {
+fn retired_combined_node_is_also_unregistered_as_a_broker() {
     let step_count = |is_broker: bool| {
         let temp = tempfile::tempdir().unwrap();
         let mut records = vec![builder::feature("metadata.version", 33)];
@@ -380,8 +386,14 @@ fn answer_fits_one_screen() {
         let mut args = vec!["preflight", arg(&path)];
         args.extend(request);
         let out = kraftlens(&args).out;
-        // The steps for a temporary node include its config file.
-        let limit = if out.contains("temporary.properties") { 32 } else { 15 };
+        // The steps for a temporary node include its config file, and those that remove a voter
+        // their precautions.
+        let mut limit = 15;
+        if out.contains("temporary.properties") {
+            limit = 32;
+        } else if out.contains("describe --replication") {
+            limit = 20;
+        }
         assert!(request.contains(&"-v") || out.lines().count() <= limit, "{out}");
         out.replace(arg(&path), sample)
     };
@@ -682,9 +694,9 @@ fn steps_for_a_voter_do_not_bring_it_back() {
     let answer = answer(&samples().join("demo"), &["--decommission", "3001", "--voters", "none"]);
     let steps = answer["steps"].as_array().unwrap().iter();
     let commands: Vec<String> = steps.map(|step| step["command"]["argv"].to_string()).collect();
-    assert_eq!(commands.len(), 2, "{commands:?}");
-    assert!(commands[0].contains("remove-controller"), "{commands:?}");
-    assert!(commands[1].contains("decommission-controller"), "{commands:?}");
+    assert_eq!(commands.len(), 4, "{commands:?}");
+    assert!(commands[1].contains("remove-controller"), "{commands:?}");
+    assert!(commands[3].contains("decommission-controller"), "{commands:?}");
 }
 
 fn note_codes(answer: &Value) -> Vec<&str> {

@@ -28,7 +28,11 @@ impl UnregisteredNode {
             >= levels::CONTROLLER_REGISTRATION
             || !image.quorum().leader_history().is_empty();
         let profile = NodeProfile::from_metadata(image, id);
-        let is_known = profile.is_broker || profile.is_controller;
+        // Only its elections name the former voters of a static quorum.
+        let mut elections = image.quorum().leader_history().iter();
+        let is_known = profile.is_broker
+            || profile.is_controller
+            || elections.any(|election| election.voters.contains(&id));
         if is_known || !lists_all_nodes || image.log().find_record_loss_defect().is_some() {
             return None;
         }

@@ -215,7 +215,7 @@ impl OrphanDirectory {
                         "a topic that never existed in this cluster".into()
                     }
                     FormerTopic::Unknown => {
-                        "an older topic, deleted before the start of the log".into()
+                        "a topic that is older than the log or newer than this metadata".into()
                     }
                 };
                 format!(

@@ -147,8 +147,9 @@ impl Report for StrayedTopics {
                 format!("the cluster lost its metadata and began a new log at {}", HumanTime(time))
             }
             None => format!(
-                "the brokers renamed {replicas} of {topics} to *-stray because they are not in \
-                 the metadata"
+                "{} renamed {replicas} of {topics} to *-stray because they are not in the \
+                 metadata",
+                cluster.node_names(&self.nodes)
             ),
         };
 
@@ -162,6 +163,17 @@ impl Report for StrayedTopics {
             )
             .about_topics(&self.topics);
 
+        if !self.has_full_history {
+            let keep = "keep the *-stray directories. To see how to restore them, run `kraftlens \
+                        explain stray-directory`";
+            return problem
+                .note(
+                    "The log does not go back far enough to show why. Usually the topics were \
+                     deleted while the broker was down. If so, the directories only take up disk \
+                     space, and can be removed.",
+                )
+                .fix(Fix::new(keep).when("if nobody deleted these topics"));
+        }
         if self.new_log_since.is_some() {
             let mut keep = "do not remove the *-stray directories".to_owned();
             if !do_all_exist(&self.topics, cluster) {

@@ -91,6 +91,7 @@ impl Report for ClusterIdMismatch {
     }
 
     fn explains(&self, symptom: &Symptom<'_>) -> bool {
-        symptom.code == Code::NeverElected || symptom.is_local(&[Code::EmptyVoter])
+        symptom.code == Code::NeverElected
+            || symptom.is_local(&[Code::EmptyVoter, Code::IdentityMismatch])
     }
 }

@@ -1,7 +1,9 @@
 use crate::diagnosis::findings::framework::*;
-use std::collections::BTreeMap;
+use crate::diagnosis::voter_changes::{VoterChanges, have_overlapping_majorities};
+use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
+use std::collections::{BTreeMap, BTreeSet};
 
-/// Nodes of a static quorum that were started with different voters.
+/// Controllers of a static quorum that were started with voters that do not go together.
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in
 // quorum-state.
 #[derive(Clone, Debug, PartialEq)]
@@ -21,12 +23,27 @@ impl QuorumCheck for VoterListsDiffer {
             let file = cluster.nodes[node].log.side_files().quorum_state.as_ref();
             let mut ids = file.and_then(|file| file.current_voters.clone()).unwrap_or_default();
             ids.sort_unstable();
-            if !ids.is_empty() && cluster.agrees_with_best(node) {
+
+            // A node that does not list itself never votes. The rule `static-voters` reports it.
+            let may_vote = cluster.nodes[node].id().is_none_or(|id| ids.contains(&id));
+            if !ids.is_empty() && may_vote && cluster.agrees_with_best(node) {
                 lists.entry(ids).or_default().push(node);
             }
         }
-        if lists.len() < 2 { Vec::new() } else { vec![Self { lists }] }
+        if lists.len() < 2 || is_rolling_change(cluster, &lists) {
+            return Vec::new();
+        }
+        vec![Self { lists }]
     }
+}
+
+/// Whether the lists are those of a quorum that gains or loses one voter, one node at a time.
+fn is_rolling_change(cluster: &Cluster, lists: &BTreeMap<Vec<NodeId>, Vec<NodeIndex>>) -> bool {
+    let image = cluster.best_node().state().image();
+    let features = ClusterFeatures::from_image(image, &ClusterOverrides::default());
+    let mut pairs = lists.keys().map(BTreeSet::from_iter).tuple_combinations();
+    pairs.all(|(one, other)| have_overlapping_majorities(&one, &other))
+        && VoterChanges { image, cluster: &features }.accepts_new_list()
 }
 
 impl Report for VoterListsDiffer {
@@ -34,7 +51,7 @@ impl Report for VoterListsDiffer {
     const HELP: &'static [(Code, CodeHelp)] = &[(
         Code::VoterListsDiffer,
         help(
-            "controller.quorum.voters was changed on some nodes of a static quorum.",
+            "controller.quorum.voters was changed on some controllers of a static quorum.",
             "Each list has its own majority, so there can be two leaders. Kafka 3.x refuses \
              a list that differs from quorum-state.",
             "Stop all controllers, configure the same list on each, and delete quorum-state \
@@ -52,15 +69,13 @@ impl Report for VoterListsDiffer {
             let has = singular_or_plural(nodes, "has", "have");
             format!("{} {has} {}", cluster.node_names(nodes), join_and(ids))
         });
-        let summary = format!("the nodes disagree on the list of voters: {}", each.join(", but "));
-        let fix = "stop all controllers, and set the same controller.quorum.voters on every node. \
-                   Wherever quorum-state has a different list, delete that file and nothing else. \
-                   Then run `kraftlens audit` again";
+        let summary =
+            format!("the controllers disagree on the list of voters: {}", each.join(", but "));
         problem_of_nodes(Code::VoterListsDiffer, cluster, &self.nodes(), summary)
             .kafka_behavior(
                 "Kafka could elect two leaders at once, because each list has its own majority.",
             )
-            .fix(FixAction::ChangeStaticVoters(fix.to_owned()).into())
+            .fix(VoterChanges::replace_list())
     }
 
     fn explains(&self, symptom: &Symptom<'_>) -> bool {

@@ -1,5 +1,6 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::{add_stalled_reassignments, find_stalled};
+use super::start_order::{StartOrder, describe_start};
 use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, will_stay_offline};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::timing::MAX_RESTART_MS;
@@ -244,13 +245,7 @@ fn add_fixes(
             join_all_with_noun("broker", &running)
         ));
     }
-    if !converted.is_empty() {
-        let brokers = join_all_with_noun("broker", &converted);
-        violations.add_fix(format!(
-            "add the broker role to process.roles again for {brokers}, at least until the \
-             replicas have been reassigned to other brokers"
-        ));
-    }
+    add_fixes_for_converted(context, &converted, violations);
 
     // A broker that is alive has not lost its data.
     if stopped.is_empty() && converted.is_empty() {
@@ -259,6 +254,38 @@ fn add_fixes(
     if let Some(fix) = offline.and_then(|name| lost_data_fix(context, name, offline_count)) {
         violations.add_fix(fix);
     }
+}
+
+/// Nodes that were brokers too, and now run only as controllers.
+fn add_fixes_for_converted(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
+    if ids.is_empty() {
+        return;
+    }
+    let brokers = join_all_with_noun("broker", ids);
+    let run = if ids.len() == 1 { "runs only as a controller" } else { "run only as controllers" };
+    violations.add_note(format!(
+        "Node{} {} {run}. Kafka assigns replicas to a broker for as long as it is registered.",
+        if ids.len() == 1 { "" } else { "s" },
+        join_and(ids)
+    ));
+
+    let add_role = format!("add the broker role to process.roles again for {brokers}");
+    if ids.iter().any(|id| context.broker_partition_counts(*id).is_in_isr_or_elr()) {
+        return violations.add_fix(format!(
+            "{add_role}, at least until the replicas have been reassigned to other brokers"
+        ));
+    }
+
+    let when = "if that is intended";
+    violations.add_fix_when(
+        when,
+        format!("reassign the replicas on {brokers} with kafka-reassign-partitions.sh"),
+    );
+    violations.add_fix_per_object(when, |object| match object {
+        Id::Broker(id) if ids.contains(id) => unregister_broker_fix(object),
+        _ => None,
+    });
+    violations.add_fix_when("if it is not", add_role);
 }
 
 fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
@@ -321,11 +348,13 @@ fn add_fixes_for_stopped(
     let may_have_lost_role =
         voters.len() > 1 && fenced_voters.count() > voters.len() / 2 && !has_offline;
 
-    let data = if ids.len() == 1 { "its existing data" } else { "their existing data" };
-    let mut start = format!("start {brokers} with {data}");
-    if retired.is_empty() && replacements.is_empty() && !is_reassigning && !may_have_lost_role {
-        start.push_str(". No reassignment is needed");
-    }
+    let is_only_step =
+        retired.is_empty() && replacements.is_empty() && !is_reassigning && !may_have_lost_role;
+    let start = match StartOrder::find(context, ids) {
+        Some(order) => order.describe(ids),
+        None if is_only_step => format!("{}. No reassignment is needed", describe_start(ids)),
+        None => describe_start(ids),
+    };
     violations.add_fix(Fix::start(nodes, start));
 
     if may_have_lost_role {

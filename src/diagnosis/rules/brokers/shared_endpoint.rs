@@ -205,11 +205,10 @@ fn report_shared_voter_address(
         violations.add_fix(forward);
         let start = format!("with the forwarding in place, start each controller with {correct}");
         violations.add_fix(Fix::start(context.image().quorum().voter_ids(), start));
-        violations.add_fix_when(
-            "if forwarding is not possible",
-            "correct the config files, stop all nodes, and use `kraftlens recover` to write a new \
-             voter set",
-        );
+        let recover = "correct the config files, stop all nodes, and use `kraftlens recover` to \
+                       write a new voter set";
+        violations
+            .add_fix_when("if forwarding is not possible", FixAction::Recover(recover.into()));
         return;
     }
 

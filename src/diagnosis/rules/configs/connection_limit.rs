@@ -69,8 +69,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     // Checked with Kafka 4.4.0: kafka-configs.sh times out even before a restart, and also with
     // --bootstrap-controller.
-    violations.add_fix(
-        "remove the config from the metadata files with `kraftlens recover --drop-config`, because \
-         Kafka's tools cannot connect. Until then, do not restart any node, and do not reformat",
-    );
+    violations.add_fix("do not restart any node yet, and do not reformat");
+    let recover = "remove the config from the metadata files with `kraftlens recover \
+                   --drop-config`, because Kafka's tools cannot connect";
+    violations.add_fix(FixAction::Recover(recover.to_owned()));
 }

@@ -1,38 +1,169 @@
 use crate::diagnosis::rules::framework::*;
+use crate::evidence::snapshots_and_epochs::{TopicConfigKey, find_configs_of_only_one};
+use crate::image::{Image, State};
+use crate::kafka::secrets::is_secret_config;
 
 pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Check::State(check), {
-    title: "Configs for topics that do not exist",
-    summary: SummaryTemplate::WithCount(
-        "config(s) {belongs to a topic that does|belong to topics that do} not exist",
-    ),
+    title: "Configs that outlived their topic",
+    summary: SummaryTemplate::WithCount("config(s) outlived {its topic|their topics}"),
     meaning:
-        "Kafka deletes a topic's configs along with the topic, unless the topic was created, \
-         configured and deleted in a single batch. A new topic with the same name would inherit \
-         these configs.",
-    advice: "Create a topic with that name, then delete either the topic or its configs.",
-    kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord)",
+        "Kafka deletes a topic's configs along with the topic. But a node that replays a topic's \
+         creation and deletion at once, as it does on startup, keeps the configs and writes them \
+         into its snapshots. That node applies them to any new topic with the same name. \
+         Restarting it or removing its snapshots does not help.",
+    advice:
+        "Create a topic with that name, and delete it again. If the topic exists, set the config \
+         to the value that it should have instead. You can then delete the config.",
+    kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord), MetadataBatchLoader",
     properties: [ReliesOnAbsence],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
-    for (resource, configs) in image.configs().iter() {
-        if resource.kind != ConfigResourceType::TOPIC.0
-            || image.topics().by_name(&resource.name).is_some()
-        {
-            continue;
-        }
-        for (key, record) in configs.iter() {
-            violations.add_lazy(|| {
-                let detail = match &*resource.name {
-                    "" => "the topic name is empty, and topics have no default entity",
-                    _ => "the topic does not exist",
-                };
-                let key = Id::Config(resource.clone(), key.clone());
-                (key, Some(*record), detail.to_owned())
-            });
+    let leftovers = find_leftovers(context);
+    if leftovers.is_empty() {
+        return;
+    }
+
+    let states = states_by_node(context);
+    let mut all_holders = BTreeSet::new();
+    let mut unused = Vec::new();
+    let mut inherited = Vec::new();
+    for config in &leftovers {
+        let (resource, key) = config;
+        let holders = states.iter().filter(|(_, state)| record_of(state.image(), config).is_some());
+        let holders: Vec<NodeId> = holders.map(|(id, _)| *id).collect();
+        let is_in_use = image.topics().by_name(&resource.name).is_some();
+
+        let is_reported = violations.add_lazy(|| {
+            let detail = describe(context, config, &holders, is_in_use);
+            (Id::Config(resource.clone(), key.clone()), record_of(image, config), detail)
+        });
+        if is_reported {
+            all_holders.extend(holders);
+            if is_in_use { inherited.push(config) } else { unused.push(config) }
         }
     }
-    violations.add_fix("create a topic with that name, then delete it");
-    violations.add_fix_per_object("if you want to keep the new topic", delete_config_fix);
+
+    let count = counted(Thousands((inherited.len() + unused.len()) as u64), "config", "configs");
+    let configs = if inherited.is_empty() {
+        format!("{count} without a topic")
+    } else {
+        format!("{count} left over from deleted topics")
+    };
+    let holders = Vec::from_iter(all_holders);
+    violations.set_summary(match holders.as_slice() {
+        [] => format!("this metadata has {configs}"),
+        [id] => format!("node {id} has {configs}"),
+        _ => format!("{} have {configs}", join_with_noun("node", &holders)),
+    });
+    add_fixes(context, &inherited, &unused, violations);
+}
+
+/// The configs of topics that do not exist, and those that the nodes disagree on.
+fn find_leftovers(context: &Context<'_>) -> BTreeSet<TopicConfigKey> {
+    let image = context.image();
+    let mut found = BTreeSet::new();
+    for (resource, configs) in image.configs().iter() {
+        if resource.kind == ConfigResourceType::TOPIC.0
+            && image.topics().by_name(&resource.name).is_none()
+        {
+            found.extend(configs.keys().map(|key| (resource.clone(), key.clone())));
+        }
+    }
+    for (_, state) in context.node_states {
+        found.extend(find_configs_of_only_one(context.state, state));
+    }
+    found
+}
+
+/// The state that each node with a known ID would start with.
+fn states_by_node<'a>(context: &Context<'a>) -> Vec<(NodeId, &'a State)> {
+    let mut states = BTreeMap::new();
+    if let Some((id, _)) = context.node_and_directory_id {
+        states.insert(id, context.state);
+    }
+    for (id, state) in context.node_states {
+        if let Some(id) = id {
+            states.insert(*id, state);
+        }
+    }
+    states.into_iter().collect()
+}
+
+fn record_of(image: &Image, (resource, key): &TopicConfigKey) -> Option<RecordRef> {
+    image.configs().get(resource)?.get(key).copied()
+}
+
+fn describe(
+    context: &Context<'_>,
+    config: &TopicConfigKey,
+    holders: &[NodeId],
+    is_in_use: bool,
+) -> String {
+    let (resource, key) = config;
+    if resource.name.is_empty() {
+        return "the topic name is empty, and topics have no default entity".to_owned();
+    }
+    if !is_in_use {
+        return "a new topic with that name would inherit it".to_owned();
+    }
+
+    let mut images = context.node_states.iter().map(|(_, state)| state.image());
+    let holder = images.find(|image| record_of(image, config).is_some());
+    let image = holder.unwrap_or(context.image());
+    let mut setting = "it".to_owned();
+    if let Some(record) = record_of(image, config)
+        && let Some(value) = image.config_value(record)
+        && image.records().has_valid_crc(record)
+        && !is_secret_config(ConfigResourceType::TOPIC, key, &value)
+    {
+        setting = format!("the value {value}");
+    }
+
+    let nodes = match holders {
+        [] => "this node applies".to_owned(),
+        [id] => format!("node {id} applies"),
+        _ => format!("{} apply", join_with_noun("node", holders)),
+    };
+    format!("{nodes} {setting} to the current topic, which appears to have inherited it")
+}
+
+// Checked with Kafka 3.9.2 and 4.4.0, by tests/oracle/scripts/leftover_config.py. Deleting the
+// config is not enough: the active controller writes no record for one that it does not have.
+fn add_fixes(
+    context: &Context<'_>,
+    inherited: &[&TopicConfigKey],
+    unused: &[&TopicConfigKey],
+    violations: &mut Violations<'_>,
+) {
+    for (resource, key) in inherited.iter().take(Violations::MAX_NAMED_OBJECTS) {
+        let topic = &resource.name;
+        let set = ConfigChange::set("topics", Some(topic), key, "VALUE");
+        let action = format!("set {key} to the value that topic {topic} should have");
+        let command = context.admin_command(AdminCommand::AlterConfigs(set));
+        violations.add_fix(Fix::new(action).command(command));
+    }
+    if inherited.len() > Violations::MAX_NAMED_OBJECTS {
+        violations.add_fix("do the same for the other configs of existing topics");
+    }
+    if !inherited.is_empty() {
+        violations.add_fix_when(
+            "if the topic should use the broker's default",
+            "delete the config after you have set it. Deleting it without that has no effect",
+        );
+    }
+
+    let names: Vec<&str> = unused.iter().map(|(resource, _)| &*resource.name).dedup().collect();
+    match names.as_slice() {
+        [] => {}
+        [""] => violations.add_fix("ignore it. It applies to no topic"),
+        [name] => violations.add_fix(format!(
+            "create a topic named {name}, and delete it again while all nodes are running"
+        )),
+        _ => violations.add_fix(
+            "create a topic with each of these names, and delete it again while all nodes are \
+             running",
+        ),
+    }
 }

@@ -14,8 +14,7 @@ pub(crate) const RULE: Rule = rule!("decommissioned-controller",
          features. This is only a note until the registration can be removed, unless it lists no \
          features and so blocks every upgrade on stock Kafka.",
     advice:
-        "Upgrade metadata.version to 4.4-IV2, and then unregister the controller. In a static \
-         quorum, first remove its ID from controller.quorum.voters on every node.",
+        "Upgrade metadata.version to 4.4-IV2, and then unregister the controller.",
     kafka_references: "KAFKA-20295, KIP-1312, FeatureControlManager, UnregisterControllerRecord",
 });
 
@@ -46,7 +45,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     if can_unregister_controllers(context) {
-        violations.add_fix_per_object(None, |id| retire_controller_fix(context, id));
+        add_retire_controller_fixes(context, violations, None);
     } else if retired.iter().any(|(id, _)| lists_no_features(context, *id)) {
         violations.add_fix(
             "make sure the active controller runs patched Kafka during an upgrade. For stock \

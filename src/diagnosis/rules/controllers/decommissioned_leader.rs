@@ -1,8 +1,8 @@
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Check::State(check), {
-    title: "Decommissioned controllers that led the quorum",
-    summary: SummaryTemplate::WithNames("controller", "led the quorum while decommissioned"),
+    title: "A decommissioned controller that leads the quorum",
+    summary: SummaryTemplate::WithNames("controller", "is decommissioned but leads the quorum"),
     meaning:
         "A controller that leads the quorum is clearly still a voter, but patched Kafka ignores it \
          when it validates an upgrade. It could finalize a feature level that this voter cannot \
@@ -14,41 +14,20 @@ pub(crate) const RULE: Rule = rule!("decommissioned-leader", Severity::Error, Ch
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let led = context
-        .image()
-        .quorum()
-        .leader_history()
-        .iter()
-        .into_group_map_by(|leader| leader.leader.0);
-    let log = context.log();
-    let offset = |record| log.origin(record).map(|origin| origin.offset);
-    for (id, decommission) in context.decommissions.iter() {
-        let from = offset(decommission.first_record);
-        let to = decommission.ended_by.and_then(offset);
-        let epoch = log.origin(decommission.first_record).map(|origin| origin.epoch);
-        // The epochs that this controller led while decommissioned.
-        let mut led = led.get(&id).into_iter().flatten().filter(|leader| {
-            let began = offset(leader.record);
-            (Some(leader.epoch) == epoch || began > from) && to.is_none_or(|to| began < Some(to))
-        });
-        let Some(first) = led.next() else {
-            continue;
-        };
-        let more = match led.count() {
-            0 => String::new(),
-            1 => ", as well as one later epoch".to_owned(),
-            more => format!(", as well as {more} later epochs"),
-        };
-        let elected = context.format_at(first.record);
-        let detail = format!(
-            "{}, and became leader of epoch {} {elected}{more}",
-            context.describe_decommission(decommission),
-            first.epoch
-        );
-        violations.add(Id::Controller(id), first.record, detail);
-    }
+    let Some(election) = context.image().quorum().leader_history().last() else { return };
+    let id = election.leader.0;
+    let Some((_, decommission)) = context.decommissions.current().find(|(it, _)| *it == id) else {
+        return;
+    };
+
+    let detail = format!(
+        "{}, and became leader of epoch {} {}",
+        context.describe_decommission(decommission),
+        election.epoch,
+        context.format_at(election.record)
+    );
+    violations.add(Id::Controller(id), election.record, detail);
     violations.add_fix(
         "restart the controller so that it re-registers. Do not upgrade any features until then",
     );
-    add_remove_voter_fixes(context, violations, "if you want to retire it");
 }

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::diagnosis::voter_changes::VoterChanges;
 
 pub(crate) const RULE: Rule = rule!("decommissioned-static-voter",
     Severity::Error, Check::State(check), {
@@ -11,8 +12,8 @@ pub(crate) const RULE: Rule = rule!("decommissioned-static-voter",
          registration. Patched Kafka ignores decommissioned registrations, so it rejects every \
          upgrade with \"has not registered\", even those that stock Kafka would accept.",
     advice:
-        "Remove the ID from controller.quorum.voters on every node, and restart the controllers \
-         one at a time.",
+        "Remove the ID from controller.quorum.voters on every other node. Restart the controllers \
+         one at a time, and then the brokers.",
     kafka_references: "FeatureControlManager, QuorumFeatures, controller.quorum.voters",
 });
 
@@ -28,4 +29,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         );
         violations.add(Id::Controller(id), decommission.first_record, detail);
     }
+
+    if context.image().quorum().voters().is_some() {
+        let remove = |id| vec![VoterChanges::remove_from_unused_list(id)];
+        return violations.add_steps_per_controller(None, remove);
+    }
+    violations.add_fix_when("if it is meant to vote", "restart it so that it re-registers");
+    add_remove_voter_fixes(context, violations, "if you want to retire it");
 }

@@ -32,5 +32,5 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     } else {
         "if it is retired and Kafka is patched"
     };
-    violations.add_fix_per_object(when, |id| retire_controller_fix(context, id));
+    add_retire_controller_fixes(context, violations, when);
 }

@@ -82,13 +82,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 /// Adds the steps for a stale registration, which depend only on metadata.version.
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     if can_unregister_controllers(context) {
-        return violations
-            .add_fix_per_object(IF_NODE_GONE, |id| retire_controller_fix(context, id));
+        return add_retire_controller_fixes(context, violations, IF_NODE_GONE);
     }
     violations.add_fix_when(
         "if you run stock Kafka",
         "see `kraftlens preflight PATH RELEASE` for the steps that unblock an upgrade",
     );
-    violations
-        .add_fix_per_object("if you run patched Kafka", |id| retire_controller_fix(context, id));
+    add_retire_controller_fixes(context, violations, "if it is retired and Kafka is patched");
 }

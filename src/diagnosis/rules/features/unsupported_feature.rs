@@ -76,17 +76,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     violations.add_fix("upgrade the node before you start it");
-    let unregister_controller = |id: &Id| {
-        if can_unregister_controllers(context) { retire_controller_fix(context, id) } else { None }
-    };
-    violations.add_fix_per_object(IF_NODE_GONE, |id| {
-        unregister_broker_fix(id).or_else(|| unregister_controller(id))
-    });
-    if !can_unregister_controllers(context) {
-        violations.add_fix_per_object("if you run patched Kafka", |id| {
-            retire_controller_fix(context, id)
-        });
-    }
+    violations.add_fix_per_object(IF_NODE_GONE, unregister_broker_fix);
+    let can_unregister = can_unregister_controllers(context);
+    let when = if can_unregister { IF_NODE_GONE } else { "if you run patched Kafka" };
+    add_retire_controller_fixes(context, violations, when);
 }
 
 /// The earlier levels that `release` does not support, and that were replayed on the way to an

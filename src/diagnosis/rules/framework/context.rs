@@ -10,6 +10,7 @@ use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::{Command, Defect};
 use crate::base::text::HumanTime;
 use crate::diagnosis::rule_runner::operations::{Operations, Presence};
+use crate::diagnosis::voter_changes::VoterChanges;
 use crate::evidence::NodeProfile;
 use crate::history::log_activity::LogActivity;
 use crate::history::shutdown::has_broker_files;
@@ -43,12 +44,19 @@ pub struct Context<'a> {
     pub server_properties: Option<&'a ServerProperties>,
     /// Whether the log is from the node that `server_properties` is for.
     pub(crate) has_log_of_node: bool,
+    /// The log of the node whose own files are judged. The state may be from a newer copy.
+    node_log: &'a Log,
     /// The `server.properties` of all nodes, as far as they were found or given.
     pub node_configs: &'a [ServerProperties],
     /// The `quorum-state` with the highest epoch among all nodes, if they were compared.
     pub newest_quorum_state: Option<&'a QuorumState>,
     /// The other nodes whose own files show that they were shut down.
     pub stopped_nodes: &'a [NodeId],
+    /// The nodes whose process has run on since their broker was shut down.
+    pub nodes_without_broker: &'a [NodeId],
+    /// The state that each node would start with, and its ID. `state` stands for its own node
+    /// unless that is listed too.
+    pub node_states: &'a [(Option<NodeId>, State)],
     /// The SCRAM credentials that the other nodes were formatted with: node, mechanism and user.
     pub formatted_credentials: &'a [(NodeId, i8, Arc<str>)],
     /// The time that was given, or else when the last record was appended or the last broker
@@ -119,24 +127,25 @@ impl<'a> Context<'a> {
         // Today's files do not show what a broker ran with at an earlier time.
         let current_files = if overrides.is_past_state { &[] } else { node_configs };
 
-        let identity = state.image().log().side_files().meta_properties.as_ref();
         Self {
             state,
             is_before_shutdown: false,
             overrides,
             server_properties,
             has_log_of_node: true,
+            node_log: state.image().log(),
             node_configs,
             newest_quorum_state: None,
             stopped_nodes: &[],
+            nodes_without_broker: &[],
+            node_states: &[],
             formatted_credentials: &[],
             now,
             configs,
             min_isr: MinIsrResolver::from_configs(configs),
             unclean_elections,
             missing_records_defect: state.image().log().find_record_loss_defect(),
-            node_and_directory_id: identity
-                .and_then(|identity| Some((identity.node_id?, identity.directory_id))),
+            node_and_directory_id: find_identity(state.image().log()),
             brokers: BrokerIndex::from_image(state.image()),
             racks: RackIndex::from_image(state.image()),
             elr_enabled: state.image().features().level(ELR_VERSION) > 0,
@@ -155,6 +164,11 @@ impl<'a> Context<'a> {
             activity: OnceLock::new(),
             recently_unfenced: OnceLock::new(),
         }
+    }
+
+    /// Judges the files of the node with this log, in place of those that the state was read from.
+    pub(crate) fn for_node(self, node_log: &'a Log) -> Self {
+        Self { node_log, node_and_directory_id: find_identity(node_log), ..self }
     }
 
     pub(crate) fn image(&self) -> &'a Image {
@@ -287,9 +301,17 @@ impl<'a> Context<'a> {
         self.node_presence?.get(&NodeId(id)).copied()
     }
 
-    /// Whether the `server.properties` of a node that was once a broker no longer has that role.
+    /// Whether a node that was once a broker no longer has that role, according to its
+    /// `server.properties` or else to its log directory.
     pub(crate) fn is_only_controller_now(&self, id: i32) -> bool {
-        self.configs_by_node().any(|(node, file)| node == id && !file.is_broker())
+        match self.configs_by_node().find(|(node, _)| *node == id) {
+            Some((_, file)) => !file.is_broker(),
+            None => self.node(id).is_controller && self.nodes_without_broker.contains(&NodeId(id)),
+        }
+    }
+
+    pub(crate) fn voter_changes(&self) -> VoterChanges<'_> {
+        VoterChanges { image: self.image(), cluster: self.cluster_features() }
     }
 
     /// The brokers that are up, and have no replicas.
@@ -329,10 +351,10 @@ impl<'a> Context<'a> {
     /// The node's quorum-state, unless an earlier state was requested: the file describes only the
     /// end of the log.
     pub(crate) fn quorum_state(&self) -> Option<&'a QuorumState> {
-        if self.overrides.is_past_state || self.log().has_records_past_cutoff() {
+        if self.overrides.is_past_state || self.node_log.has_records_past_cutoff() {
             return None;
         }
-        self.log().side_files().quorum_state.as_ref()
+        self.node_log.side_files().quorum_state.as_ref()
     }
 
     pub(crate) fn activity(&self) -> &LogActivity {
@@ -365,6 +387,11 @@ impl<'a> Context<'a> {
         let offset = |record| self.log().origin(record).map(|origin| origin.offset);
         recently_unfenced.get(&broker).is_some_and(|up| offset(*up) > offset(record))
     }
+}
+
+fn find_identity(log: &Log) -> Option<(NodeId, Option<Uuid>)> {
+    let file = log.side_files().meta_properties.as_ref()?;
+    Some((file.node_id?, file.directory_id))
 }
 
 /// The nodes that are registered or vote, and the one that the log is from.

@@ -2,7 +2,7 @@
 
 use crate::image::Change;
 use crate::source::RecordRef;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 /// A period during which a controller was decommissioned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,12 +13,10 @@ pub(crate) struct DecommissionPeriod {
     pub ended_by: Option<RecordRef>,
 }
 
-const MAX_PERIODS_PER_CONTROLLER: usize = 16;
-
-/// The decommission periods of each controller, in log order.
+/// The last decommission period of each controller.
 #[derive(Clone, Debug, Default)]
 pub struct DecommissionHistory {
-    by_controller: BTreeMap<i32, VecDeque<DecommissionPeriod>>,
+    by_controller: BTreeMap<i32, DecommissionPeriod>,
 }
 
 impl DecommissionHistory {
@@ -30,26 +28,20 @@ impl DecommissionHistory {
     }
 
     fn on_registration(&mut self, id: i32, record: RecordRef, is_decommissioned: bool) {
-        let existing = self.by_controller.get_mut(&id);
-        let open =
-            existing.and_then(|periods| periods.back_mut().filter(|last| last.ended_by.is_none()));
+        let open = self.by_controller.get_mut(&id).filter(|last| last.ended_by.is_none());
         match (open, is_decommissioned) {
             (Some(open), false) => open.ended_by = Some(record),
             (None, true) => {
-                let periods = self.by_controller.entry(id).or_default();
-                if periods.len() == MAX_PERIODS_PER_CONTROLLER {
-                    periods.pop_front();
-                }
-                periods.push_back(DecommissionPeriod { first_record: record, ended_by: None });
+                let period = DecommissionPeriod { first_record: record, ended_by: None };
+                self.by_controller.insert(id, period);
             }
             (Some(_), true) | (None, false) => {}
         }
     }
 
-    /// Yields each period with its controller, by ascending id and then in log order.
+    /// Yields each period with its controller, by ascending id.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (i32, &DecommissionPeriod)> {
-        let periods = self.by_controller.iter();
-        periods.flat_map(|(id, periods)| periods.iter().map(|period| (*id, period)))
+        self.by_controller.iter().map(|(id, period)| (*id, period))
     }
 
     /// The periods that have not ended.

@@ -13,6 +13,7 @@ use crate::kafka::features::ELR_VERSION;
 use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 use crate::model::Id;
 use crate::model::nodes::{ConfigRoute, admin_endpoints};
+use crate::predict::upgrade::RetirementKind;
 
 /// The condition for removing a node.
 pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
@@ -89,30 +90,28 @@ pub(crate) fn unregister_broker_fix(object: &Id) -> Option<(String, AdminCommand
     Some((format!("unregister broker {id}"), AdminCommand::UnregisterBroker(NodeId(*id))))
 }
 
-/// Unregisters a controller, or decommissions it where metadata.version does not allow that yet. A
-/// voter gets no command: it has to leave the quorum first.
-pub(crate) fn retire_controller_fix(
+/// Adds the fixes that unregister the controllers among the objects, or decommission them where
+/// metadata.version does not allow that yet. A voter gets none: it has to leave the quorum first.
+pub(crate) fn add_retire_controller_fixes(
     context: &Context<'_>,
-    object: &Id,
-) -> Option<(String, AdminCommand)> {
-    let Id::Controller(id) = object else { return None };
-    let id = Some(NodeId(*id)).filter(|id| !context.image().quorum().voter_ids().contains(id))?;
-    Some(if can_unregister_controllers(context) {
-        (format!("unregister controller {id}"), AdminCommand::UnregisterController(id))
+    violations: &mut Violations<'_>,
+    when: impl Into<Option<&'static str>>,
+) {
+    let kind = if can_unregister_controllers(context) {
+        RetirementKind::Unregister
     } else {
-        (format!("decommission controller {id}"), AdminCommand::DecommissionController(id))
-    })
+        RetirementKind::Decommission
+    };
+    violations.add_steps_per_controller(when, |id| {
+        if context.image().quorum().voter_ids().contains(&NodeId(id)) {
+            return Vec::new();
+        }
+        vec![context.voter_changes().retire(kind, id, false)]
+    });
 }
 
 pub(crate) fn can_unregister_controllers(context: &Context<'_>) -> bool {
     context.metadata_version() >= CONTROLLER_UNREGISTRATION
-}
-
-/// Whether `controller.quorum.voters` may still list a controller. A dynamic quorum does without
-/// that setting, so there a file has to show it.
-pub(crate) fn may_be_static_voter(context: &Context<'_>, id: i32) -> bool {
-    context.image().quorum().voters().is_none()
-        || context.cluster_features().static_voters.ids.contains(&id)
 }
 
 /// Names the brokers that are up without any replica, which people expect to take over.
@@ -126,23 +125,24 @@ pub(crate) fn add_empty_brokers_fact(context: &Context<'_>, violations: &mut Vio
     }
 }
 
-/// Adds the fixes that take the voters among the objects out of the quorum.
+/// Adds the steps that take the voter among the objects out of the quorum.
 pub(crate) fn add_remove_voter_fixes(
     context: &Context<'_>,
     violations: &mut Violations<'_>,
     when: &'static str,
 ) {
-    let Some(set) = context.image().quorum().voters() else {
-        return violations
-            .add_fix_when(when, "remove it from controller.quorum.voters on every node");
+    let Some(&(Id::Voter(id) | Id::Controller(id))) = violations.first_ids().first() else {
+        return;
     };
-    violations.add_fix_per_object(when, |object| {
-        let (Id::Voter(id) | Id::Controller(id)) = object else { return None };
-        let voter = set.voters.iter().find(|voter| voter.id.0 == *id)?;
-        let remove =
-            AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id };
-        Some((format!("remove voter {id}"), remove))
-    });
+    let is_listed = context.cluster_features().static_voters.ids.contains(&id);
+    for step in context.voter_changes().remove_voter(id, is_listed) {
+        violations.add_fix_when(when, step);
+    }
+
+    // Each removal changes what the next one takes.
+    if violations.first_ids().len() > 1 {
+        violations.add_fix_when(when, "run `kraftlens audit` again for the next voter");
+    }
 }
 
 /// The steps that make a config change in this state: its command if Kafka would accept that, or

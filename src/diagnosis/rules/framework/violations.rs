@@ -278,19 +278,36 @@ impl<'a> Violations<'a> {
             }
 
             let command = admin_command.command(&admin_endpoints(self.image));
-            let retire = |verb, node| FixAction::Retire { verb, node, command: command.clone() };
             let action = match admin_command {
-                AdminCommand::UnregisterBroker(id) => retire("unregister", format!("broker {id}")),
-                AdminCommand::UnregisterController(id) => {
-                    retire("unregister", format!("controller {id}"))
-                }
-                AdminCommand::DecommissionController(id) => {
-                    retire("decommission", format!("controller {id}"))
+                AdminCommand::UnregisterBroker(id) => {
+                    let node = format!("broker {id}");
+                    FixAction::Retire { verb: "unregister", node, stop_first: None, command }
                 }
                 _ => FixAction::Run { purpose, command },
             };
             self.fixes.push(Fix::from(action).when(when));
         }
+        self.add_fix_for_others(before, when);
+    }
+
+    /// Adds the steps for each of the first few objects that is a controller or a voter.
+    pub(crate) fn add_steps_per_controller(
+        &mut self,
+        when: impl Into<Option<&'static str>>,
+        steps: impl Fn(i32) -> Vec<Fix>,
+    ) {
+        let when = when.into();
+        let before = self.fixes.len();
+        for object in &self.first_ids {
+            if let Id::Controller(id) | Id::Voter(id) = object {
+                self.fixes.extend(steps(*id).into_iter().map(|step| step.when(when)));
+            }
+        }
+        self.add_fix_for_others(before, when);
+    }
+
+    /// `before` is the number of fixes before those for the first few objects.
+    fn add_fix_for_others(&mut self, before: usize, when: Option<&'static str>) {
         if self.fixes.len() > before && self.subjects.count > self.first_ids.len() as u64 {
             self.add_fix(Fix::new("do the same for the others").when(when));
         }

@@ -20,6 +20,9 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
 });
 
 const ENABLE_KEY: &str = "zookeeper.metadata.migration.enable";
+const START_OVER: &str = "stop the controllers, empty their metadata log directories, and reformat \
+    them with the cluster ID from ZooKeeper. Set zookeeper.metadata.migration.enable=true and \
+    zookeeper.connect before you start them again";
 
 /// Whether no migration ever began: the state is NONE, or absent at a level that would record it.
 pub(super) fn migration_never_began(context: &Context<'_>) -> bool {
@@ -57,9 +60,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix("leave all brokers in ZooKeeper mode, where they keep working");
         violations.add_dangerous_fix(
             "if you accept losing the topics that exist only in KRaft",
-            "stop the controllers, empty their metadata log directories, and reformat them with the \
-             cluster ID from ZooKeeper. Set zookeeper.metadata.migration.enable=true and \
-             zookeeper.connect before you start them again",
+            START_OVER,
         );
     }
 }
@@ -95,7 +96,11 @@ fn check_controllers(context: &Context<'_>, detail: &str, violations: &mut Viola
     ));
     violations.set_kafka_behavior("The controller would exit as soon as it became active.");
     // Emptying the directories is only safe while they hold nothing.
-    if !image.topics().is_empty() {
+    if image.topics().is_empty() {
+        violations.add_fix_when("if these controllers are only for the migration", START_OVER);
+        violations
+            .add_fix_when("if they serve a cluster of their own", format!("remove {ENABLE_KEY}"));
+    } else {
         violations.add_fix(format!(
             "remove {ENABLE_KEY}, because this KRaft cluster already has topics. To migrate \
              another cluster, set up new controllers"

@@ -46,9 +46,9 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             "the migration is in dual-write mode, but nothing was copied from ZooKeeper",
         );
         violations.add(Id::ZkMigration, record, detail);
-        violations.add_fix(
-            "stop the controllers and do not finalize the migration, unless the cluster really has \
-             no topics",
+        violations.add_fix_when(
+            "if ZooKeeper has any topics",
+            "stop the controllers, and do not finalize the migration",
         );
         violations.add_general_advice();
     }

@@ -426,7 +426,7 @@ fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<
     let (role, why) = if !file.is_controller() && image.quorum().voter_ids().contains(&NodeId(node))
     {
         ("controller", "is a voter")
-    } else if !file.is_broker() && assigned_dirs(image, node).next().is_some() {
+    } else if !file.is_broker() && has_needed_replica(image, node) {
         ("broker", "has replicas")
     } else {
         return None;
@@ -437,6 +437,14 @@ fn check_missing_role(context: &Context<'_>, file: &ServerProperties) -> Option<
         format!("add {role} to process.roles"),
         (node, role),
     ))
+}
+
+/// Whether a broker is, or last was, in sync for a partition. Its other replicas can be reassigned
+/// without it.
+fn has_needed_replica(image: &Image, node: i32) -> bool {
+    let lists = [BrokerList::Isr, BrokerList::Elr, BrokerList::LastKnownElr];
+    let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+    partitions.any(|it| lists.iter().any(|&list| image.records().is_broker_in_list(it, list, node)))
 }
 
 /// The metadata log is in another log directory than the configured one. This may be a copy, so

@@ -48,13 +48,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (reason, rejoin) = if is_dynamic {
         let add = Fix::start([node], "make sure that it is running, then run this command on it")
             .command(context.admin_command(AdminCommand::AddController));
-        ("It can only be an observer, and re-registers whenever it starts", add)
+        ("It can only be an observer, and re-registers whenever it starts", vec![add])
     } else {
-        let edit =
-            Fix::new("stop all controllers, and give every node the same controller.quorum.voters");
+        let edit = context.voter_changes().add_static_voter(node.0);
         ("With its old controller.quorum.voters, it would keep requesting votes", edit)
     };
     violations
         .add_fix(format!("keep node {node} shut down, or stop it if it is running. {reason}"));
-    violations.add_fix_when("if you want it to be a voter again", rejoin);
+    for step in rejoin {
+        violations.add_fix_when("if you want it to be a voter again", step);
+    }
 }

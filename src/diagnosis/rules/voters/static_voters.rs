@@ -1,6 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::diagnosis::rules::static_configs::server_properties::oldest_release;
-use crate::kafka::releases::Release;
+use crate::diagnosis::voter_changes::{VoterChanges, have_overlapping_majorities};
 use crate::predict::upgrade::VoterSource;
 
 pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::State(check), {
@@ -12,79 +11,241 @@ pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::S
         "With kraft.version 1, the voters are stored in the log and Raft ignores \
          controller.quorum.voters. However, the controller still requires a registration for every \
          ID in that list when it validates an upgrade, so a node that is gone blocks all upgrades. \
-         In a static quorum, nodes with different voter lists can elect two leaders. This is only \
-         checked with --server-properties or --voters.",
+         In a static quorum, a broker cannot reach a leader that it does not list, and controllers \
+         whose lists differ by more than one voter can elect two leaders. The list is taken from \
+         --voters, server.properties or quorum-state.",
     advice:
-        "In a dynamic quorum, remove controller.quorum.voters from server.properties and set \
+        "In a dynamic quorum, replace controller.quorum.voters with \
          controller.quorum.bootstrap.servers. In a static quorum, give every node the same \
-         controller.quorum.voters, because bootstrap servers alone do not define any voters.",
+         controller.quorum.voters. Either way, restart each node whose file you change.",
     kafka_references: "QuorumFeatures, controller.quorum.voters, IgnoredStaticVoters",
     properties: [ReliesOnAbsence, NeedsStaticConfigs],
 });
 
+/// The voters that one node lists.
+struct VoterList {
+    ids: BTreeSet<i32>,
+    /// Whether the node was running with it. A file may have been edited for the next start.
+    is_in_use: bool,
+}
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let nodes = context.cluster_features();
-    let configured = &nodes.static_voters;
-    // Without a list the quorum is dynamic, or another rule reports it.
-    if configured.ids.is_empty()
-        || !matches!(configured.source, VoterSource::CommandLine | VoterSource::Config(_))
-    {
-        return;
-    }
     let quorum = context.image().quorum();
     let last_election = quorum.leader_history().last().map(|last| last.record);
     let Some(record) = quorum.voters().map(|set| set.record).or(last_election) else { return };
     let voters: BTreeSet<i32> = quorum.voter_ids().iter().map(|id| id.0).collect();
+    let Some(list) = find_list(context, &voters) else { return };
+    if is_of_removed_voter(context, &list.ids, &voters) {
+        return;
+    }
+
+    let is_of_broker = is_only_broker(context, &list.ids);
     if let Some((1.., record)) = quorum.kraft_version() {
         let detail = "the quorum is dynamic, but controller.quorum.voters is still set";
         violations.add(Id::Feature(KRAFT_VERSION.into()), record, detail);
-        let fix = "remove controller.quorum.voters from server.properties, and set \
-             controller.quorum.bootstrap.servers";
-        violations.add_fix(fix);
-    }
-    let in_list: BTreeSet<i32> = configured.ids.iter().copied().collect();
-    if quorum.voters().is_none() && only_drops_retired_voter(context, &in_list, &voters) {
-        violations.set_severity(Severity::Info);
         violations.add_fix(
-            "give every node this controller.quorum.voters, and restart them one at a time",
+            "remove controller.quorum.voters from server.properties, set \
+             controller.quorum.bootstrap.servers, and restart the nodes one at a time",
         );
-    } else if quorum.voters().is_none() && in_list != voters {
-        violations.set_severity(Severity::Error);
+    }
+    if quorum.voters().is_none() && list.ids != voters {
         violations.set_summary_template(SummaryTemplate::WithCount(
             "voter(s) {differs|differ} between controller.quorum.voters and the log",
         ));
-        violations.identify_by((&in_list, &voters));
-        violations.set_kafka_behavior(
-            "Older releases would refuse to start, and newer ones could elect two leaders.",
-        );
-        let restore =
-            format!("list only {} in controller.quorum.voters on every node", join_all(&voters));
-        violations.add_fix_when("if you want to undo the change", restore);
-        let change = "stop all controllers, and give every node the same controller.quorum.voters. \
-             Delete the quorum-state file wherever it lists the old voters, but do not delete \
-             anything else. Then run `kraftlens audit` on all of them";
-        violations.add_fix_when(
-            "if you want to change the voters",
-            FixAction::ChangeStaticVoters(change.to_owned()),
-        );
+        if is_of_broker {
+            report_list_of_broker(context, &list, &voters, violations);
+        } else {
+            report_list_of_controller(context, &list.ids, &voters, violations);
+        }
     }
-    let is_registered = |id: &i32| nodes.controllers.contains_key(id);
-    for id in in_list.difference(&voters) {
-        let detail = if nodes.checks_controller_ranges() && !is_registered(id) {
+
+    let nodes = context.cluster_features();
+    for id in list.ids.difference(&voters) {
+        let blocks_upgrades = !is_of_broker
+            && node_id(context) != Some(*id)
+            && nodes.checks_controller_ranges()
+            && !nodes.controllers.contains_key(id);
+        let detail = if blocks_upgrades {
             "listed, but neither a voter nor registered, so it blocks upgrades"
         } else {
             "listed, but not a voter"
         };
         violations.add(Id::Voter(*id), record, detail);
     }
-    for id in voters.difference(&in_list) {
+    for id in voters.difference(&list.ids) {
         violations.add(Id::Voter(*id), record, "a voter, but not listed");
     }
 }
 
-/// Whether the list lacks just one voter, which never registered or was decommissioned. Any majority
-/// of the old list then overlaps with any of the new one.
-// Checked with Kafka 4.4.0: a rolling restart works. Before 3.9, QuorumState may refuse the list.
+/// The configured list or, if that is right or unknown, the one that the node runs with.
+fn find_list(context: &Context<'_>, voters: &BTreeSet<i32>) -> Option<VoterList> {
+    let configured = match &context.overrides.static_voters {
+        Some((ids, _)) => ids.clone(),
+        None => {
+            context.server_properties.and_then(|it| it.static_voters().ok()).unwrap_or_default()
+        }
+    };
+    let configured = BTreeSet::from_iter(configured);
+    let in_use = find_list_in_use(context).filter(|ids| ids != voters);
+
+    if let Some(ids) = in_use
+        && (configured.is_empty() || configured == *voters || configured == ids)
+    {
+        return Some(VoterList { ids, is_in_use: true });
+    }
+    // Without a list the quorum is dynamic, or another rule reports it.
+    if configured.is_empty() { None } else { Some(VoterList { ids: configured, is_in_use: false }) }
+}
+
+/// The voters in the node's quorum-state, if it was written under the last leader of a static
+/// quorum.
+fn find_list_in_use(context: &Context<'_>) -> Option<BTreeSet<i32>> {
+    let quorum = context.image().quorum();
+    if !context.has_log_of_node || quorum.voters().is_some() {
+        return None;
+    }
+
+    let file = context.quorum_state()?;
+    let ids = file.current_voters.as_ref().filter(|ids| !ids.is_empty())?;
+    let is_current = quorum.leader_history().last()?.epoch == file.leader_epoch;
+    is_current.then(|| ids.iter().map(|id| id.0).collect())
+}
+
+fn node_id(context: &Context<'_>) -> Option<i32> {
+    let configured = context.server_properties.and_then(|file| file.node_id());
+    if !context.has_log_of_node {
+        return configured;
+    }
+    context.node_and_directory_id.map(|(id, _)| id.0).or(configured)
+}
+
+/// Whether the list differs only in the node itself, which has left a static quorum. The rule
+/// `removed-controller` reports that.
+fn is_of_removed_voter(
+    context: &Context<'_>,
+    listed: &BTreeSet<i32>,
+    voters: &BTreeSet<i32>,
+) -> bool {
+    let Some(id) = node_id(context) else { return false };
+    let quorum = context.image().quorum();
+    quorum.voters().is_none()
+        && !voters.contains(&id)
+        && listed.symmetric_difference(voters).eq([&id])
+        && quorum.leader_history().iter().any(|election| election.voters.contains(&NodeId(id)))
+}
+
+/// Whether the list is that of a node which never votes.
+// Kafka: KafkaConfig.validateValues makes a controller list itself, and forbids that for a broker.
+fn is_only_broker(context: &Context<'_>, listed: &BTreeSet<i32>) -> bool {
+    if matches!(context.overrides.static_voters, Some((_, VoterSource::CommandLine))) {
+        return false;
+    }
+    match context.server_properties.filter(|file| file.has_roles()) {
+        Some(file) => file.is_only_broker(),
+        None => node_id(context).is_some_and(|id| {
+            !listed.contains(&id) && !context.image().quorum().voter_ids().contains(&NodeId(id))
+        }),
+    }
+}
+
+// Checked with Kafka 4.3.1: the broker follows the log, but is fenced once an unlisted voter leads.
+fn report_list_of_broker(
+    context: &Context<'_>,
+    list: &VoterList,
+    voters: &BTreeSet<i32>,
+    violations: &mut Violations<'_>,
+) {
+    let lacks_leader = context.image().last_leader().is_some_and(|id| !list.ids.contains(&id.0));
+    let broker = node_id(context).and_then(|id| context.image().cluster().brokers().get(&id));
+    let is_cut_off = lacks_leader && broker.is_some_and(|broker| broker.fenced);
+    violations.identify_by((&list.ids, voters, list.is_in_use, is_cut_off));
+
+    if is_cut_off || list.ids.is_disjoint(voters) {
+        violations.set_severity(Severity::Error);
+    } else if only_drops_retired_voter(context, &list.ids, voters) {
+        violations.set_severity(Severity::Info);
+    }
+    if is_cut_off && let Some(broker) = broker {
+        violations.set_faulty_nodes(&[broker.id]);
+        violations.set_summary(
+            "the broker is down (fenced) because its controller.quorum.voters lacks the leader"
+                .to_owned(),
+        );
+    }
+    if !voters.is_subset(&list.ids) {
+        violations.set_kafka_behavior(
+            "A broker cannot send heartbeats to a leader that it does not list, and is then \
+             fenced.",
+        );
+    }
+
+    let mut action = format!(
+        "list only {} in the broker's controller.quorum.voters, and restart that broker. If \
+         there are several, restart them one at a time",
+        join_all_with_noun("controller", &Vec::from_iter(voters))
+    );
+    if !context.voter_changes().accepts_new_list() {
+        action +=
+            ". Before Kafka 3.9, it only starts if its quorum-state is absent or has that list";
+    }
+    if list.is_in_use {
+        violations.add_fix(action);
+    } else {
+        violations.add_fix_when("unless you are in the middle of changing the voters", action);
+    }
+}
+
+fn report_list_of_controller(
+    context: &Context<'_>,
+    listed: &BTreeSet<i32>,
+    voters: &BTreeSet<i32>,
+    violations: &mut Violations<'_>,
+) {
+    let changes = context.voter_changes();
+    let added = listed.difference(voters).next();
+    let only_adds_itself = added.is_some() && added.copied() == node_id(context);
+    violations.identify_by((listed, voters, only_adds_itself));
+
+    let undo = format!("list only {} in controller.quorum.voters on every node", join_all(voters));
+    if !have_overlapping_majorities(listed, voters) || !changes.accepts_new_list() {
+        violations.set_severity(Severity::Error);
+        violations.set_kafka_behavior(
+            "Older releases would refuse to start, and newer ones could elect two leaders.",
+        );
+        violations.add_fix_when("if you want to undo the change", undo);
+        violations.add_fix_when("if you want to change the voters", VoterChanges::replace_list());
+        return;
+    }
+
+    // A voter that never registered may never have been installed.
+    let controllers = &context.cluster_features().controllers;
+    let registered = listed.iter().filter(|id| controllers.contains_key(id)).count();
+    if added.is_none() && !controllers.is_empty() && registered * 2 <= listed.len() {
+        violations.set_severity(Severity::Error);
+        violations.set_kafka_behavior("Too few of the listed voters are known to elect a leader.");
+        return violations.add_fix(undo);
+    }
+
+    // A controller that has yet to join the quorum has to list itself.
+    if only_adds_itself || only_drops_retired_voter(context, listed, voters) {
+        violations.set_severity(Severity::Info);
+    }
+    if let Some(&id) = added {
+        for step in changes.add_static_voter(id) {
+            violations.add_fix_when("if you are adding that voter", step);
+        }
+    } else if let Some(&id) = voters.difference(listed).next() {
+        for step in changes.remove_voter(id, false) {
+            violations.add_fix_when("if you are removing that voter", step);
+        }
+    }
+    if !only_adds_itself {
+        let undo = format!("{undo}, and restart those that have run with another list");
+        violations.add_fix_when("if the voters are to stay as they are", undo);
+    }
+}
+
+/// Whether the list lacks just one voter, which never registered or was decommissioned.
 fn only_drops_retired_voter(
     context: &Context<'_>,
     listed: &BTreeSet<i32>,
@@ -93,7 +254,6 @@ fn only_drops_retired_voter(
     let Ok(dropped) = voters.difference(listed).exactly_one() else { return false };
     let controllers = &context.cluster_features().controllers;
     listed.is_subset(voters)
-        && oldest_release(context.image()) >= Release::new(3, 9)
         && listed.iter().all(|id| controllers.contains_key(id))
         && controllers.get(dropped).is_none_or(|controller| controller.decommissioned)
 }

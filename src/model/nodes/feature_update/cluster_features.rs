@@ -37,14 +37,15 @@ pub struct ClusterOverrides {
 
 impl ClusterOverrides {
     /// Takes `controller.quorum.voters` from the leader's file, or else from the first file that
-    /// sets it.
+    /// sets it and is not a broker's.
     ///
     /// # Errors
     /// When that file's list is invalid.
     pub(crate) fn from_files(image: &Image, files: &[ServerProperties]) -> Result<Self> {
         let leader = image.last_leader().map(|id| id.0);
         let file = files.iter().find(|file| leader.is_some() && file.node_id() == leader);
-        let file = file.or_else(|| files.iter().find(|file| file.get(STATIC_VOTERS_KEY).is_some()));
+        let mut of_controllers = files.iter().filter(|file| !file.is_only_broker());
+        let file = file.or_else(|| of_controllers.find(|it| it.get(STATIC_VOTERS_KEY).is_some()));
         let Some(file) = file else { return Ok(Self::default()) };
 
         let static_voters = Some((file.static_voters()?, VoterSource::Config(file.path.clone())));
@@ -308,6 +309,26 @@ impl ClusterFeatures {
         newest.max(self.active_controller.release)
     }
 
+    /// Simulates that the leader has left the quorum. Any of the remaining voters may follow it.
+    pub(crate) fn replace_leader(&mut self) {
+        self.active_controller.leader = None;
+        if self.active_controller.source == RangeSource::Given {
+            return;
+        }
+
+        let voters = self.all_voters();
+        let registered = voters.iter().filter_map(|id| self.controllers.get(id));
+        let with_real_ranges = registered.filter(|node| !node.has_unbounded_ranges());
+        if let Some(newest) = with_real_ranges.max_by_key(|node| node.inferred_release()) {
+            self.active_controller = ActiveController {
+                leader: None,
+                release: newest.inferred_release(),
+                supported_ranges: newest.supported_ranges.clone(),
+                source: RangeSource::Controllers,
+            };
+        }
+    }
+
     /// Names the active controller by its id, where that is known.
     pub(crate) fn resolve_active_controller(&self, node: BlockingNode) -> BlockingNode {
         match self.active_controller.id() {
@@ -339,6 +360,11 @@ impl ClusterFeatures {
     /// Whether a node is a live or static voter.
     pub(crate) fn is_voter(&self, id: i32) -> bool {
         self.all_voters().contains(&id)
+    }
+
+    /// Whether a node votes. A dynamic quorum does not go by the static voters.
+    pub(crate) fn is_live_voter(&self, id: i32) -> bool {
+        self.live_voters.as_ref().unwrap_or(&self.static_voters.ids).contains(&id)
     }
 
     /// Whether a controller has left the quorum. If the files do not name the voters, any controller

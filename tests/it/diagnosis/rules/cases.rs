@@ -89,11 +89,7 @@ const EXPECTED: &[Expectation] = &[
                 "decommissioned-static-voter",
                 &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 static voter"],
             ),
-            (
-                "returned-controller",
-                &["controller 3003: decommissioned 2026-01-01 00:00:01 3002 2 re-registered \
-                     2026-01-01 00:00:01"],
-            ),
+            ("returned-controller", &[]),
             ("decommissioned-leader", &[]),
         ],
     ),

@@ -27,7 +27,8 @@ fn names_are_quoted() {
     let later = record("NoOpRecord", 0);
     assert_advises(&[topic("a;id", U), offline(&[1]), down, later], "--topic 'a;id' ");
     assert_advises(&[topic("a;id", U), offline(&[])], "--topic 'a;id' ");
-    assert_advises(&[config(2, "a;id", "retention.ms", Some("2"))], "--entity-name 'a;id' ");
+    let invalid = config(2, "a;id", "retention.ms", Some("forever"));
+    assert_advises(&[topic("a;id", U), partition(U, 0, &[1]), invalid], "--entity-name 'a;id' ");
 }
 
 /// Each outcome was checked with Kafka 4.4.0.
@@ -71,7 +72,7 @@ fn invalid_host_becomes_placeholder() {
 #[test]
 fn topic_name_is_not_mistaken_for_placeholder() {
     assert_advises(
-        &[config(2, "News", "retention.ms", Some("1"))],
+        &[topic("News", U), partition(U, 0, &[1]), config(2, "News", "retention.ms", Some("x"))],
         "--entity-name News --delete-config",
     );
 }

@@ -46,26 +46,24 @@ pub(super) fn examples() -> Vec<Example> {
         },
         Example {
             rule: "returned-controller",
-            violating: vec![controller(3001, 3, false)],
-            expected: &["controller 3001: decommissioned 2023-11-14 22:13:26 1 re-registered \
-                 2023-11-14 22:13:45"],
-            // An unregistered controller has not returned.
+            violating: vec![controller(3003, 3, true), controller(3003, 3, false)],
+            expected: &["controller 3003: decommissioned 2023-11-14 22:13:45 1 re-registered \
+                 2023-11-14 22:13:46"],
+            // 3001 is a voter, which is meant to register again.
             near_miss: vec![
+                controller(3001, 3, false),
+                controller(3003, 3, true),
                 feature("metadata.version", 33),
-                record("UnregisterControllerRecord", 0).set("ControllerId", 3001),
+                record("UnregisterControllerRecord", 0).set("ControllerId", 3003),
             ],
         },
         Example {
             rule: "decommissioned-leader",
-            violating: vec![
-                leader_change(3001, &[]),
-                leader_change(3000, &[]),
-                leader_change(3001, &[]),
-            ],
+            violating: vec![leader_change(3001, &[])],
             expected: &[
                 "controller 3001: decommissioned 2023-11-14 22:13:26 3001 1 1 2023-11-14 22:13:45",
             ],
-            near_miss: vec![controller(3001, 3, false), leader_change(3001, &[])],
+            near_miss: vec![leader_change(3001, &[]), controller(3001, 3, false)],
         },
         Example {
             rule: "open-ranges",

@@ -166,7 +166,8 @@ fn quorum_state_is_checked_against_log_leaders() {
         (state(5, 2, both), false),
         (state(0, 1, both), true),
         (state(1, 2, both), true),
-        (state(1, 1, r#"{"voterId":1}"#), true),
+        // The rule `static-voters` compares the voters.
+        (state(1, 1, r#"{"voterId":1}"#), false),
     ] {
         let (dir, _) = sample_log();
         dir.write_file("quorum-state", &text);

@@ -1,0 +1,268 @@
+//! The steps that change the voters of a running quorum, and that retire a controller. `audit` and
+//! `preflight` both take them from here, so that they have the same precautions and order.
+//!
+//! `tests/oracle/scripts/retired_controller.py` carries them out with real Kafka.
+
+use crate::base::ids::NodeId;
+use crate::base::problem::{Fix, FixAction};
+use crate::base::text::{join_all_with_noun, join_with_noun};
+use crate::image::{BrokerList, Image};
+use crate::kafka::admin_commands::AdminCommand;
+use crate::kafka::levels;
+use crate::kafka::releases::Release;
+use crate::log::STATIC_VOTERS_KEY;
+use crate::model::nodes::admin_endpoints;
+use crate::predict::upgrade::{ClusterFeatures, RegisteredNode, RetirementKind};
+use std::collections::BTreeSet;
+
+/// The first release that starts although `quorum-state` lists other voters than its configuration.
+// Kafka: QuorumState.initialize.
+const ACCEPTS_NEW_VOTERS_SINCE: Release = Release::new(3, 9);
+
+/// Plans for the state in `cluster`, which earlier steps may have changed since `image`.
+#[derive(Clone, Copy)]
+pub(crate) struct VoterChanges<'a> {
+    pub image: &'a Image,
+    pub cluster: &'a ClusterFeatures,
+}
+
+/// Whether each majority of one list of voters shares a node with each majority of the other.
+// Kafka: VoterSet.hasOverlappingMajority.
+pub(crate) fn have_overlapping_majorities<T: Ord>(one: &BTreeSet<T>, other: &BTreeSet<T>) -> bool {
+    one.symmetric_difference(other).count() <= 1
+}
+
+impl VoterChanges<'_> {
+    /// Whether all nodes would start with another list of static voters than they had before.
+    pub(crate) fn accepts_new_list(self) -> bool {
+        let level = self.cluster.metadata_version.unwrap_or(0);
+        if levels::first_production_release(level) >= Some(ACCEPTS_NEW_VOTERS_SINCE) {
+            return true;
+        }
+
+        let is_new = |node: &RegisteredNode| {
+            node.inferred_release().is_some_and(|release| release >= ACCEPTS_NEW_VOTERS_SINCE)
+        };
+        let voters = self.voters();
+        let mut controllers = voters.iter().filter_map(|id| self.cluster.controllers.get(id));
+        !self.cluster.controllers.is_empty()
+            && controllers.all(is_new)
+            && self.cluster.brokers.values().all(is_new)
+    }
+
+    /// For a change to a static quorum that cannot be made one node at a time.
+    pub(crate) fn replace_list() -> Fix {
+        let change = format!(
+            "stop all controllers, and set the same {STATIC_VOTERS_KEY} on every node. Wherever \
+             quorum-state has a different list, delete that file and nothing else. Then run \
+             `kraftlens audit` again. The brokers need a restart too"
+        );
+        FixAction::ChangeStaticVoters(change).into()
+    }
+
+    /// Adds a controller to a static quorum.
+    pub(crate) fn add_static_voter(self, id: i32) -> Vec<Fix> {
+        if !self.accepts_new_list() {
+            return vec![Self::replace_list()];
+        }
+
+        // A broker cannot reach a leader that it does not list, so the brokers go first.
+        let mut steps =
+            vec![Fix::new(format!("add controller {id} to {STATIC_VOTERS_KEY} on every node"))];
+        steps.extend(self.restart_brokers(id));
+        steps.push(Fix::start([NodeId(id)], format!("start controller {id}")));
+        steps.push(Fix::new(self.describe_restart_of_others(id)));
+        steps
+    }
+
+    /// Takes a voter out of the quorum and stops it. A combined node also leaves as a broker.
+    /// `may_be_listed` says whether a dynamic quorum may still have it among its static voters.
+    pub(crate) fn remove_voter(self, id: i32, may_be_listed: bool) -> Vec<Fix> {
+        let others = self.other_voters(id);
+        if others.is_empty() {
+            let add = format!(
+                "add another controller to the quorum, because {id} is the only voter. Then \
+                 remove {id}"
+            );
+            return vec![Fix::new(add)];
+        }
+
+        let is_broker = self.cluster.brokers.contains_key(&id);
+        let mut steps = vec![self.check_other_voters(id, &others)];
+        if is_broker && self.has_replicas(id) {
+            steps.push(Fix::new(format!(
+                "move all replicas away from node {id} with kafka-reassign-partitions.sh, because \
+                 it is also a broker"
+            )));
+        }
+
+        if self.cluster.live_voters.is_some() {
+            if may_be_listed {
+                steps.push(Self::remove_from_unused_list(id));
+            }
+            steps.extend(self.remove_dynamic_voter(id));
+        } else {
+            steps.extend(self.remove_static_voter(id));
+        }
+
+        if is_broker {
+            let unregister = AdminCommand::UnregisterBroker(NodeId(id));
+            steps.push(self.with_command(format!("unregister broker {id}"), &unregister));
+        }
+        steps
+    }
+
+    /// A dynamic quorum does not vote by this list, but the active controller checks it before an
+    /// upgrade.
+    pub(crate) fn remove_from_unused_list(id: i32) -> Fix {
+        Fix::new(format!(
+            "remove controller {id} from {STATIC_VOTERS_KEY} on every other node that still sets \
+             it, and restart those nodes one at a time"
+        ))
+    }
+
+    /// Decommissions or unregisters a controller that has left the quorum.
+    // Checked with Kafka 4.4.0: one that still runs registers again within a second.
+    pub(crate) fn retire(self, kind: RetirementKind, id: i32, is_stopped: bool) -> Fix {
+        let (verb, command) = match kind {
+            RetirementKind::Decommission => {
+                ("decommission", AdminCommand::DecommissionController(NodeId(id)))
+            }
+            RetirementKind::Unregister => {
+                ("unregister", AdminCommand::UnregisterController(NodeId(id)))
+            }
+        };
+
+        // It had to be stopped before it was decommissioned, and a start would have undone that.
+        let is_marked = self.cluster.controllers.get(&id).is_some_and(|it| it.decommissioned);
+        let stop_first = if is_stopped || is_marked { None } else { Some(self.describe_stop(id)) };
+        let command = command.command(&admin_endpoints(self.image));
+        FixAction::Retire { verb, node: format!("controller {id}"), stop_first, command }.into()
+    }
+
+    /// The instruction that ends a controller which is no voter. Its node may go on as a broker.
+    pub(crate) fn describe_stop(self, id: i32) -> String {
+        if self.cluster.brokers.contains_key(&id) {
+            format!("make sure that node {id} no longer runs as a controller")
+        } else {
+            format!("stop controller {id} if it is still running")
+        }
+    }
+
+    fn check_other_voters(self, id: i32, others: &[i32]) -> Fix {
+        let names = join_all_with_noun("controller", others);
+        let are = if others.len() == 1 { "is running and has" } else { "are running and have" };
+        let mut text = format!("make sure that {names} {are} caught up");
+
+        let mut down = others.to_vec();
+        down.retain(|voter| self.cluster.brokers.get(voter).is_some_and(|broker| broker.fenced));
+        if !down.is_empty() {
+            let nodes = join_with_noun("node", &down);
+            text += &format!(". Do not go on while {nodes} may be down");
+        }
+        if others.len() < 3 {
+            text += &format!(
+                ". Without controller {id}, the quorum could not survive a failure or a restart, \
+                 so add a replacement first if you can"
+            );
+        }
+        self.with_command(text, &AdminCommand::DescribeQuorum)
+    }
+
+    fn remove_dynamic_voter(self, id: i32) -> Vec<Fix> {
+        let mut steps = Vec::new();
+        let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
+        for voter in voters.filter(|voter| voter.id == NodeId(id)) {
+            let remove =
+                AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id };
+            steps.push(self.with_command(format!("remove voter {id}"), &remove));
+        }
+        steps.push(self.stop_for_good(id));
+        steps
+    }
+
+    fn remove_static_voter(self, id: i32) -> Vec<Fix> {
+        if !self.accepts_new_list() {
+            return vec![Self::replace_list()];
+        }
+
+        // A node that no longer lists the leader cannot send it heartbeats.
+        let mut steps = Vec::new();
+        if self.cluster.active_controller.id() == Some(id) {
+            steps.push(Fix::new(format!(
+                "restart controller {id}, so that another voter becomes the leader"
+            )));
+        }
+        steps.push(Fix::new(format!(
+            "remove controller {id} from {STATIC_VOTERS_KEY} on every other node"
+        )));
+
+        // Until the leader has the new list, the majority includes the voter that is leaving.
+        let mut restart = self.describe_restart_of_others(id);
+        if self.cluster.controllers.contains_key(&id) {
+            restart += &format!(". Keep controller {id} running until then");
+        }
+        steps.push(Fix::new(restart));
+        steps.push(self.stop_for_good(id));
+        steps.extend(self.restart_brokers(id));
+        steps
+    }
+
+    fn stop_for_good(self, id: i32) -> Fix {
+        let noun = if self.cluster.brokers.contains_key(&id) { "node" } else { "controller" };
+        Fix::new(format!("stop {noun} {id} and disable automatic restarts"))
+    }
+
+    fn describe_restart_of_others(self, id: i32) -> String {
+        match self.other_voters(id).as_slice() {
+            [only] => format!("restart controller {only}"),
+            others => format!(
+                "restart {} one at a time, ending with the leader",
+                join_all_with_noun("controller", others)
+            ),
+        }
+    }
+
+    /// The restart of the brokers that are neither voters nor node `id`, if there are any.
+    fn restart_brokers(self, id: i32) -> Option<Fix> {
+        let voters = self.voters();
+        let mut brokers: Vec<i32> = self.cluster.brokers.keys().copied().collect();
+        brokers.retain(|broker| *broker != id && !voters.contains(broker));
+
+        let names = join_with_noun("broker", &brokers);
+        match brokers.len() {
+            0 => None,
+            1 => Some(Fix::new(format!("restart {names}, so that it uses the new list"))),
+            _ => Some(Fix::new(format!(
+                "restart {names} one at a time, so that they use the new list"
+            ))),
+        }
+    }
+
+    /// The controllers that vote, sorted. A list from a file may be ahead of the quorum.
+    fn voters(self) -> Vec<i32> {
+        let mut ids: Vec<i32> = self.image.quorum().voter_ids().iter().map(|id| id.0).collect();
+        if ids.is_empty() {
+            ids.clone_from(&self.cluster.static_voters.ids);
+        }
+        ids.retain(|id| self.cluster.is_live_voter(*id));
+        ids.sort_unstable();
+        ids
+    }
+
+    fn other_voters(self, id: i32) -> Vec<i32> {
+        let mut others = self.voters();
+        others.retain(|voter| *voter != id);
+        others
+    }
+
+    fn has_replicas(self, broker: i32) -> bool {
+        let records = self.image.records();
+        let mut partitions = self.image.topics().iter().flat_map(|topic| topic.partitions());
+        partitions.any(|it| records.is_broker_in_list(it, BrokerList::Replicas, broker))
+    }
+
+    fn with_command(self, action: String, command: &AdminCommand) -> Fix {
+        Fix::new(action).command(command.command(&admin_endpoints(self.image)))
+    }
+}
