@@ -5,7 +5,7 @@ use crate::base::error::{Location, Result};
 use crate::base::problem::{Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
-use crate::diagnosis::rule_runner::{AuditOptions, run_state_rules};
+use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
 use crate::diagnosis::rules::framework::{Rule, Violations};
 use crate::diagnosis::rules::static_configs::{
     client_push_policy, client_push_size, config_mismatch, server_properties, static_config_drift,
@@ -165,11 +165,13 @@ pub(super) fn check_voters_without_nodes(
     for (voters, files) in group_by_voters(files) {
         let mut options = options.clone();
         options.overrides.static_voters = None;
-        options.set_server_properties(Some(files[0].clone()));
+        // A wrong list does more harm on a controller.
+        let file = files.iter().find(|file| !file.is_only_broker()).unwrap_or(&files[0]);
+        options.set_server_properties(Some((*file).clone()));
 
-        for mut problem in run_state_rules(&[&static_voters::RULE], state, &options) {
+        if let Some(mut problem) = check_file_without_node(&static_voters::RULE, state, &options) {
             problem.summary = format!("in {}, {}", join_paths(&files), problem.summary);
-            problem.location = Location::file(&*files[0].path);
+            problem.location = Location::file(&*file.path);
             problem.add_identifying_facts(&voters);
             problems.push(problem);
         }

@@ -117,6 +117,17 @@ pub(crate) fn check_server_properties(state: &State, options: &AuditOptions) -> 
     run_state_rule(&static_configs::server_properties::RULE, &context, options)?.into_problem()
 }
 
+/// Runs a rule on a `server.properties` whose node's directories were not passed.
+pub(super) fn check_file_without_node(
+    rule: &'static Rule,
+    state: &State,
+    options: &AuditOptions,
+) -> Option<Problem> {
+    let mut context = options.new_context(state.unbroken()?);
+    context.has_log_of_node = false;
+    run_state_rule(rule, &context, options)?.into_problem()
+}
+
 /// Runs some of the rules that need only the final state, without a pass over the partitions.
 pub(super) fn run_state_rules(
     rules: &[&'static Rule],
@@ -145,8 +156,12 @@ pub(crate) fn check_other_copy(
     options: &AuditOptions,
 ) -> Vec<Problem> {
     use super::rules::{metadata_log::missing_snapshot, voters::static_voters};
-    let mut problems = run_state_rules(&[&missing_snapshot::RULE], copy, options);
-    problems.extend(run_state_rules(&[&static_voters::RULE], current, options));
+    let mut problems = Vec::new();
+    for (rule, state) in [(&missing_snapshot::RULE, copy), (&static_voters::RULE, current)] {
+        let Some(state) = state.unbroken() else { continue };
+        let context = options.new_context(state).for_node(copy.image().log());
+        problems.extend(run_state_rule(rule, &context, options).and_then(Violations::into_problem));
+    }
     problems
 }
 

@@ -18,7 +18,6 @@ use crate::model::availability::{
     ElectionLoss, MIN_ISR_KEY, ReplicaSet, inherited_min_isr, refuses_writes, topic_min_isr,
 };
 use crate::model::effective_configs::EffectiveConfigs;
-use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::EventTime;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -291,8 +290,7 @@ impl Observer for &mut Recorder<'_> {
             return;
         }
 
-        let configs =
-            EffectiveConfigs::new(image, ServerProperties::choose_for_brokers(self.files));
+        let configs = EffectiveConfigs::from_files(image, self.files);
         for ((id, number), record) in std::mem::take(&mut self.changed) {
             let election = self.unclean_elections.remove(&(id, number));
             let Some(topic) = image.topics().by_id(id) else { continue };
