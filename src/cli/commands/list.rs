@@ -198,13 +198,8 @@ pub(crate) fn run(
         ),
         _ => None,
     };
-    let shows_min_isr = request.count_by.is_none()
-        && request.columns.iter().any(|field| field.name == "minIsr")
-        && request.columns.iter().all(|field| field.name != "minIsrFrom");
-    let mut assumption = None;
-    if shows_min_isr && row_count > 0 && args.format == RowFormat::Text {
-        assumption = assumed_min_isr_note(table.derived());
-    }
+    let shows_table = row_count > 0 && args.format == RowFormat::Text;
+    let assumption = if shows_table { assumed_min_isr_note(&table, &request) } else { None };
     if !global.quiet {
         for note in empty_note.into_iter().chain(note).chain(assumption) {
             console.note(&note)?;
@@ -253,9 +248,14 @@ fn list_config_files(
 }
 
 /// Names the leaders whose min.insync.replicas is unknown, unless every topic has its own.
-fn assumed_min_isr_note(derived: &DerivedState<'_>) -> Option<String> {
-    let image = derived.state().image();
-    let min_isr = derived.min_isr();
+fn assumed_min_isr_note(table: &Table<'_>, request: &ListRequest) -> Option<String> {
+    let has_column = |name: &str| request.columns.iter().any(|field| field.name == name);
+    if request.count_by.is_some() || !has_column("minIsr") || has_column("minIsrFrom") {
+        return None;
+    }
+
+    let image = table.state().image();
+    let min_isr = table.derived().min_isr();
     let mut brokers = Vec::from_iter(image.cluster().brokers().keys().copied());
     brokers.retain(|id| min_isr.is_assumed(*id));
     if brokers.is_empty() || image.topics().iter().all(|it| min_isr.topic_override(it).is_some()) {
