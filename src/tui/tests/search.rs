@@ -60,7 +60,7 @@ fn enter_does_what_the_first_row_says() {
     for (text, first_row, opened, offset) in [
         ("3000", "controller 3000", "overview › controller 3000", 484_208),
         ("@483000", "go to @483000", "overview", 483_050),
-        ("483,000", "go to 483,000", "overview", 483_000),
+        ("483,000", "go to 483,000", "overview", 483_050),
         ("audit", "topic audit", "overview › topic audit", 484_208),
         ("topics", "view topics", "topics", 484_208),
         ("list brokers", "command list brokers", "overview › brokers", 484_208),

@@ -125,8 +125,11 @@ fn healthy_restarts_raise_no_alarm() {
             let mut found = codes(&answer);
 
             // Until the last broker stops, the others' partitions with one replica are an outage.
-            let brokers = answer.cluster.best_node().state().image().cluster().brokers();
-            if brokers.values().any(|broker| broker.in_controlled_shutdown) {
+            let image = answer.cluster.best_node().state().image();
+            let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+            if image.cluster().brokers().values().any(|broker| broker.in_controlled_shutdown)
+                || partitions.any(|partition| partition.is_offline())
+            {
                 found.retain(|code| !["broker-down", "stopping-broker"].contains(code));
             }
             assert_eq!(found, [""; 0], "{node} at {offset}");

@@ -40,16 +40,16 @@ fn exit_status_follows_diff_convention() {
         (vec![&path, &path, "--at", "100"], 2, "'--at'"),
         (vec![&path, &path, "--only", "topcs"], 2, " topics?"),
         // Partitions 3 and 4 are added to payments at 105 and 106.
-        (vec![&path, "--from", "104", "--to", "107", "--only", "topics,configs,acls"], 1, ""),
-        (vec![&path, "--from", "104", "--to", "107", "--only", "topic:pay*"], 1, ""),
-        (vec![&path, "--from", "104", "--to", "107", "--ignore", "topic:pay*"], 0, ""),
+        (vec![&path, "--from", "104", "--to", "106", "--only", "topics,configs,acls"], 1, ""),
+        (vec![&path, "--from", "104", "--to", "106", "--only", "topic:pay*"], 1, ""),
+        (vec![&path, "--from", "104", "--to", "106", "--ignore", "topic:pay*"], 0, ""),
         (
             vec![
                 &path,
                 "--from",
                 "104",
                 "--to",
-                "107",
+                "106",
                 "--only",
                 "topic:orders,topic:absent*,/image/delegationToken",
             ],

@@ -158,7 +158,7 @@ fn moments_can_be_marked_and_compared() {
     let mut session = Session::browse(SAMPLE);
     session.wait_for("1 Overview").press(":partitions<Enter>").wait_for("Partitions: 1/19");
     session.press(":@172<Enter>").wait_for("(offset 172) · ");
-    session.wait_for("inControlledShutdown no -> yes");
+    session.wait_for("partition payments-4  isr 2,3,1 -> 2,1");
     // The mark is set at the offset that the preceding keys selected.
     session.press("m").wait_for("mark at 172");
     session.press(":@186<Enter>").wait_for("(offset 186) · ").press("D");

@@ -49,6 +49,10 @@ fn selected_rule_that_damage_keeps_from_running_fails_the_audit() {
     let mut bytes = fs::read(&snapshot).unwrap();
     bytes[2327] = b'X';
     fs::write(&snapshot, bytes).unwrap();
+    // The log still begins at offset 0, so the snapshot is not needed.
+    assert_eq!(status("unregistered-broker"), 1);
+
+    fs::remove_file(snapshot.with_file_name("00000000000000000000.log")).unwrap();
     assert_eq!(status("unregistered-broker"), 2);
     assert_eq!(status("duplicate-acl"), 2);
 }

@@ -199,9 +199,10 @@ fn complete_log_borrows_no_snapshot() {
     fs::copy(samples().join("after.checkpoint"), snapshot).unwrap();
 
     let answer = run_json(&["verify", arg(&log), arg(&foreign)]);
-    for cluster in items(&answer["clusters"]) {
-        assert!(codes(cluster).is_empty(), "{:?}", codes(cluster));
-    }
+    let clusters = items(&answer["clusters"]);
+    assert_eq!(clusters.len(), 2);
+    // As copies of one log they would contradict each other, but neither is damaged.
+    assert_eq!(Vec::from_iter(clusters.iter().flat_map(codes)), ["contradiction"]);
 }
 
 #[test]
