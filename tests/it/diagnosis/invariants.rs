@@ -128,7 +128,7 @@ fn healthy_restarts_raise_no_alarm() {
             let image = answer.cluster.best_node().state().image();
             let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
             if image.cluster().brokers().values().any(|broker| broker.in_controlled_shutdown)
-                || partitions.any(|partition| partition.is_offline())
+                || partitions.any(|partition| partition.leader().0 < 0)
             {
                 found.retain(|code| !["broker-down", "stopping-broker"].contains(code));
             }
