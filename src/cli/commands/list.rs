@@ -154,6 +154,7 @@ pub(crate) fn run(
         global.queue_note(INEXACT_TIME_NOTE.to_owned());
     }
 
+    let shows_table = row_count > 0 && args.format == RowFormat::Text;
     let shows_offline = args.format == RowFormat::Text
         || args.filters.iter().any(|filter| filter.contains("offline"));
     let unreadable = replicas.iter().filter(|replica| replica.is_unreadable).count();
@@ -184,11 +185,7 @@ pub(crate) fn run(
         {
             Some("no authorizer is enabled, so ACLs are not enforced".into())
         }
-        Kind::Acl
-            if matches!(name.selector, Selector::AclsForResource(..))
-                && row_count > 0
-                && args.format == RowFormat::Text =>
-        {
+        Kind::Acl if shows_table && matches!(name.selector, Selector::AclsForResource(..)) => {
             Some("`kraftlens access` shows the effective permissions".into())
         }
         Kind::Acl if row_count == 0 && !args.filters.is_empty() => Some(
@@ -198,7 +195,6 @@ pub(crate) fn run(
         ),
         _ => None,
     };
-    let shows_table = row_count > 0 && args.format == RowFormat::Text;
     let assumption = if shows_table { assumed_min_isr_note(&table, &request) } else { None };
     if !global.quiet {
         for note in empty_note.into_iter().chain(note).chain(assumption) {

@@ -90,7 +90,10 @@ impl AuditOptions {
     }
 
     /// The input of the rules about one node, which has to start on whatever records it has.
-    pub(in crate::diagnosis) fn new_context_for_node_rules<'a>(&'a self, state: &'a State) -> Context<'a> {
+    pub(in crate::diagnosis) fn new_context_for_node_rules<'a>(
+        &'a self,
+        state: &'a State,
+    ) -> Context<'a> {
         let mut context = Context::new(
             state,
             &self.overrides,

@@ -62,11 +62,11 @@ impl Log {
     /// The transaction or else the batch that continues after `offset`, whatever the cutoff. This
     /// may read all records since the snapshot.
     pub(crate) fn write_split_by(&self, offset: Offset) -> Option<AtomicWrite> {
-        let index = self.trusted_batch_at(offset)?.index;
+        let next_index = self.trusted_batch_at(offset)?.index.saturating_add(1);
         let all = self.segment_batch_indexes();
 
         // Kafka takes no snapshot during a transaction.
-        let earlier = self.folded_batches_in(all.start..index + 1).rev();
+        let earlier = self.folded_batches_in(all.start..next_index).rev();
         let earlier =
             earlier.take_while(|it| it.header.last_offset() >= self.first_applied_offset());
         let mut markers = earlier.filter_map(|batch| Some((batch, last_marker(&batch)?)));
@@ -74,7 +74,7 @@ impl Log {
             return self.batch_split_by(offset);
         };
 
-        let mut later = self.folded_batches_in(index + 1..all.end);
+        let mut later = self.folded_batches_in(next_index..all.end);
         let end = later.find(|it| last_marker(it).is_some_and(|key| END_TYPES.contains(&key)));
         Some(AtomicWrite {
             before: first_batch.header.base_offset.plus(-1),
