@@ -3,7 +3,7 @@
 //! Each rule has its own file in `rules` and yields at most one problem, which counts all violating
 //! objects and lists the first few. All rules share a single pass over the partitions.
 //!
-//! The rules are given an [`UnbrokenState`], so none has to allow for missing records. Only the few
+//! The rules are given an `UnbrokenState`, so none has to allow for missing records. Only the few
 //! that are about a single node also run on other states.
 
 mod baseline;

@@ -5,7 +5,7 @@
 //!   which shares the other files.
 //! - If the names in a folder tell logs apart, as in `kafka-1_00000000000000000000.log`, each prefix
 //!   counts as a folder.
-//! - A log that needs a snapshot and has none takes those of the nearest folders that have no segments.
+//! - A log without a snapshot takes those of the nearest folders that have no segments.
 //! - Every other snapshot is a copy by itself.
 //!
 //! Each archive is grouped by itself when it is first needed, so a year of backups is never
@@ -266,9 +266,10 @@ impl Folder {
     fn may_borrow_from(&self, lender: &Self) -> bool {
         let are_two_copies = self.has_meta_properties && lender.has_meta_properties;
 
-        // A complete log needs no snapshot, and nothing shows that the lender's are its own.
+        // A snapshot without its offset would only get a complete log refused.
         let is_complete = self.listing.segments.first().is_some_and(|(base, _)| base.0 == 0);
-        !are_two_copies && !is_complete
+        let would_be_refused = is_complete && lender.listing.lacks_snapshot_id();
+        !are_two_copies && !would_be_refused
     }
 }
 

@@ -190,22 +190,6 @@ fn server_properties_belongs_to_the_registered_node_that_it_names() {
 }
 
 #[test]
-fn complete_log_borrows_no_snapshot() {
-    let moment = Moment::new("busy/healed");
-    let log = moment.loose("log", &[FIRST, SECOND, THIRD, FOURTH]);
-    let foreign = moment.temp.path().join("foreign");
-    fs::create_dir(&foreign).unwrap();
-    let snapshot = foreign.join("00000000000000000210-0000000007.checkpoint");
-    fs::copy(samples().join("after.checkpoint"), snapshot).unwrap();
-
-    let answer = run_json(&["verify", arg(&log), arg(&foreign)]);
-    let clusters = items(&answer["clusters"]);
-    assert_eq!(clusters.len(), 2);
-    // As copies of one log they would contradict each other, but neither is damaged.
-    assert_eq!(Vec::from_iter(clusters.iter().flat_map(codes)), ["contradiction"]);
-}
-
-#[test]
 fn quorum_without_any_segment_was_copied_without_them() {
     let moment = Moment::new("busy/calm");
     let voters = [1, 2, 3].map(|id| moment.path.join(format!("controller-{id}")));
