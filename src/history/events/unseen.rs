@@ -259,9 +259,21 @@ impl HistoryRecorder {
         let kind = ClusterEventKind::Broker(id, change);
         let event = self.push_event(kind, record_ref, self.selects_object(Id::Broker(id)));
         self.flush_transitions();
-        if phase != old_phase {
+
+        // Kafka may fence a broker again, so this need not be when its outage began. A first
+        // fencing comes with the changes to the broker's partitions.
+        let may_be_repeated = old_phase.is_none()
+            && record == BrokerRecord::Fences
+            && self.is_alone_in_batch(record_ref);
+        if phase != old_phase && !may_be_repeated {
             self.enter_broker_phase(id, phase, Some(event));
         }
+    }
+
+    fn is_alone_in_batch(&self, record_ref: RecordRef) -> bool {
+        let offset = self.log_point_of(record_ref).offset;
+        let batch = self.log().trusted_batch_at(offset);
+        batch.is_some_and(|batch| batch.header.base_offset == batch.header.last_offset())
     }
 
     fn unseen_topic_deleted(&mut self, record_ref: RecordRef, id: Uuid) {

@@ -122,6 +122,21 @@ fn duration_that_touches_a_gap_is_a_bound() {
     assert!(cut["durationMs"].as_i64() < whole["durationMs"].as_i64());
 }
 
+/// Broker 3 is shut down before this segment, and fenced again at 433. Broker 1 stops at 478.
+#[test]
+fn repeated_fencing_does_not_begin_an_outage() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/chaos/healthy-clusters.tar.zst");
+    let node = unpack(&archive, "static-combined/killed", temp.path()).join("node-1");
+    let segment = node.join("data/__cluster_metadata-0/00000000000000000418.log");
+
+    let history = run_json(&["history", arg(&segment)]);
+
+    let starts = Vec::from_iter(items(&history["intervals"]).iter().map(|it| &it["firstOffset"]));
+    assert!(!starts.contains(&&Value::from(433)));
+    assert!(starts.contains(&&Value::from(478)));
+}
+
 #[test]
 fn damaged_archive_gets_no_other_verdict() {
     let moment = Moment::new("busy/offline");
