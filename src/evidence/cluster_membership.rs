@@ -130,6 +130,10 @@ fn is_same_cluster_by_records(one: &Node, other: &Node) -> Option<bool> {
 
 /// A bare snapshot has neither a cluster.id nor a log, so the ids in its state decide.
 fn is_foreign_snapshot(node: &Node, other: &Node) -> bool {
+    // The ids that they share may be in the files that were left out.
+    if other.is_loose() && other.log.find_break().is_some() {
+        return false;
+    }
     node.meta_properties().is_none()
         && node.log.segments().is_empty()
         && are_different_clusters(node.state().image(), other.state().image())

@@ -77,6 +77,9 @@ fn startup_blocker_comes_first_with_repair() {
                 panic!("{cluster}")
             };
             let edit = &step["action"]["edit"];
+            // The text gives the condition of a guarded step once, before all steps.
+            let summary = step["summary"].as_str().unwrap();
+            let instruction = summary.rsplit("after it stopped, ").next().unwrap().into();
             if command == "verify" && moved.is_some() {
                 // The paths of an edit are in the shell line below the step.
                 let target = edit.get("to").unwrap_or(&edit["paths"][0]);
@@ -86,9 +89,9 @@ fn startup_blocker_comes_first_with_repair() {
                 // `recover` is the way here, so the steps by hand are one flag away.
                 let verbose = kraftlens(["audit", "-v", arg(&path)]).out;
                 assert!(shows(&text, &"kraftlens recover".into()), "{text}");
-                assert!(shows(&verbose, &step["summary"]), "{verbose}");
+                assert!(shows(&verbose, &instruction), "{verbose}");
             } else {
-                assert!(shows(&text, &step["summary"]), "{text}");
+                assert!(shows(&text, &instruction), "{text}");
             }
             let Some(moved) = moved else {
                 // Only the operator knows whether the snapshot came from a leader, or which id the
