@@ -124,6 +124,7 @@ pub(crate) fn may_differ_by_node(name: &str) -> bool {
         || matches!(
             name,
             "controller.listener.names"
+                | BOOTSTRAP_SERVERS_KEY
                 | "early.start.listeners"
                 | "inter.broker.listener.name"
                 | PROTOCOL_MAP_KEY

@@ -197,8 +197,6 @@ impl BrokerConfigs<'_> {
 
         let mut nodes = all_nodes.clone();
         match configs::reader_of(key) {
-            // A controller often lists only itself, or only the others.
-            _ if key == BOOTSTRAP_SERVERS_KEY => nodes.retain(|id| !self.is_controller(*id)),
             // Whoever sets it on another node expects it to have an effect.
             ConfigReader::Controllers | ConfigReader::ControllersForNewTopics if has_controller => {
                 nodes.retain(|id| self.acts_on(*id, key) || self.sets_in_file(*id, key))

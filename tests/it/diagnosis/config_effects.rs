@@ -110,8 +110,8 @@ fn brokers_must_agree_on_where_the_controllers_are() {
         Vec::from_iter(problems.iter().map(|problem| problem["code"].clone()))
     };
     let bootstrap = |servers: &str| format!("controller.quorum.bootstrap.servers={servers}");
-    assert_eq!(codes_of(&bootstrap("a:1,b:1"), &bootstrap("a:1")), ["static-config-drift"]);
-    assert!(codes_of(&bootstrap("a:1,b:1"), &bootstrap("b:1, a:1")).is_empty());
+    // Any one controller is enough to find the others.
+    assert!(codes_of(&bootstrap("a:1,b:1"), &bootstrap("a:1")).is_empty());
 
     let voters = "controller.quorum.voters=1@old.example:9093";
     assert_eq!(codes_of("", voters), ["config-mismatch"]);

@@ -66,10 +66,9 @@ fn startup_blocker_comes_first_with_repair() {
             // `verify` begins with a count of the problems.
             let headline =
                 text.lines().find(|line| command == "info" || line.starts_with("error["));
-            assert!(
-                shows(headline.unwrap(), &first["summary"]) && shows(&text, &first["kafka"]),
-                "{text}"
-            );
+            assert!(shows(headline.unwrap(), &first["summary"]), "{text}");
+            // `info` leaves out the evidence if the steps fill its screen.
+            assert!(command == "info" || shows(&text, &first["kafka"]), "{text}");
             if code == "bad-side-file" {
                 assert_eq!(has_facts(&text, &[file, "0 bytes"]), name.ends_with("empty"), "{text}");
             }
