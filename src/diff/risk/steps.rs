@@ -77,7 +77,9 @@ impl<'a> StepRater<'a> {
 
     fn is_safe_config_step(&self, resource: &ConfigResource, key: &str) -> bool {
         let place = ConfigPlace::Dynamic(resource, key);
-        if has_high_risk(&self.running, place) {
+        let mut found = RiskList::default();
+        self.running.assess_effective_values(place, Reach::AllTopics, &mut found);
+        if found.0.iter().any(|risk| risk.code.is_high()) {
             return false;
         }
         if !decides_what_is_kept(ConfigResourceType(resource.kind), key) {
@@ -87,20 +89,12 @@ impl<'a> StepRater<'a> {
         self.running.transitions(place).iter().all(|transition| {
             let deletes_sooner =
                 transition.values().rate().is_some_and(|it| it != R::ConfigChanged);
-            // Any limit may be shorter than one that is unknown.
+            // A limit that is unknown may be shorter or longer than any other.
             let replaces_unknown =
                 transition.is_old_assumed && transition.new.as_deref() != Some("-1");
-            // What applied before a high risk was taken is better than that risk.
-            let exposes_unknown = transition.is_new_assumed && !has_high_risk(&self.forward, place);
-            !(deletes_sooner || replaces_unknown || exposes_unknown)
+            !(deletes_sooner || replaces_unknown || transition.is_new_assumed)
         })
     }
-}
-
-fn has_high_risk(assessor: &RiskAssessor<'_>, place: ConfigPlace<'_>) -> bool {
-    let mut found = RiskList::default();
-    assessor.assess_effective_values(place, Reach::AllTopics, &mut found);
-    found.0.iter().any(|risk| risk.code.is_high())
 }
 
 fn reversed(difference: &Difference) -> Difference {

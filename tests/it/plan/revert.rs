@@ -295,6 +295,18 @@ fn step_is_guarded_in_the_direction_in_which_it_is_a_risk() {
     }
 }
 
+/// The brokers may keep messages for less than even a retention that looks like a drastic cut.
+#[test]
+fn override_of_retention_stays_unless_the_inherited_value_is_known() {
+    let policy = config(2, "t", "cleanup.policy", Some("delete"));
+    let inheriting = [policy.clone(), config(2, "t", "retention.ms", None)];
+    let cut = [policy, config(2, "t", "retention.ms", Some("43200000"))];
+    assert!(!runs_plainly(&inheriting, &cut));
+
+    let default = [config(4, "", "log.retention.ms", Some("604800000"))];
+    assert!(runs_plainly(&[&inheriting[..], &default].concat(), &[&cut[..], &default].concat()));
+}
+
 #[test]
 fn guard_extends_to_the_steps_that_rely_on_it() {
     let default = |value| config(4, "", "log.retention.ms", Some(value));
