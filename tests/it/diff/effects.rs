@@ -6,6 +6,7 @@ use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diff::RiskCode as R;
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::Value;
+use std::path::Path;
 
 const FILE: &str = "\
 process.roles=broker
@@ -55,17 +56,18 @@ fn base() -> Vec<RecordBuilder> {
 fn diff(changes: &[RecordBuilder], (old, new): (&str, &str), options: &[&str]) -> RunOutput {
     assert!(FILE.contains(old), "{old}");
     let temp = tempfile::tempdir().unwrap();
-    let states = [
-        (temp.path().join("before"), base(), FILE.to_owned()),
-        (temp.path().join("after"), [&base(), changes].concat(), FILE.replacen(old, new, 1)),
-    ];
-    for (node, records, file) in &states {
-        write(&node.join("__cluster_metadata-0"), records);
-        std::fs::write(node.join("server.properties"), file).unwrap();
-        let identity = "version=1\nnode.id=1\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ\n";
-        std::fs::write(node.join("meta.properties"), identity).unwrap();
-    }
-    kraftlens([&["diff", arg(&states[0].0), arg(&states[1].0)], options].concat())
+    let before = temp.path().join("before");
+    let after = temp.path().join("after");
+    write_node(&before, &base(), FILE);
+    write_node(&after, &[&base(), changes].concat(), &FILE.replacen(old, new, 1));
+    kraftlens([&["diff", arg(&before), arg(&after)], options].concat())
+}
+
+fn write_node(node: &Path, records: &[RecordBuilder], file: &str) {
+    write(&node.join("__cluster_metadata-0"), records);
+    std::fs::write(node.join("server.properties"), file).unwrap();
+    let identity = "version=1\nnode.id=1\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ\n";
+    std::fs::write(node.join("meta.properties"), identity).unwrap();
 }
 
 fn has_code(output: &RunOutput, code: R) -> bool {
@@ -179,4 +181,20 @@ fn line_says_why() {
     ];
     let text = diff(&changes, ("threads=8", "threads=0"), &[]).out;
     insta::assert_snapshot!(text.split("\n\n").next().unwrap());
+}
+
+/// The log has no secret config, so only the file can make the gate blind.
+#[test]
+fn gate_cannot_tell_whether_a_masked_password_in_a_file_changed() {
+    let without_passwords = FILE.lines().filter(|line| !line.contains("jaas")).collect::<Vec<_>>();
+    for (file, expected) in [(FILE, 2), (&without_passwords.join("\n"), 0)] {
+        let temp = tempfile::tempdir().unwrap();
+        let node = temp.path().join("node");
+        let bundle = temp.path().join("masked.tgz");
+        write_node(&node, &base(), file);
+        assert_eq!(kraftlens(["bundle", arg(&node), "--out", arg(&bundle)]).status, 0);
+
+        let output = kraftlens(["diff", arg(&bundle), arg(&node), "--fail-on", "secret-changed"]);
+        assert_eq!(output.status, expected, "{}{}", output.out, output.err);
+    }
 }
