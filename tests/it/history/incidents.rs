@@ -227,6 +227,35 @@ fn a_bug_that_makes_each_controller_resign_is_traced_to_its_topic() {
     }
 }
 
+/// What a controller of that run logged when it was restarted, without the request and the frames.
+const RESTART: &str = "\
+[2026-12-31 17:09:01,372] INFO Registered signal handlers for TERM, INT, HUP
+[2026-12-31 17:09:08,476] INFO [KafkaRaftServer nodeId=1] Kafka Server started
+[2026-12-31 17:09:10,250] ERROR [ControllerApis nodeId=1] Unexpected error handling request
+org.apache.kafka.common.errors.NotControllerException: The active controller appears to be node 2.
+";
+
+#[test]
+fn a_redirected_request_hides_no_earlier_fault_and_is_none_itself() {
+    let files = unpack("resignations");
+    let faults = fs::read_to_string(files.path("logs/controller-1.log")).unwrap();
+    let no_leader = RESTART.replace(
+        "The active controller appears to be node 2",
+        "No controller appears to be active",
+    );
+
+    for (text, first, has_failed) in [
+        (format!("{faults}{RESTART}"), "deleted-topic-in-isr-index", false),
+        (RESTART.to_owned(), "not-active-controller", false),
+        (format!("{faults}{no_leader}"), "no-quorum-leader", true),
+    ] {
+        fs::write(files.path("edited.log"), text).unwrap();
+        let answer = audit(&files, "loop-late", "edited.log");
+        assert_eq!(answer["failures"][0]["known"]["code"], first);
+        assert_eq!(answer["failed"], has_failed, "{first}");
+    }
+}
+
 #[test]
 fn the_return_of_the_last_known_leader_is_logged_as_an_unclean_election() {
     let files = unpack("last-known-leader");

@@ -106,6 +106,8 @@ pub enum MessageKind {
     Refusal,
     /// An answer has not come. This is normal for a while at a start.
     Waiting,
+    /// A healthy cluster logs it too, so it is no failure by itself.
+    Harmless,
     /// It only introduces the exception that follows it.
     Wrapper,
 }
@@ -170,7 +172,9 @@ impl Catalog {
             for message in self.messages.iter().filter(|known| known.matches(&text, &entry)) {
                 let found = Some(Identified { message, depth });
                 match message.kind {
-                    MessageKind::General | MessageKind::Waiting => general = general.or(found),
+                    MessageKind::General | MessageKind::Waiting | MessageKind::Harmless => {
+                        general = general.or(found)
+                    }
                     MessageKind::Wrapper if depth == 0 => wrapper = found,
                     // A wrapper around an unknown cause is an unknown error.
                     MessageKind::Wrapper => {}
@@ -263,6 +267,7 @@ impl MessageKind {
             "notice" => Self::Notice,
             "refusal" => Self::Refusal,
             "waiting" => Self::Waiting,
+            "harmless" => Self::Harmless,
             "wrapper" => Self::Wrapper,
             _ => return None,
         })

@@ -16,7 +16,7 @@ pub(super) use occurrences::{Occurrences, Run, Series};
 pub use subjects::Subjects;
 pub(super) use subjects::{DeniedRequest, Target, partition_dir};
 
-use super::catalog::{Condition, KnownMessage};
+use super::catalog::{Condition, KnownMessage, MessageKind};
 use crate::base::ids::NodeId;
 use process::Process;
 use regex::{Regex, RegexBuilder};
@@ -97,6 +97,10 @@ impl LoggedFailure {
     /// What explains it if it held at its time.
     pub(crate) fn conditions(&self) -> &'static [Condition] {
         self.message.map_or(&[], |message| &message.conditions)
+    }
+
+    pub(crate) fn is_harmless(&self) -> bool {
+        self.message.is_some_and(|message| message.kind == MessageKind::Harmless)
     }
 
     /// Whether both have the same known message.

@@ -49,7 +49,7 @@ static FATAL: LazyLock<Regex> = LazyLock::new(|| {
 enum Strength {
     Known(MessageKind),
     UnknownError,
-    /// Logged as INFO, which healthy clusters do too.
+    /// Harmless, or logged as INFO. Healthy clusters log it too.
     Routine,
     WrapperOnly,
 }
@@ -57,6 +57,8 @@ enum Strength {
 /// Sorts the failure to look at first to the front.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
+    /// Such a message says less than any failure, even one from before a restart.
+    is_harmless: bool,
     timing: Timing,
     strength: Strength,
     line: u64,
@@ -380,15 +382,16 @@ impl Process {
         kind: Option<MessageKind>,
         is_fatal: bool,
     ) -> Option<Strength> {
-        use MessageKind::{General, Notice, Peer, Waiting, Wrapper};
+        use MessageKind::{General, Harmless, Notice, Peer, Waiting, Wrapper};
         match kind {
             None if is_fatal => Some(Strength::Known(General)),
             // A node that shuts down loses its connections, and its threads are interrupted.
-            None | Some(Waiting | Wrapper) if self.phase != Phase::Running => None,
+            None | Some(Waiting | Harmless | Wrapper) if self.phase != Phase::Running => None,
             None if entry.is_error() => Some(Strength::UnknownError),
             None => None,
             Some(Wrapper) => Some(Strength::WrapperOnly),
             Some(kind @ (Peer | Notice)) => Some(Strength::Known(kind)),
+            Some(Harmless) => Some(Strength::Routine),
             Some(_) if entry.level == Level::Info => Some(Strength::Routine),
             Some(kind) => Some(Strength::Known(kind)),
         }
@@ -427,7 +430,9 @@ impl Process {
                 failure.timing = failure.timing.max(Timing::Earlier);
             }
             failure.logged_by = failure.logged_by.or(self.node);
-            ranked.push((Rank { timing: failure.timing, strength, line: failure.line }, failure));
+            let is_harmless = failure.is_harmless();
+            let rank = Rank { is_harmless, timing: failure.timing, strength, line: failure.line };
+            ranked.push((rank, failure));
         }
         ranked
     }

@@ -69,6 +69,9 @@ impl ServerLogAnswer {
     ) -> Self {
         let headline = match log.failures.first() {
             None if log.has_log_entries => "The server log has no errors and no known warnings.",
+            Some(failure) if failure.is_harmless() => {
+                "The server log has only errors that a healthy cluster logs too."
+            }
             Some(LoggedFailure { message: Some(_), .. }) => {
                 "The cause of the error in the server log is unknown: not every possible cause \
                  was checked."
@@ -76,6 +79,7 @@ impl ServerLogAnswer {
             _ => "The server log was not checked: kraftlens does not recognize its messages.",
         };
         let has_open_failure = match log.failures.first() {
+            Some(failure) if failure.is_harmless() => false,
             Some(failure) => failure.timing != Timing::BeforeSuccessfulStart,
             None => !log.has_log_entries,
         };
@@ -105,7 +109,7 @@ impl ServerLogAnswer {
         }
 
         // A start ends the errors that are normal during one, but not those of an earlier outage.
-        if answer.failures.is_empty()
+        if answer.failures.iter().all(LoggedFailure::is_harmless)
             && let Some(incident) = answer.history.incidents.first()
         {
             answer.lead_with_incident(incident.clone(), incident.entries[0].clone());
@@ -297,7 +301,7 @@ impl ServerLogAnswer {
     /// Whether a failure comes first if the files confirm it. One that the node got past does not,
     /// and what explains a consequence does not explain the failure before it.
     fn may_lead(&self, position: usize) -> bool {
-        use MessageKind::{Failure, General, Notice, Peer, Refusal, Waiting, Wrapper};
+        use MessageKind::{Failure, General, Harmless, Notice, Peer, Refusal, Waiting, Wrapper};
         if position == 0 {
             return true;
         }
@@ -314,7 +318,7 @@ impl ServerLogAnswer {
             Some(Notice | Refusal) => earlier.all(|it| matches!(it, Some(Notice | Refusal))),
             // A node says in several ways that it is waiting.
             Some(Waiting) => earlier.all(|it| matches!(it, Some(Notice | Refusal | Waiting))),
-            Some(Wrapper) | None => false,
+            Some(Harmless | Wrapper) | None => false,
         }
     }
 
