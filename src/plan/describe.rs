@@ -20,7 +20,7 @@ fn quote(path: &Path) -> String {
     shell_quote(&path.to_string_lossy()).into_owned()
 }
 
-/// Every path: a step that leaves one out cannot be followed.
+/// Quotes all paths. The list is never shortened, because the operator needs each of them.
 fn quote_all(paths: &[PathBuf]) -> String {
     join_all(paths.iter().map(|path| quote(path)))
 }
@@ -174,8 +174,8 @@ fn describe_recover(
 }
 
 impl FileEdit {
-    /// Who has to make it. Root would follow any link that Kafka's user has planted, and could leave
-    /// files that Kafka cannot read.
+    /// The user who should make the edit. Root would follow any link that Kafka's user has planted,
+    /// and could leave files that Kafka cannot read.
     pub(super) fn user(&self) -> &'static str {
         if matches!(self, Self::ChangeOwner { .. }) { "root" } else { KAFKA_USER }
     }
@@ -246,8 +246,8 @@ impl Condition {
 }
 
 impl Assessment {
-    /// `Do not start node 1.`, if the verdict forbids a start on these files, or if one would fail
-    /// and the plan keeps nodes down. Nodes that run have started already.
+    /// `Do not start node 1.`, if starting on these files is unsafe, or if it would fail and the
+    /// plan keeps nodes stopped. Nodes that are already running are not named.
     pub(crate) fn verdict_warning(&self) -> Option<String> {
         if matches!(self.diagnosis.verdict, Verdict::CannotStart(_)) {
             return self.plan.do_not_start_warning(&self.cluster);
@@ -279,8 +279,8 @@ impl Assessment {
         Some(sentences.join(" "))
     }
 
-    /// One phrase for each kind of loss in the plan. Each completes "You could lose". A deletion
-    /// that is taking its course is none, unless a problem says that it may be a mistake.
+    /// One phrase for each kind of loss in the plan. Each completes "You could lose". The replicas
+    /// of a deleted topic count only if a problem says that the deletion may be a mistake.
     pub(crate) fn describe_loss(&self) -> Vec<String> {
         self.plan.loss.describe(&self.cluster, self.names_deletions())
     }
@@ -437,7 +437,8 @@ impl Plan {
         Some(format!("Do not start {stopped}{yet}."))
     }
 
-    /// The nodes of the first step that stops any which are not known to run.
+    /// The nodes that the plan keeps stopped: those of the first stop step that includes a node
+    /// which is not known to be running.
     pub(super) fn nodes_kept_down(&self, cluster: &Cluster) -> Option<&[NodeIndex]> {
         self.steps.iter().find_map(|step| match &step.action {
             Action::Stop { nodes } if nodes.iter().any(|&it| !cluster.nodes[it].is_running()) => {
@@ -470,13 +471,14 @@ impl Plan {
         }
     }
 
-    /// Whether no other node could add anything. The first lines ask for `--deep` then.
+    /// Whether all voters were passed, but some partition data was not checked. The headline then
+    /// asks for `--deep`.
     fn lacks_only_deep_check(cluster: &Cluster) -> bool {
         cluster.unchecked_data().is_some() && cluster.absent_voters().is_empty()
     }
 
     fn preserved(&self) -> Preserved {
-        // What a fix by hand does to a node's messages is not predicted.
+        // We cannot predict what a manual fix does to a node's messages.
         let has_manual_fix = self.steps.iter().any(|step| match &step.action {
             Action::Fix { nodes, .. } => !nodes.is_empty() && !step.asks_operator(),
             _ => false,

@@ -4,8 +4,8 @@ use super::{Action, Assessment};
 use crate::evidence::series::Findings;
 
 impl Assessment {
-    /// The past has no effect on a start, so the steps stay the same. Each new cause follows those
-    /// that are at least as severe.
+    /// Adds the problems that were found in older copies. They do not affect a startup, so the
+    /// steps stay the same. Each is inserted after the causes that are at least as severe.
     pub(crate) fn add_findings(&mut self, findings: &Findings) {
         for cause in self.diagnosis.causes_of_findings(findings, &self.cluster) {
             let causes = &mut self.diagnosis.causes;
@@ -24,8 +24,8 @@ impl Assessment {
         }
     }
 
-    /// Makes an error of the warning for which the plan keeps nodes down. A script that tolerates
-    /// warnings would otherwise start them.
+    /// If the plan keeps nodes stopped because of a warning, raises that warning to an error. A
+    /// script that tolerates warnings would otherwise start them.
     pub(super) fn grade_reason_not_to_start(&mut self) {
         let Some(kept_down) = self.plan.nodes_kept_down(&self.cluster) else { return };
         let Some((from, to)) = self.diagnosis.escalate_warning_about(kept_down) else { return };

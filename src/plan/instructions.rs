@@ -1,4 +1,5 @@
-//! A plan as an operator follows it: one way to go, and what to do instead under a condition.
+//! Turns a plan into instructions for an operator: the main sequence of steps, and alternatives
+//! that apply under a condition.
 
 use super::describe::{format_node_ids, with_condition};
 use super::{Action, Assessment, Condition, FileEdit, Step};
@@ -9,7 +10,7 @@ use std::borrow::Cow;
 
 /// One step, or the same step on several nodes.
 pub(crate) struct Instruction {
-    /// When to do it, if it is an alternative and not part of the way to go.
+    /// The condition, if this is an alternative to the main sequence.
     pub(crate) alternative: Option<String>,
     pub(crate) text: String,
     /// The lines to paste.
@@ -122,7 +123,7 @@ impl Step {
         matches!(self.action, Action::Recover { .. }) && !self.is_alternative()
     }
 
-    /// Whether it may not be needed at all. Having to wait for a leader does not make it so.
+    /// Whether the step may not be needed at all. A step that only waits for a leader is needed.
     fn is_alternative(&self) -> bool {
         let Some(condition) = &self.only_if else { return false };
         !matches!(condition, Condition::HasLeader | Condition::LeaderHasOffset { .. })
@@ -173,7 +174,7 @@ fn to_instructions(
     instructions
 }
 
-/// A step whose text has the paths.
+/// The instruction for a step that names its paths in the text, and may run one of the tools.
 fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_>) -> Instruction {
     let mut commands = Vec::new();
     if options.has_shell_lines {
@@ -185,7 +186,8 @@ fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_
     Instruction { alternative: None, text: step.action.describe(cluster), commands, uses_save_dir }
 }
 
-/// A backup, or the same edit on some nodes. The lines have the paths, so the text does not.
+/// The instruction for a backup, or for the same edit on several nodes. The shell commands contain
+/// the paths, so the text leaves them out.
 fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
     let edits: Vec<_> = steps.iter().filter_map(|step| step.edit()).collect();
     let nodes: Vec<NodeIndex> = edits.iter().map(|(_, node)| *node).sorted().dedup().collect();

@@ -44,13 +44,14 @@ use std::path::PathBuf;
 /// The steps for one cluster, in the order in which to take them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// Whether the steps keep everything. That is never certain for only a part of a cluster.
+    /// Whether the steps lose nothing. This is never `Safe` if some nodes' files are missing.
     pub safety: Safety,
-    /// Set if [`Self::safety`] is unknown only because this was not given.
+    /// The missing input, if that is the only reason why [`Self::safety`] is unknown.
     pub missing_input: Option<MissingInput>,
     /// Empty if there is nothing to do.
     pub steps: Vec<Step>,
-    /// What the steps lose. If the plan is not to start, what even the best start would lose.
+    /// What the steps would lose. If the plan is not to start, this is the loss of the best
+    /// startup.
     pub loss: Loss,
 }
 
@@ -59,7 +60,7 @@ pub struct Plan {
 pub struct Step {
     /// What to do.
     pub action: Action,
-    /// Its own condition. [`Step::condition`] adds the one that the files call for.
+    /// The step's own condition. [`Step::condition`] also considers whether the files are copies.
     pub only_if: Option<Condition>,
 }
 
@@ -75,14 +76,15 @@ impl Step {
         Self::for_cause(0, Vec::new(), fix)
     }
 
-    /// Whether it belongs to a start that loses data, unlike an election in a running cluster.
+    /// Whether the step is part of a startup that loses data. An unclean election in a running
+    /// cluster also loses data, but does not count.
     fn starts_with_loss(&self) -> bool {
         let is_election = matches!(&self.action, Action::Fix { fix, .. }
             if fix.command_to_run().is_some_and(|command| command.needs_leader));
         self.only_if == Some(Condition::LossAccepted) && !is_election
     }
 
-    /// Whether it depends on something that no other step brings about or shows.
+    /// Whether the step has a condition that only the operator can check.
     fn asks_operator(&self) -> bool {
         matches!(
             self.only_if,
@@ -275,7 +277,7 @@ pub enum FileEdit {
 }
 
 impl FileEdit {
-    /// Whether all that it changes is within a directory.
+    /// Whether the edit changes nothing outside `dir`.
     fn changes_only(&self, dir: &std::path::Path) -> bool {
         match self {
             Self::MoveAway { paths } => paths.iter().all(|path| path.starts_with(dir)),
@@ -346,8 +348,8 @@ impl From<When> for Condition {
 }
 
 impl Plan {
-    /// Whether the steps keep everything on the nodes that were given. The advice follows from
-    /// this, so that it does not change when nodes are added that have nothing to contribute.
+    /// Whether the steps lose nothing on the nodes that were passed. The advice is based on this,
+    /// so that passing more healthy nodes does not change it.
     pub fn safety_of_given_nodes(&self) -> Safety {
         if self.missing_input.is_some() { Safety::Safe } else { self.safety }
     }
@@ -361,7 +363,7 @@ impl Plan {
         }
     }
 
-    /// Looking for a better copy must not be the last word for somebody who has none.
+    /// If the plan only says to look for a better copy, adds what to do when there is none.
     fn add_way_on_without_copy(&mut self) {
         let has_way_on = self.steps.iter().any(|step| {
             matches!(step.action, Action::Recover { .. } | Action::UseOriginal { .. })
@@ -381,8 +383,7 @@ impl Plan {
         self.steps.iter().any(|step| matches!(step.action, Action::ReplaceVoter { .. }))
     }
 
-    /// Whether it has nothing but the advice of single problems, which can then be read beside
-    /// each.
+    /// Whether every step is the advice for one problem, and can be shown under that problem.
     pub(crate) fn has_only_advice_steps(&self) -> bool {
         self.steps.iter().all(|step| matches!(step.action, Action::Fix { .. }))
     }
@@ -410,11 +411,12 @@ pub fn assess(
     Some(assessment)
 }
 
-/// Every pass over a finished plan. The planner knows only steps by hand, on stopped nodes.
+/// Runs all passes over a finished plan. The planner itself knows only manual steps, and assumes
+/// that the nodes are stopped.
 fn revise_plan(assessment: &mut Assessment) {
     // Whether `recover` does better is only known once the steps by hand have been simulated.
     repair::offer_repair(assessment);
-    // If it cannot, a search for a better copy would be the last step.
+    // If `recover` was not offered, the plan may end with the search for a better copy.
     assessment.plan.add_way_on_without_copy();
     // `whatif` has to see all the steps that stop a running node, and `recover` is one of them.
     running::keep_cluster_running(assessment);
@@ -440,7 +442,7 @@ impl Assessment {
         self.headline_lines().join(" ")
     }
 
-    /// The same in lines. If the verdict forbids a start, the first one begins with that.
+    /// The headline as separate lines. If starting is unsafe, the first line begins by saying so.
     pub(crate) fn headline_lines(&self) -> Vec<String> {
         let mut lines = self.diagnosis.headline_lines(&self.cluster);
         if let Some(warning) = self.verdict_warning()
@@ -451,8 +453,8 @@ impl Assessment {
         lines
     }
 
-    /// The steps that follow the advice of one cause, given by its index. The advice of a note is
-    /// no step, but is included.
+    /// The fixes that the plan has for one cause, with their conditions. For a note, this returns
+    /// its advice, although that is not among the steps.
     pub(crate) fn fixes_for_cause(
         &self,
         index: usize,

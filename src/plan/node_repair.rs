@@ -13,7 +13,7 @@ use crate::log::FileKind;
 use crate::predict::StartupPrediction;
 use std::path::{Path, PathBuf};
 
-/// Each try reads the node again, and a directory can have thousands of bad files.
+/// Each simulated edit reads the node again, and a directory can have thousands of bad files.
 const MAX_EDITS_PER_NODE: usize = 12;
 
 /// Applies the edits that remove one of a node's problems without costing it a readable record.
@@ -33,7 +33,7 @@ pub(super) fn simulate_node_repair(
         }
     }
 
-    // A file that is in the wrong place may be the one that another problem misses.
+    // Renames go first, because a misnamed file may be the one that is reported as missing.
     sort_by_key(&mut edits, |edit| !matches!(edit, FileEdit::Rename { .. }));
     for edit in edits {
         let next = simulation
@@ -44,8 +44,8 @@ pub(super) fn simulate_node_repair(
     simulation
 }
 
-/// Mends the small files of a node's partitions that Kafka cannot parse. `None` if they are too
-/// many to do by hand.
+/// Repairs each `leader-epoch-checkpoint` and `partition.metadata` of a node that Kafka cannot
+/// parse. Returns `None` if there are too many to repair by hand.
 pub(super) fn simulate_partition_file_repair(
     before: &Simulation,
     index: NodeIndex,
@@ -79,7 +79,8 @@ pub(super) fn simulate_partition_file_repair(
     Some(simulation)
 }
 
-/// `None` if the directory may belong to an earlier topic with the same name.
+/// The topic ID for a partition directory. Returns `None` if the directory may belong to an earlier
+/// topic with the same name.
 fn find_topic_id(dir: &PartitionDir, node: &Node, image: &Image) -> Option<Uuid> {
     let topic = image.topics().by_name(dir.topic())?;
     let replicas = image.partition_view(topic.partition(dir.partition)?).replicas;
@@ -181,7 +182,8 @@ fn error_codes(node: &Node) -> Vec<Code> {
     errors.map(|(code, ..)| code).collect()
 }
 
-/// The last resort for a log on which no node starts: going back to the snapshot before it.
+/// The last resort if no node can start on its log: keeps the snapshot, and moves the segments and
+/// any newer snapshots away.
 pub(super) fn fall_back_to_snapshot(
     simulation: &Simulation,
     node: NodeIndex,

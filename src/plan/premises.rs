@@ -1,4 +1,4 @@
-//! What a question about a planned step takes from the assessment of the same files.
+//! What `preflight` and `whatif` need to know from the audit of the same files.
 
 use super::Assessment;
 use crate::base::problem::{Code, Severity};
@@ -67,7 +67,8 @@ impl Premises {
         readiness.has_fatal_config =
             diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some());
 
-        // The diagnosis of such copies leads with a cold start, which is not the question here.
+        // For copies of a running cluster, the diagnosis warns about starting Kafka on those
+        // copies. That does not matter here, because the question is about the running cluster.
         let lagging_replicas = count_lagging_replicas(assessment).unwrap_or(0);
         let has_error =
             lagging_replicas == 0 && diagnosis.worst_severity() == Some(Severity::Error);
@@ -93,8 +94,8 @@ impl Premises {
         }
     }
 
-    /// Why nothing can be predicted from a state that lacks records, in a sentence. Any node or
-    /// partition that would change the answer may be among them.
+    /// If the state lacks records, returns a sentence that says so. Nothing can be predicted then,
+    /// because the missing records could have changed any node or partition.
     pub(crate) fn describe_incomplete_state(assessment: &Assessment) -> Option<String> {
         if let Some([reason, _]) = assessment.diagnosis.unknown_health_lines() {
             return Some(reason);
@@ -106,7 +107,8 @@ impl Premises {
         describe_lost_records(state).map(|reason| to_sentence(&reason))
     }
 
-    /// An outage takes all partitions, and an active controller that elects their leaders.
+    /// Whether an outage cannot be simulated. The simulation needs the state of every partition,
+    /// and an active controller to elect new leaders.
     pub(crate) fn prevents_simulation(diagnosis: &Diagnosis) -> bool {
         diagnosis.actionable_causes().any(|cause| cause.problem.code == Code::TooFewVoters)
             || matches!(diagnosis.situation, Situation::NoLeader { .. })
@@ -120,8 +122,8 @@ impl Premises {
     }
 }
 
-/// How many replicas make a start unsafe, if the files are copies of a running cluster, these
-/// replicas only lag, and nothing else forbids a start.
+/// Counts the lagging replicas in copies of a running cluster. Returns `None` unless they are the
+/// only reason why starting Kafka on these copies would be unsafe.
 fn count_lagging_replicas(assessment: &Assessment) -> Option<usize> {
     let Assessment { cluster, diagnosis, .. } = assessment;
     let newest = cluster.best_node();

@@ -8,11 +8,11 @@ use crate::predict::{self, IncompleteReplica, Outcome, PartitionOutcome, Replica
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// With more, `recover` is less work and leaves less room for a slip.
+/// With more replicas than this, `recover` is less work and less error-prone.
 const MAX_REPLICAS_BY_HAND: usize = 4;
 
-/// The edits after which it no longer matters which replicas lead. `None` if there is no need for
-/// them, or if they would not be enough.
+/// Simulates replacing the incomplete replicas, so that no leader election can lose messages.
+/// Returns `None` if that is not needed, or would not be enough.
 pub(super) fn simulate_replica_repair(cluster: &Cluster, outcome: &Outcome) -> Option<Simulation> {
     let replicas: Vec<_> =
         outcome.incomplete_replicas().filter(|(_, replica)| replica.makes_start_unsafe()).collect();
@@ -60,7 +60,7 @@ pub(super) fn simulate_restore(cluster: &Cluster, outcome: &Outcome) -> Option<S
         simulation = simulation.with_restored_log_dir(node, backup, &disk.path)?;
     }
 
-    // What a backup lacks may be on the very disk that it replaces.
+    // The backup may lack messages that only the replaced log directory has.
     let after = predict::outcome(&simulation.cluster(), &Scenario::default());
     let still_lacks = after.incomplete_replicas().any(|(_, replica)| {
         !replica.is_harmless() && backups.iter().any(|(node, _)| *node == replica.node)
@@ -68,7 +68,7 @@ pub(super) fn simulate_restore(cluster: &Cluster, outcome: &Outcome) -> Option<S
     if still_lacks || after.endangers_messages() { None } else { Some(simulation) }
 }
 
-/// Whether a backup is one of this very disk, and has all of its messages.
+/// Whether a backup was taken of this log directory, and has all of its messages.
 fn can_replace(backup: &LogDir, disk: &LogDir) -> bool {
     let is_same_disk = match backup.directory_id() {
         Some(id) => disk.directory_id() == Some(id),
@@ -121,8 +121,8 @@ fn replace_replica(
     let to = replica.path.clone().or_else(|| former_path(node, partition))?;
     let copied = simulation.with_partition(replica.node, from, &to)?;
 
-    // The indexes of a log that was not closed are padded. Only without the marker does Kafka
-    // rebuild them.
+    // The indexes of a log that was not closed are padded, and Kafka rebuilds them only if the
+    // clean shutdown file is missing.
     let target = find_disk(node.log_dirs.iter(), &to)?;
     if target.has_clean_shutdown_file
         && !find_disk(cluster.log_dirs(), from)?.has_clean_shutdown_file

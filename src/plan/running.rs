@@ -1,5 +1,5 @@
-//! The answer for a cluster that runs: its problems are seen twice, and no step stops a node
-//! that `whatif` says it cannot do without.
+//! Adapts an assessment to a running cluster. A problem in the files is reported only if a second
+//! read confirms it, and no step stops a node that `whatif` says the cluster needs.
 
 use super::{Action, Assessment, FileEdit, Plan, Safety, Step};
 use crate::base::problem::{Code, Fix, FixAction, Timing};
@@ -40,7 +40,7 @@ fn find_mismatches(assessment: &Assessment) -> BTreeSet<(Code, Option<Arc<Path>>
     if !assessment.cluster.nodes.iter().any(|node| node.is_live()) {
         return BTreeSet::new();
     }
-    // The state at an offset is one moment, and a permission does not pass.
+    // Reading again cannot change a problem in the cluster's state, or a permission error.
     let causes = assessment.diagnosis.actionable_causes();
     let in_files =
         causes.filter(|it| it.scope != Scope::State && it.problem.code != Code::NotPermitted);
@@ -75,8 +75,8 @@ pub(super) fn keep_cluster_running(Assessment { cluster, diagnosis, plan }: &mut
     });
 }
 
-/// Without a leader there is no quorum to keep, and only the repair brings one back. With two
-/// histories, each minute adds to what one side will lose.
+/// Whether it is worth keeping the running nodes up. It is not if there is no leader, since only
+/// the repair brings one back. Nor is it after a split brain, where each minute adds to the loss.
 fn has_quorum_to_keep(diagnosis: &Diagnosis, serving: &ServingCluster<'_>) -> bool {
     !matches!(diagnosis.situation, Situation::NoLeader { .. })
         && !diagnosis.has_code(Code::SplitBrain)
@@ -96,7 +96,7 @@ fn running_nodes_to_stop(steps: &[Step], running: &[NodeIndex]) -> Vec<NodeIndex
     nodes
 }
 
-/// Asks about steps what `whatif` would be asked.
+/// Predicts the effect of stopping nodes, in the same way as `whatif`.
 struct WhatIf<'a> {
     cluster: &'a Cluster,
     serving: Arc<ServingCluster<'a>>,
@@ -147,7 +147,7 @@ fn avoid_outage(
         return;
     }
 
-    // What is left keeps stopped nodes down, saves their files, and gathers evidence.
+    // Keep only the steps that leave the running nodes alone.
     let mut steps = std::mem::take(&mut plan.steps);
     steps.retain_mut(|step| match &mut step.action {
         Action::Stop { nodes } => {
@@ -166,7 +166,8 @@ fn avoid_outage(
     steps.push(Step::advice(repair.when(Fix::IN_AN_OUTAGE)));
     plan.steps = steps;
 
-    // What was judged safe was a start on the edited files, and these steps edit none.
+    // The plan was safe because of its edits. They are gone, so the verdict on the unchanged files
+    // applies again.
     if plan.safety_of_given_nodes() == Safety::Safe {
         let verdict = &diagnosis.verdict;
         let safety = if verdict.is_unconfirmed() { Safety::Safe } else { verdict.safety() };
@@ -175,8 +176,8 @@ fn avoid_outage(
     }
 }
 
-/// The same edits, on one node after the other. `None` if they depend on each other, or if the
-/// cluster cannot do without one of these nodes.
+/// Rearranges the edits into a rolling restart. Returns `None` if they depend on each other, or if
+/// the cluster cannot do without one of these nodes.
 fn plan_rolling_repair(whatif: &WhatIf<'_>, steps: &[Step]) -> Option<Vec<Step>> {
     let mut rolling = Vec::new();
     let mut edits = Vec::new();
@@ -218,7 +219,7 @@ fn is_independent(edit: &FileEdit) -> bool {
     !forgets_vote && !matches!(edit, FileEdit::CopyLog { .. } | FileEdit::RestoreLogDir { .. })
 }
 
-/// The advice of a problem is written without regard to which nodes run.
+/// Says when it is safe to follow each fix, because the rules do not know which nodes are running.
 fn restrict_fixes(plan: &mut Plan, diagnosis: &Diagnosis, whatif: &WhatIf<'_>) {
     let cluster = whatif.cluster;
     for step in &mut plan.steps {

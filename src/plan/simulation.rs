@@ -60,9 +60,9 @@ impl Simulation {
         Some(next)
     }
 
-    /// The simulation after a partition directory has taken the place `to` on a node. One of the
-    /// same node is renamed, and one of another is copied. This moves its summary, which a bundle
-    /// has too.
+    /// The simulation after the partition directory `from` was put at `to` on a node. It is renamed
+    /// if it is on the same node, and copied otherwise. Only the directory's summary is used, so
+    /// this works for bundles too.
     pub(super) fn with_partition(&self, node: NodeIndex, from: &Path, to: &Path) -> Option<Self> {
         let source = self.nodes.iter().position(|node| node.find_partition_dir(from).is_some())?;
         let mut dir: PartitionDir = self.nodes[source].find_partition_dir(from)?.clone();
@@ -89,7 +89,7 @@ impl Simulation {
         Some(next)
     }
 
-    /// The simulation after the log directory `to` of a node has got the contents of a backup.
+    /// The simulation after a backup was restored into a node's log directory `to`.
     pub(super) fn with_restored_log_dir(
         &self,
         node: NodeIndex,
@@ -144,7 +144,7 @@ impl Simulation {
         &self.edits
     }
 
-    /// Compares the nodes as they are now.
+    /// The cluster as it would be after the edits so far.
     pub(crate) fn cluster(&self) -> Cluster {
         let mut cluster =
             Cluster::with_unused_copies(self.nodes.clone(), self.unused_copies.clone());

@@ -1,4 +1,5 @@
-//! Plans for a quorum of which some voters are not here. They are unknown, not lost.
+//! Plans for a quorum with *absent* voters, whose files were not passed. They may be healthy, so
+//! the plan must not assume that they are lost.
 
 use super::Planner;
 use crate::base::ids::{NodeId, Offset};
@@ -16,8 +17,9 @@ use crate::predict::{
 use std::sync::Arc;
 
 impl Planner<'_> {
-    /// Whether the voters that are not here can have a leader without the damaged nodes, while
-    /// those here cannot elect one with all records.
+    /// Whether the repair has to rely on the absent voters. It does if the intact voters that were
+    /// passed cannot elect a leader with all records, but could form a majority with the absent
+    /// ones.
     pub(super) fn depends_on_absent_voters(&self, election: &QuorumElection<'_>) -> bool {
         let intact = self.intact_voters(election).len();
         let majority = self.voters.majority();
@@ -34,7 +36,8 @@ impl Planner<'_> {
         intact < majority || !loss.is_empty()
     }
 
-    /// That the others have a leader is not enough: it may lack records that only these nodes have.
+    /// Plans to repair the given nodes and let them rejoin the quorum. A node may discard its log
+    /// only once the leader has the same records, because it could have the only copy of some.
     pub(super) fn plan_with_absent_voters(&mut self, election: &QuorumElection<'_>) {
         let to_refetch = self.nodes_needing_refetch(election);
         let dependent = self.present_nodes_where(|node| {
@@ -44,7 +47,7 @@ impl Planner<'_> {
         nodes.sort_unstable();
         nodes.dedup();
 
-        // No controller can bring back what a broker lacks.
+        // The absent controllers cannot restore messages that a broker has lost.
         if nodes.is_empty() || !self.diagnosis.outcome.brokers_that_erase_messages().is_empty() {
             return self.plan_start_without_repair();
         }
@@ -54,7 +57,7 @@ impl Planner<'_> {
         self.push_backup(&nodes);
         let mut condition = None;
         if dependent.is_empty() {
-            // The voters that are not here may have whatever these nodes would lose by themselves.
+            // An absent voter may be the leader, and have the records that these nodes lack.
             self.verdict = Some(verdict(&self.predict_start(election, AbsentVoters::MayLead)));
         } else {
             self.push_audit_of_absent_voters();
@@ -66,8 +69,8 @@ impl Planner<'_> {
         self.nodes_covered_by_steps = nodes;
     }
 
-    /// Whether a node lacks records or its vote even after the edits, and so must not help to
-    /// elect.
+    /// Whether a node must wait until the others have elected a leader, because it lacks records or
+    /// has forgotten its vote even after the edits.
     fn needs_leader(&self, election: &QuorumElection<'_>, index: NodeIndex) -> bool {
         let original = &self.cluster.nodes[index];
         let repaired = &election.cluster.nodes[index];
@@ -100,7 +103,8 @@ impl Planner<'_> {
         self.verdict == Some(Verdict::Unknown(Unknown::AbsentVoters))
     }
 
-    /// Their part in a start of the nodes as they are.
+    /// The role of the absent voters if the nodes are started without a repair: either their votes
+    /// are needed, or they follow the leader that the given voters elect.
     pub(super) fn part_of_absent_voters(&self) -> AbsentVoters {
         if self.needs_absent_votes() { AbsentVoters::AreAffected } else { AbsentVoters::Follow }
     }
@@ -109,9 +113,9 @@ impl Planner<'_> {
         needs_absent_votes(self.cluster, &self.diagnosis.causes)
     }
 
-    /// Adds the way to a majority if too few voters are here, and the others may be gone.
-    // Checked with Kafka 4.4.0: new disks with the ids of lost voters and a copy of the log elect a
-    // leader.
+    /// Adds the steps that restore a majority, in case the absent voters are lost for good.
+    // Checked with Kafka 4.4.0: new nodes with the IDs of the lost voters and a copy of the log
+    // elect a leader.
     pub(super) fn replace_lost_voters(&mut self) {
         if !self.needs_absent_votes() || self.is_start_forbidden() {
             return;
@@ -124,7 +128,7 @@ impl Planner<'_> {
             return;
         }
 
-        // The log that is copied may be the last one.
+        // Back up the log first, because it may be the only copy that is left.
         if !self.plan.steps.iter().any(|step| matches!(step.action, Action::Backup { .. })) {
             self.push_backup(&[self.cluster.best_node_index]);
         }
@@ -144,7 +148,8 @@ impl Planner<'_> {
         }
     }
 
-    /// A bare majority survives no further failure. `others` are the voters that are still lost.
+    /// Advises replacing the `others`, the remaining lost voters, once there is a leader. A bare
+    /// majority would not survive another failure.
     fn push_steps_after_replacement(&mut self, others: &[NodeId], only_if: Option<Condition>) {
         let best = self.cluster.best_node();
         let command = AdminCommand::DescribeQuorum.command(&admin_endpoints(best.state().image()));

@@ -1,4 +1,4 @@
-//! Adds the advice of the problems that the simulated steps leave open.
+//! Adds the advice for the problems that the simulated steps do not resolve.
 
 use super::Planner;
 use crate::base::ids::NodeId;
@@ -11,7 +11,8 @@ use crate::plan::{Action, Condition, FileEdit, Step};
 use std::collections::HashSet;
 
 impl Planner<'_> {
-    /// What a start depends on goes before it, and what needs a running cluster at the end.
+    /// Inserts the fixes that a startup depends on before the first start step, and appends those
+    /// that need a running cluster.
     pub(super) fn add_fixes(&mut self) {
         let first_start =
             self.plan.steps.iter().position(|step| {
@@ -49,8 +50,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Adds the nodes of a step to an earlier one with the same fix, or with the same nodes. Returns
-    /// false if there is none.
+    /// Merges a step that mounts a volume into an earlier one, if that has the same fix or mounts a
+    /// volume on the same nodes. Returns false if there is no such step.
     fn join_earlier_mount(&mut self, mount: &Step) -> bool {
         let Action::Fix { fix: wanted, nodes: more, .. } = &mount.action else { return false };
         for step in &mut self.plan.steps {
@@ -66,14 +67,14 @@ impl Planner<'_> {
         false
     }
 
-    /// The index of the first step that follows those which keep nodes down.
+    /// The index of the first step after the initial ones that stop nodes.
     fn first_change_index(&self) -> usize {
         let steps = self.plan.steps.iter();
         steps.take_while(|step| matches!(step.action, Action::Stop { .. })).count()
     }
 
-    /// Every data disk of a healthy node lacks the metadata log, so nobody should stop that node
-    /// before looking at its other disks.
+    /// Whether the metadata log may just be in a log directory that was not passed. The other log
+    /// directories of a healthy node never have it, so the operator should look before stopping it.
     fn may_only_lack_a_disk(&self, cause: &Cause) -> bool {
         cause.problem.code == Code::MissingLogEnd
             && !cause.nodes.is_empty()
@@ -83,8 +84,8 @@ impl Planner<'_> {
                 .all(|&node| self.cluster.nodes[node].may_have_metadata_elsewhere())
     }
 
-    /// What becomes of a fix that wants nodes started. Its rule has seen only the metadata, and
-    /// whether a start is safe depends on the disks.
+    /// Keeps or drops a fix that starts nodes, or puts an audit before it. Its rule has seen only
+    /// the metadata, but whether a startup is safe also depends on the log directories.
     fn check_start(&self, fix: Fix) -> Vec<Fix> {
         let wanted = fix.nodes_to_start();
         if wanted.is_empty() {
@@ -113,7 +114,8 @@ impl Planner<'_> {
         })
     }
 
-    /// Any other fix would change files that the recovery plan depends on.
+    /// Adds only the fixes that finish an interrupted `apply`. Any other fix would change files
+    /// that the recovery plan depends on.
     pub(super) fn add_steps_to_finish_apply(&mut self) {
         for (cause_index, cause) in self.diagnosis.causes.iter().enumerate() {
             if cause.problem.code != Code::PartlyAppliedPlan {
@@ -126,7 +128,7 @@ impl Planner<'_> {
         }
     }
 
-    /// `None` if the numbered steps have the same one already.
+    /// Turns a fix into a step. Returns `None` if the numbered steps already include it.
     fn fix_step(&self, cause_index: usize, fix: Fix) -> Option<Step> {
         let cause = &self.diagnosis.causes[cause_index];
         let node_to_format = match fix.action {
@@ -147,7 +149,7 @@ impl Planner<'_> {
         if must_wait {
             step.only_if = Some(Condition::HasLeader);
         }
-        // The blank disk may be all that keeps its node from starting.
+        // The unformatted directory may be the only thing that prevents the unsafe startup.
         if node_to_format.is_some() && self.is_start_forbidden() {
             step.only_if = Some(Condition::LossAccepted);
         }
@@ -170,7 +172,7 @@ impl Planner<'_> {
         let mut fixes = self.fixes_not_in_steps(cause);
 
         // The steps assume that the disk is lost. If it is only unmounted, they would write to the
-        // mount point, and give up what is on the disk.
+        // mount point and abandon its data, so the advice to mount it always stays.
         let mut all = cause.problems().flat_map(|problem| &problem.fixes);
         if !fixes.iter().any(Fix::is_mount)
             && let Some(mount) = all.find(|fix| fix.is_mount())
@@ -190,7 +192,7 @@ impl Planner<'_> {
         }
 
         let mut fixes = cause.problem.fixes.clone();
-        // The general advice for a code says less than steps that were made for these nodes.
+        // Fall back on the code's general advice, unless there are specific steps for these nodes.
         if fixes.is_empty()
             && !self.is_covered_by_steps(cause)
             && let Some(help) = cause.problem.code.help()
@@ -199,7 +201,7 @@ impl Planner<'_> {
             fixes.push(if help.edits_files { Fix::edit_files(advice) } else { Fix::new(advice) });
         }
 
-        // The blank disk in the place of a lost one also keeps its broker from starting.
+        // An empty disk that has replaced a lost one must be formatted before its broker can start.
         if cause.problem.code == Code::MissingLogDir {
             let blank = cause.symptoms.iter().filter(|it| it.code == Code::NoMetaProperties);
             let mut for_disks: Vec<Fix> = Vec::new();

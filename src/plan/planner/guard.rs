@@ -1,22 +1,23 @@
-//! The guard on every step that stops a node or changes its files.
+//! Adds a condition to every step that stops a node or changes its files: the files that kraftlens
+//! read must be the node's own, or a complete copy.
 //!
 //! An incomplete copy of a healthy node looks exactly like a damaged node, and so do copies that
-//! were taken one by one. The guard follows from the action and the files alone, so no rule and no
-//! pass over the plan can forget it.
+//! were taken at different times. The condition is computed from the action and the files, so no
+//! rule can forget to add it.
 
 use crate::base::problem::{Fix, FixAction};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::plan::{Action, Assessment, Condition, Step};
 
 impl Step {
-    /// Whether it may only be taken under [`Condition::NotCopies`], besides its own condition: it
-    /// stops or changes a node whose files are not in place, and which was not seen to run.
+    /// Whether the step requires [`Condition::NotCopies`] in addition to its own condition. It does
+    /// if it stops or changes a node whose files may be a copy.
     pub fn needs_original_files(&self, cluster: &Cluster) -> bool {
         self.action.affected_nodes().is_some_and(|nodes| may_be_copies(cluster, nodes))
     }
 
-    /// Its own condition, or else [`Condition::NotCopies`] if it needs that. `None` exactly if the
-    /// step is always taken.
+    /// The step's own condition, or else [`Condition::NotCopies`] if it requires that. Returns
+    /// `None` if the step is unconditional.
     pub fn condition(&self, cluster: &Cluster) -> Option<Condition> {
         if self.only_if.is_none() && self.needs_original_files(cluster) {
             return Some(Condition::NotCopies);
@@ -26,8 +27,8 @@ impl Step {
 }
 
 impl Action {
-    /// The nodes that it stops, or whose files it changes. Empty if that may be any node, and `None`
-    /// if it does neither.
+    /// The nodes that the action stops, or whose files it changes. The list is empty if that may be
+    /// any node. Returns `None` if the action does neither.
     fn affected_nodes(&self) -> Option<&[NodeIndex]> {
         match self {
             Self::Stop { nodes } => Some(nodes),
@@ -55,7 +56,7 @@ fn stops_or_changes_nodes(action: &FixAction) -> bool {
         | FixAction::ChangeStaticVoters(_)
         | FixAction::Format { .. }
         | FixAction::Recover(_) => true,
-        // That is for a broker whose data is lost, whatever files were passed.
+        // This advice is for a broker that has lost its data, whichever files were passed.
         FixAction::RestoreOnlyReplica { .. } => false,
         FixAction::Manual(_)
         | FixAction::Run { .. }
@@ -65,7 +66,7 @@ fn stops_or_changes_nodes(action: &FixAction) -> bool {
     }
 }
 
-/// No `nodes` stand for all that are here.
+/// Whether the files of any of `nodes` may be a copy. An empty list means all nodes.
 fn may_be_copies(cluster: &Cluster, nodes: &[NodeIndex]) -> bool {
     let mut nodes = nodes.to_vec();
     if nodes.is_empty() {
@@ -80,7 +81,8 @@ impl Assessment {
         self.plan.steps.iter().any(|step| step.needs_original_files(&self.cluster))
     }
 
-    /// Whether one of [`Self::fixes_for_cause`] does. The advice of a note is no step, but counts.
+    /// Whether a fix from [`Self::fixes_for_cause`] needs the original files. This also covers the
+    /// advice of notes, which is not among the steps.
     pub(crate) fn is_guarded_fix(&self, cause_index: usize, fix: &Fix) -> bool {
         let Some(cause) = self.diagnosis.causes.get(cause_index) else { return false };
         stops_or_changes_nodes(&fix.action) && may_be_copies(&self.cluster, &cause.nodes)

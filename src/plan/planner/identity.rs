@@ -33,9 +33,9 @@ impl Planner<'_> {
         self.write_identity(index, directory);
     }
 
-    /// Formats what is still unformatted on a voter that has lost everything. The steps start that
-    /// node, and no problem advises `kafka-storage.sh` for it, which could make it a quorum of its
-    /// own.
+    /// Writes a `meta.properties` into each unformatted log directory of a voter that has lost all
+    /// its data. We do not advise `kafka-storage.sh` here, because the wrong options would make the
+    /// node a quorum of its own.
     pub(super) fn format_blank_voter(&mut self, index: NodeIndex) {
         let node = self.simulation.node(index);
         let is_blank_voter = node.is_blank() && self.present_voters().contains(&index);
@@ -59,8 +59,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Writes a lost or cut `meta.properties` again, if the log beside it is this cluster's and the
-    /// metadata leaves only one directory id for it.
+    /// Rewrites a missing or truncated `meta.properties`, if the log beside it belongs to this
+    /// cluster and the metadata allows only one directory ID for it.
     pub(super) fn restore_lost_identity(&mut self, index: NodeIndex) {
         let node = self.simulation.node(index);
         if node.meta_properties().is_some_and(|file| file.node_id.is_some())
@@ -69,13 +69,13 @@ impl Planner<'_> {
         {
             return;
         }
-        // A file that only this user may not read is fine.
+        // If we merely lack the permission to read the file, it may be intact.
         let Some(disk) = node.log_dirs.first() else { return };
         if matches!(disk.meta_properties, Err(MetaPropertiesError::Unreadable(_))) {
             return;
         }
 
-        // A file that was cut may still have it.
+        // A truncated file may still contain the directory ID.
         let mut directory = self.voter_directory(index).or(node.directory_id());
         if directory.is_none() && !disk.partitions.is_empty() {
             let disks = self.diagnosis.outcome.nodes[index].disks.iter();
@@ -92,7 +92,7 @@ impl Planner<'_> {
     /// Gives a voter's disk the directory id under which the quorum knows that voter.
     pub(super) fn give_voter_its_vote(&mut self, index: NodeIndex) {
         let node = self.simulation.node(index);
-        // A disk of another cluster is evidence of a mix-up, which a new file would hide.
+        // Another cluster's ID shows that disks were mixed up, and a new file would hide that.
         if node.cluster_id() == self.cluster.id() || self.has_nothing_of_value(index) {
             let directory = self.voter_directory(index).or(node.directory_id());
             self.write_identity(index, directory);
@@ -103,13 +103,14 @@ impl Planner<'_> {
         self.voters.directory_ids.get(&self.simulation.node(index).id()?).copied()
     }
 
-    /// Whether a node has one disk that is as good as new, in a cluster that is not.
+    /// Whether a node has a single log directory, which is empty or was reformatted, while the
+    /// cluster has metadata elsewhere.
     fn has_nothing_of_value(&self, index: NodeIndex) -> bool {
         let node = self.simulation.node(index);
         let [disk] = node.log_dirs.as_slice() else { return false };
         let is_reformatted = self.nodes_with_problem(Code::ReformattedVoter).contains(&index);
 
-        // If messages depend on the old disk, somebody should look for it first.
+        // If the old disk had the only copy of some messages, the operator should look for it.
         let mut replicas = self.diagnosis.outcome.incomplete_replicas();
         let lacks_messages =
             replicas.any(|(_, replica)| replica.node == index && replica.is_certain_loss());

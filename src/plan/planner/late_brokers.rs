@@ -1,5 +1,5 @@
-//! Starts a broker last if it was merely down. Its replicas lag, so an unclean election that chose
-//! one of them would truncate the others.
+//! Plans to start a broker last if it was down before the others. Its replicas are behind, so an
+//! unclean election of one of them would truncate the other replicas.
 
 use super::Planner;
 use crate::base::problem::Fix;
@@ -14,8 +14,8 @@ use crate::predict::{
 use itertools::Itertools as _;
 
 impl Planner<'_> {
-    /// The brokers that make a start unsafe, with the outcome of starting them last. `None` unless
-    /// that is enough.
+    /// Returns the brokers that make a startup unsafe, and the outcome of starting them last.
+    /// Returns `None` if starting them last would not make it safe.
     pub(super) fn find_late_brokers(&self) -> Option<(Vec<NodeIndex>, Outcome)> {
         let late = Vec::from_iter(self.diagnosis.outcome.brokers_that_erase_messages());
         let mut replicas = self.diagnosis.outcome.incomplete_replicas().map(|(_, replica)| replica);
@@ -28,7 +28,7 @@ impl Planner<'_> {
             return None;
         }
 
-        // A combined node that starts late does not vote either.
+        // A combined node that starts late cannot vote in the first controller election.
         let election = QuorumElection::new(self.cluster);
         let mut first_voters = election.voting_nodes();
         first_voters.retain(|node| !late.contains(node));

@@ -1,8 +1,8 @@
 //! Builds a plan in fixed phases: stop, back up, repair files and identities, start the voters that
 //! may lead, wait, start the rest, run admin commands.
 //!
-//! The planner only chooses edits and an order. What they lose is the [`Outcome`] of a start on the
-//! edited files.
+//! The planner only chooses the file edits and the order of startup. To learn what they would lose,
+//! it simulates a startup on the edited files, which gives an [`Outcome`].
 
 mod absent_voters;
 mod advice;
@@ -24,7 +24,7 @@ use crate::predict::{
     AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
 };
 
-/// Finds the steps that resolve a diagnosis. A cluster whose files are sound simulates nothing.
+/// Finds the steps that resolve a diagnosis. If the files are intact, no edits are simulated.
 pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
     let mut planner = Planner {
         cluster,
@@ -51,14 +51,14 @@ struct Planner<'a> {
     cluster: &'a Cluster,
     diagnosis: &'a Diagnosis,
     voters: Voters,
-    /// The nodes that a start would run.
+    /// The nodes whose files were passed, with one copy of each.
     present_nodes: Vec<NodeIndex>,
     simulation: Simulation,
-    /// The nodes whose metadata files the steps take care of.
+    /// The nodes whose metadata problems the steps already handle, so they need no general advice.
     nodes_covered_by_steps: Vec<NodeIndex>,
     plan: Plan,
-    /// What [`verdict`] says about the start that the steps lead to. `None` if the nodes are only
-    /// started under a leader whose files are not here, so that there is nothing to simulate.
+    /// The [`verdict`] on starting the cluster after the steps. It is `None` if the nodes only join
+    /// a leader whose files were not passed, because that cannot be simulated.
     verdict: Option<Verdict>,
 }
 
@@ -82,7 +82,7 @@ impl Planner<'_> {
         self.add_fixes();
     }
 
-    /// All nodes start at once, on the edited files.
+    /// The scenario in which all nodes start at the same time, on the edited files.
     fn scenario(&self, absent_voters: AbsentVoters) -> Scenario<'_> {
         Scenario {
             before_edits: Some(self.cluster),
@@ -97,8 +97,8 @@ impl Planner<'_> {
     }
 
     fn plan_start(&mut self) {
-        // Where disks are in the wrong machines, every id that a repair would use is in doubt.
-        // Likewise, only the operator knows which of two directories is meant to be used.
+        // If disks are in the wrong machines, a repair cannot trust any of their IDs. And if a log
+        // directory is misplaced, only the operator knows which one Kafka should use.
         let is_misplaced = !self.nodes_with_problem(Code::MisplacedLogDir).is_empty();
         if self.present_nodes.is_empty() || self.has_swapped_disks() || is_misplaced {
             return self.plan_start_without_repair();
@@ -123,8 +123,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether messages are in danger, and may be so only under a controller that lacks the last
-    /// changes of an ISR.
+    /// Whether the voter with the newest log should be made the leader. That is so if messages are
+    /// at risk and another possible leader lacks the last records, which may have changed an ISR.
     fn needs_newest_leader(&self) -> bool {
         let outcome = &self.diagnosis.outcome;
         let [newest, .., oldest] = outcome.quorum.possible_leaders[..] else { return false };
@@ -154,7 +154,7 @@ impl Planner<'_> {
         }
     }
 
-    /// No file is edited, but a start may still cost partitions.
+    /// Plans to start the nodes on their files as they are. That can still lose partitions.
     fn plan_start_without_repair(&mut self) {
         let outcome = &self.diagnosis.outcome;
         if self.may_lose_only_uncommitted_records() {
@@ -181,8 +181,9 @@ impl Planner<'_> {
         }
     }
 
-    /// Whether a copy has records that the voters here lack, although no file or quorum has a
-    /// problem. An absent leader may have given them to an observer, and not have committed them.
+    /// Whether the only records at risk may never have been committed. No file or quorum has a
+    /// problem, but some node has records that the given voters lack. A leader whose files were not
+    /// passed may have sent them to an observer before committing them.
     fn may_lose_only_uncommitted_records(&self) -> bool {
         !self.diagnosis.outcome.loss.offsets.is_empty()
             && self.cluster.may_have_absent_voters()
@@ -210,7 +211,7 @@ impl Planner<'_> {
         }
     }
 
-    /// The edits for which a node needs nothing from the others.
+    /// Simulates the repairs that need no files from another node.
     fn simulate_local_repairs(&mut self) {
         for node in self.present_nodes.clone() {
             self.simulation =
@@ -230,14 +231,14 @@ impl Planner<'_> {
         }
     }
 
-    /// The plan if no node has a log to go on from.
+    /// Plans for a cluster in which no node has a usable metadata log.
     fn plan_without_usable_log(&mut self, election: &QuorumElection<'_>) {
         self.judge(&self.predict_start(election, self.part_of_absent_voters()));
         if self.is_start_forbidden() {
             return;
         }
 
-        // The cluster is new.
+        // A startup without any log loses nothing, so this cluster must be new.
         let nodes = self.simulation.touched_nodes();
         self.push(Action::Stop { nodes: nodes.clone() }, None);
         self.push_edits(&[], None);
@@ -245,8 +246,8 @@ impl Planner<'_> {
         self.nodes_covered_by_steps = nodes;
     }
 
-    /// Ends the plan before it copies masked metadata. Half a repair may be unsafe, so its earlier
-    /// edits go too.
+    /// Ends the plan before it would copy masked metadata to a node, and asks for the original
+    /// files. The earlier edits are removed too, because half a repair may be unsafe.
     fn end_plan_before_masked_copy(&mut self) {
         let masked = self.plan.steps.iter().find_map(|step| {
             let node = self.copied_node(&step.action)?;
@@ -280,7 +281,8 @@ impl Planner<'_> {
 
 // Adding steps.
 impl Planner<'_> {
-    /// Adds a step, unless it has nothing to act on. Loose files are no node to stop or to start.
+    /// Adds a step, unless it has nothing to act on. Loose files do not belong to a node, so they
+    /// are left out of the steps that stop or start nodes.
     fn push(&mut self, mut action: Action, only_if: Option<Condition>) {
         if let Action::Stop { nodes } | Action::Start { nodes } = &mut action {
             nodes.retain(|&node| !self.cluster.nodes[node].is_loose());
@@ -296,7 +298,7 @@ impl Planner<'_> {
         }
     }
 
-    /// Adds the simulated edits, except those within a log that is dropped anyway.
+    /// Adds the simulated edits as steps, except those inside a log that will be fetched again.
     fn push_edits(&mut self, to_refetch: &[NodeIndex], only_if: Option<&Condition>) {
         if self.copies_unchecked_replica() {
             self.push(Action::VerifyDeep, only_if.cloned());
@@ -310,7 +312,8 @@ impl Planner<'_> {
         }
     }
 
-    /// Such a replica may have a hole, and its copy could replace the only intact one.
+    /// Whether an edit copies a replica that was not checked completely. It may be damaged, and
+    /// could replace the only intact one.
     fn copies_unchecked_replica(&self) -> bool {
         self.simulation.edits().iter().any(|(_, edit)| match edit {
             FileEdit::CopyLog { from, .. } => self.cluster.nodes.iter().any(|node| {
@@ -358,14 +361,14 @@ impl Planner<'_> {
         causes.flat_map(|cause| cause.nodes.iter().copied()).collect()
     }
 
-    /// The current nodes that have a voter's node id, whatever their disk.
+    /// The present nodes that have a voter's node ID, even if their directory ID is different.
     fn present_voters(&self) -> Vec<NodeIndex> {
         self.present_nodes_where(|node| {
             self.cluster.nodes[node].id().is_some_and(|id| self.voters.ids.contains(&id))
         })
     }
 
-    /// The current nodes, without controllers that were removed from the voters.
+    /// The present nodes, except for removed controllers and for brokers that use ZooKeeper.
     fn nodes_to_start(&self) -> Vec<NodeIndex> {
         self.present_nodes_where(|node| {
             let was_removed = self.diagnosis.causes.iter().any(|cause| {
@@ -375,19 +378,19 @@ impl Planner<'_> {
         })
     }
 
-    /// The current nodes with the same ids as these, which may be older copies.
+    /// The present nodes with the same IDs as `nodes`, which may be older copies such as backups.
     fn current_copies(&self, nodes: &[NodeIndex]) -> Vec<NodeIndex> {
         let ids: Vec<_> = nodes.iter().map(|&node| self.cluster.nodes[node].id()).collect();
         self.present_nodes_where(|node| ids.contains(&self.cluster.nodes[node].id()))
     }
 
-    /// The current nodes that must not start with the log that they have.
+    /// The present nodes that must discard their metadata log and fetch it from the leader.
     fn nodes_needing_refetch(&self, election: &QuorumElection<'_>) -> Vec<NodeIndex> {
         let source = election.newest_usable_node();
         let mut leaders = election.voting_nodes();
         leaders.retain(|&voter| election.has_usable_log(voter));
         let standalone = self.nodes_with_problem(Code::StandaloneVoter);
-        // Kafka starts on such a log, but never fetches what is missing in the middle of it.
+        // Kafka starts on a log with a gap, but never fetches the missing records.
         let has_gap = |node: NodeIndex| {
             let defect = election.cluster.nodes[node].log.find_record_loss_defect();
             defect.is_some_and(|defect| defect.code == Code::OffsetGap)
@@ -402,7 +405,7 @@ impl Planner<'_> {
         })
     }
 
-    /// The voters that have records, and may start with them.
+    /// The voters whose log is not empty and does not have to be fetched again.
     fn intact_voters(&self, election: &QuorumElection<'_>) -> Vec<NodeIndex> {
         let to_refetch = self.nodes_needing_refetch(election);
         let mut voters = election.voting_nodes();
@@ -424,7 +427,8 @@ impl Planner<'_> {
         votes_with_others && removed.any(|path| path.ends_with("quorum-state"))
     }
 
-    /// Whether two groups of nodes each have a log that they take for committed.
+    /// Whether two groups of nodes have committed different logs, after a split brain or a
+    /// reformat.
     fn has_rival_logs(&self) -> bool {
         let mut forks = self.cluster.forks.iter();
         forks.any(|fork| matches!(fork.kind, ForkKind::SplitBrain | ForkKind::Reformatted))
@@ -432,7 +436,7 @@ impl Planner<'_> {
     }
 }
 
-/// Whether a node has other records than the copy to keep, and would not truncate them itself.
+/// Whether a node's log has diverged from the best copy, in a way that Kafka would not truncate.
 fn has_diverged(cluster: &Cluster, node: NodeIndex) -> bool {
     let side = cluster.lineage_of(node).nodes[0];
     let mut forks = cluster.forks.iter();

@@ -1,4 +1,4 @@
-//! Restarts a quorum so that whoever is elected has the log to keep.
+//! Plans a restart of the quorum in which every possible leader has the log that we want to keep.
 
 use super::Planner;
 use crate::base::ids::{NodeId, Offset};
@@ -16,7 +16,7 @@ use std::cmp::Reverse;
 struct RestartOrder {
     /// The nodes that have to be down before the first edit.
     to_stop: Vec<NodeIndex>,
-    /// The voters to start first. Any leader that they elect has all that can be kept.
+    /// The voters to start first. Any leader that they elect has every record that can be saved.
     first_voters: Vec<NodeIndex>,
     /// The nodes that drop their log once there is a leader, and fetch it again.
     to_refetch: Vec<NodeIndex>,
@@ -33,7 +33,8 @@ impl Planner<'_> {
         self.judge_and_add_steps(&order);
     }
 
-    /// Voters that can only elect a leader with all changes of `source`, if there are enough.
+    /// Chooses a majority of voters that can only elect a leader with all the changes of `source`.
+    /// Returns `None` if too few voters are intact, or if none of them has these changes.
     fn choose_first_voters(
         &self,
         election: &QuorumElection<'_>,
@@ -51,7 +52,8 @@ impl Planner<'_> {
             .into_iter()
             .find(|voters| voters.len() >= majority && voters.iter().any(is_complete))?;
 
-        // A bare majority cannot elect a leader without the vote of its newest log.
+        // If only a bare majority starts, the voter with the newest log has to vote for the leader,
+        // and it never votes for one that is behind it.
         if !election.possible_leaders(&first).iter().all(is_complete) || self.needs_newest_leader()
         {
             sort_by_key(&mut first, |&node| Reverse(election.startups[node].recovered_log_end));
@@ -107,8 +109,9 @@ impl Planner<'_> {
         RestartOrder { to_stop: self.present_nodes.clone(), first_voters, to_refetch }
     }
 
-    /// A voter that has forgotten its election must not hear from the others that it is their leader.
-    // Checked with Kafka 4.4.0: it stops, with "leader ... is inconsistent with current leader".
+    /// Removes the `quorum-state` of voters whose last leader has forgotten that it was elected.
+    /// Otherwise they would tell that node that it is the leader.
+    // Checked with Kafka 4.4.0: it exits with "leader ... is inconsistent with current leader".
     fn remove_stale_quorum_state(&mut self, order: &mut RestartOrder) {
         let edited = self.simulation.cluster();
         let election = QuorumElection::new(&edited);
@@ -142,7 +145,7 @@ impl Planner<'_> {
             Outcome::new(&election, &Scenario { first_voters, ..self.scenario(absent_voters) });
 
         let mut leader = outcome.quorum.possible_leaders.last().copied();
-        // With too few voters here, the others have to join.
+        // The given voters are not a majority, so the election needs the absent ones.
         if leader.is_none() && self.cluster.may_have_absent_voters() {
             leader = election.newest_usable_node();
         }
@@ -150,7 +153,7 @@ impl Planner<'_> {
 
         self.judge_with_nodes_down(&outcome, &order.to_stop);
         if self.is_start_forbidden() {
-            // So far, only the nodes that must not start are stopped.
+            // The steps so far stop only the nodes that must not start. The repair needs more.
             let mut nodes = order.to_stop.clone();
             nodes.retain(|node| !self.nodes_covered_by_steps.contains(node));
             self.push(Action::Stop { nodes }, Some(Condition::LossAccepted));
@@ -165,7 +168,8 @@ impl Planner<'_> {
         self.nodes_covered_by_steps = self.present_nodes.clone();
     }
 
-    /// A quorum that is restarted as a whole, or with empty voters, can overrule a newer log.
+    /// The role of the absent voters in a restart. If all given nodes restart, or some voters are
+    /// empty, they can elect a leader that overwrites an absent voter's newer log.
     fn part_during_restart(&self, order: &RestartOrder) -> AbsentVoters {
         let may_overrule = order.to_stop.len() == self.present_nodes.len()
             || self.diagnosis.has_code(Code::EmptyVoter);
@@ -236,7 +240,7 @@ impl Planner<'_> {
         self.push(Action::Start { nodes: later }, condition);
     }
 
-    /// The brokers of `image` that are no voters, and of which no disk is here.
+    /// The brokers in `image` that are not voters, and whose files were not passed.
     fn absent_brokers(&self, image: &Image) -> Vec<NodeId> {
         let mut ids: Vec<NodeId> = image.cluster().brokers().keys().copied().map(NodeId).collect();
         ids.retain(|id| !self.voters.ids.contains(id));

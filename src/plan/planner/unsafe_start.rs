@@ -1,4 +1,5 @@
-//! The first steps if a start is not safe: keep nodes down, back up, and look for more evidence.
+//! The first steps if starting is not safe: keep the nodes stopped, back them up, and look for more
+//! evidence.
 
 use super::Planner;
 use crate::base::problem::Code;
@@ -13,12 +14,14 @@ impl Planner<'_> {
         self.verdict.as_ref().is_some_and(|verdict| verdict.safety() == Safety::DoNotStart)
     }
 
-    /// Takes the verdict and the loss of an outcome as those of the plan.
+    /// Sets the plan's verdict and loss from a simulated startup. If that is unsafe, adds the steps
+    /// that keep nodes stopped.
     pub(super) fn judge(&mut self, outcome: &Outcome) {
         self.judge_with_nodes_down(outcome, &[]);
     }
 
-    /// The same for steps that keep some nodes down anyway. If no start is safe, they stay down.
+    /// Like [`Self::judge`], for a plan that stops the nodes in `down` anyway. If starting is
+    /// unsafe, they stay stopped too.
     pub(super) fn judge_with_nodes_down(&mut self, outcome: &Outcome, down: &[NodeIndex]) {
         self.plan.loss = outcome.loss.clone();
         let judged = verdict(outcome);
@@ -27,7 +30,8 @@ impl Planner<'_> {
         match judged {
             Verdict::Safe | Verdict::Unknown(_) | Verdict::CannotStart(_) => {}
             Verdict::LosesMessages(brokers) => {
-                // One that runs has started already, and stopping it could cost the quorum.
+                // Leave running nodes alone, because stopping them could cost the quorum its
+                // majority.
                 let others = down.iter().filter(|&&node| !self.cluster.nodes[node].is_running());
                 let nodes = brokers.into_iter().chain(others.copied());
                 self.keep_down(nodes.sorted().dedup().collect());
@@ -53,7 +57,7 @@ impl Planner<'_> {
         }
     }
 
-    /// The metadata of each node, or all its log directories if messages are in danger.
+    /// The paths to back up: each node's metadata, or its log directories if messages are at risk.
     fn paths_at_risk(&self) -> Vec<PathBuf> {
         let loss = &self.plan.loss;
         let may_truncate = loss.messages.iter().any(|loss| !loss.at_risk.is_empty());
@@ -70,7 +74,8 @@ impl Planner<'_> {
         paths
     }
 
-    /// Absent voters are the first place to look, and [`Self::keep_down`] has asked for them.
+    /// Asks for a better copy of the metadata, unless there are absent voters. They are the first
+    /// place to look, and [`Self::keep_down`] has already asked for their files.
     fn ask_for_better_copy(&mut self) {
         if self.cluster.absent_voters().is_empty() && self.cluster.best_node().log.dir().is_some() {
             self.push(Action::FindCopy, None);
