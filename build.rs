@@ -13,7 +13,8 @@ fn main() {
         String::from_utf8(output.stdout).ok().map(|text| text.trim_end().to_owned())
     };
     // Other builds would begin again after each commit.
-    // PROFILE is also `release` for the optimized build of the tests, which has a feature of its own.
+    // PROFILE is also `release` for the optimized build of the tests, which has a feature of its
+    // own.
     let is_for_tests = std::env::var_os("CARGO_FEATURE_EXHAUSTIVE").is_some();
     let is_release =
         !is_for_tests && std::env::var("PROFILE").is_ok_and(|profile| profile == "release");

@@ -1,7 +1,7 @@
 //! Measures the browser's key latency on the busy cluster and on 2,000,000 partitions, or on the
 //! path given as an argument. With `--pages` it stops after the pages of the busy cluster, and
-//! with `--steps` it only checks the steps in time there. With `--week` it compares an ordinary week
-//! with the same week almost without idle batches.
+//! with `--steps` it only checks the steps in time there. With `--week` it compares an ordinary
+//! week with the same week almost without idle batches.
 //!
 //! Goals: the first screen within twice the time of reading, a frame within 16 ms of every key, a
 //! filter within 100 ms. On the busy cluster, a page is complete within 50 ms of a key once the

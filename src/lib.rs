@@ -232,7 +232,8 @@ pub mod problems {
 ///     diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
 /// assert_eq!(diagnosis.causes[0].problem.code.as_str(), "broker-down");
 ///
-/// // The plan has been simulated on the files. Without those of the brokers, it is not called safe.
+/// // The plan has been simulated on the files. Without those of the brokers, it is not called
+/// // safe.
 /// let plan = plan(cluster, &diagnosis);
 /// assert_eq!(plan.safety, Safety::Unknown);
 /// assert!(plan.missing_input.is_some());

@@ -189,10 +189,10 @@ pub(crate) fn idle_batches(offset: Offset, epoch: Epoch, time: Timestamp, count:
 }
 
 /// Builds valid files from arbitrary values. A value that begins with zero is a control record's
-/// key and value, and an empty one ends a batch. [`IDLE_MARK`] and one more byte stand for that many
-/// idle batches. The bits of `shape` choose the time between
-/// batches (two bits), whether each record has its own batch, whether there is a meta.properties,
-/// and how many records are also in a snapshot (four bits).
+/// key and value, and an empty one ends a batch. [`IDLE_MARK`] and one more byte stand for that
+/// many idle batches. The bits of `shape` choose the time between batches (two bits), whether each
+/// record has its own batch, whether there is a meta.properties, and how many records are also in a
+/// snapshot (four bits).
 pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
     let is_data = |value: &[u8]| !matches!(value, [] | [0, ..] | [IDLE_MARK, _]);
     let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];

@@ -31,8 +31,8 @@ pub(crate) fn get_or_init_parallel<T: Send + Sync>(
     value.unwrap_or_else(|| get_or_init_racing(cell, init))
 }
 
-/// Like [`get_or_init_parallel`], but needs no further thread. Nobody waits for another's `init`, so
-/// all who ask at the same time run it, and the first result stays.
+/// Like [`get_or_init_parallel`], but needs no further thread. Nobody waits for another's `init`,
+/// so all who ask at the same time run it, and the first result stays.
 pub(crate) fn get_or_init_racing<T>(cell: &OnceLock<T>, init: impl FnOnce() -> T) -> &T {
     if let Some(value) = cell.get() {
         return value;

@@ -91,11 +91,11 @@ const ABORTED_MESSAGE: &[u8] = b"error: aborted, probably out of memory\n";
 pub(super) fn install_crash_handlers() {
     use signal_hook::consts::{SIGABRT, SIGBUS};
     use signal_hook::low_level::register;
-    // SAFETY: the handlers call dup(2), write(2), close(2), unlinkat(2), sigaction(2), nanosleep(2), _exit(2)
-    // and, when the browser runs, tcsetattr(3), which are safe in a signal handler: no allocation,
-    // no return into the code whose bytes are gone. Before tcsetattr crossterm takes a lock that is
-    // otherwise held only while the screen is taken or given back. What may be lost is output that
-    // is still in the buffer.
+    // SAFETY: the handlers call dup(2), write(2), close(2), unlinkat(2), sigaction(2),
+    // nanosleep(2), _exit(2) and, when the browser runs, tcsetattr(3), which are safe in a signal
+    // handler: no allocation, no return into the code whose bytes are gone. Before tcsetattr
+    // crossterm takes a lock that is otherwise held only while the screen is taken or given back.
+    // What may be lost is output that is still in the buffer.
     let installed = unsafe {
         [register(SIGBUS, exit_on_truncated_input), register(SIGABRT, restore_terminal_on_abort)]
     };

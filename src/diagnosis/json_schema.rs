@@ -128,8 +128,8 @@ struct ProblemSubjects {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct ProblemSubject {
-    /// `cluster`, `node`, `topic`, `partition`, `replicas`, `config`, `setting`, `principal`, `file`
-    /// or `other`.
+    /// `cluster`, `node`, `topic`, `partition`, `replicas`, `config`, `setting`, `principal`,
+    /// `file` or `other`.
     kind: String,
     /// For people.
     name: String,

@@ -101,7 +101,8 @@ fn is_behind_replicas(
                 continue;
             }
             let view = image.partition_view(partition);
-            // Kafka: the high watermark stands still while a partition has eligible leader replicas.
+            // Kafka: the high watermark stands still while a partition has eligible leader
+            // replicas.
             if !view.isr.iter().chain(view.elr.iter()).any(|id| id == broker.id) {
                 continue;
             }

@@ -53,7 +53,8 @@ pub struct BrokerInventory<'a> {
     pub node: &'a Node,
     /// Whether it runs, or how it ended.
     pub run_state: RunState,
-    /// The directories that it registered, or else those of its replicas. There are none before 3.7-IV2 (KIP-858).
+    /// The directories that it registered, or else those of its replicas. There are none before
+    /// 3.7-IV2 (KIP-858).
     pub disks: Vec<(Uuid, Presence)>,
     /// Its log directories that are from before its last run, as after a restore from a backup.
     pub outdated_disks: Vec<&'a LogDir>,

@@ -356,7 +356,8 @@ impl NodeRelease {
         Some(release)
     }
 
-    /// The releases that may register this level. One that is too new stands for the upcoming release.
+    /// The releases that may register this level. One that is too new stands for the upcoming
+    /// release.
     pub(crate) fn range(self) -> ReleaseRange {
         let max = self.max_level;
         if let Some((release, _)) = latest_level_by_release().find(|(_, latest)| *latest == max) {

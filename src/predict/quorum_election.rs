@@ -187,8 +187,8 @@ impl<'a> QuorumElection<'a> {
         followers
     }
 
-    /// Whether a node has yet to fetch a part of the log of `leader` that is damaged or missing. The
-    /// leader does not notice that, since it does not read what its snapshot covers.
+    /// Whether a node has yet to fetch a part of the log of `leader` that is damaged or missing.
+    /// The leader does not notice that, since it does not read what its snapshot covers.
     // Checked with Kafka 4.4.0: such a broker never gets past an invalid batch, and skips missing
     // records. One without a log fetches the snapshot instead.
     pub(crate) fn must_fetch_damage(&self, node: NodeIndex, leader: NodeIndex) -> bool {

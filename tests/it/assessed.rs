@@ -27,8 +27,8 @@ pub(crate) fn assess_all(evidence: Evidence, options: &DiagnoseOptions) -> Vec<A
     answers
 }
 
-/// A cause that several nodes share has the text of the first. So a fingerprint must have every fact
-/// that the text depends on.
+/// A cause that several nodes share has the text of the first. So a fingerprint must have every
+/// fact that the text depends on.
 fn assert_shared_texts_are_true(answer: &Assessment) {
     for cause in &answer.diagnosis.causes {
         for repetition in cause.repetitions() {

@@ -58,7 +58,8 @@ pub enum FixAction {
     },
     /// Change controller.quorum.voters, with all controllers stopped at once.
     ChangeStaticVoters(String),
-    /// Mount a volume again. That can make every other step unnecessary, so a plan asks for it first.
+    /// Mount a volume again. That can make every other step unnecessary, so a plan asks for it
+    /// first.
     Mount(MissingVolume),
     /// Format a blank log directory, after which its node can start.
     Format {

@@ -250,7 +250,8 @@ impl Defect {
         }
     }
 
-    /// Whether one text is true of both, wherever they are. The tests check that on every diagnosis.
+    /// Whether one text is true of both, wherever they are. The tests check that on every
+    /// diagnosis.
     pub(crate) fn is_same_fault(&self, other: &Self) -> bool {
         self.code == other.code
             && self.fingerprint.is_some()

@@ -49,7 +49,8 @@ impl ListOperands {
         first_input(&paths, global)
     }
 
-    /// The files, with those of `--server-properties`, if the paths are nothing but configs of nodes.
+    /// The files, with those of `--server-properties`, if the paths are nothing but configs of
+    /// nodes.
     pub(crate) fn config_files(
         &self,
         global: &GlobalArgs,

@@ -138,7 +138,8 @@ fn is_log_dir(dir: &Path) -> bool {
         || Storage::Disk.is_dir(&dir.join(METADATA_DIR))
 }
 
-/// Whether a folder is the `config` beside a log directory, in which a search finds its file anyway.
+/// Whether a folder is the `config` beside a log directory, in which a search finds its file
+/// anyway.
 fn is_config_dir_beside(folder: &Path, dir: &Path) -> bool {
     folder.ends_with("config") && folder.parent() == dir.parent() && is_log_dir(dir)
 }
@@ -217,8 +218,9 @@ impl GlobalArgs {
         files.into_iter().try_for_each(|file| self.add_server_properties(file))
     }
 
-    /// Takes the configs of nodes among `paths`, and the folders of them, as if they came with `--server-properties`, and
-    /// returns their paths. If there is nothing else, they are what the command is about.
+    /// Takes the configs of nodes among `paths`, and the folders of them, as if they came with
+    /// `--server-properties`, and returns their paths. If there is nothing else, they are what the
+    /// command is about.
     pub(crate) fn take_server_properties<'a>(
         &mut self,
         paths: &'a [PathBuf],

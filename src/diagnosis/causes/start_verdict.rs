@@ -129,7 +129,8 @@ pub(crate) fn needs_absent_votes(cluster: &Cluster, causes: &[Cause]) -> bool {
     has_too_few && !cluster.absent_voters().is_empty()
 }
 
-/// If the verdict forbids a start only because of directories that have a warning, that is an error.
+/// If the verdict forbids a start only because of directories that have a warning, that is an
+/// error.
 pub(in crate::diagnosis) fn grade_lost_directories(
     causes: &mut [Cause],
     verdict: &Verdict,
@@ -148,8 +149,8 @@ pub(in crate::diagnosis) fn grade_lost_directories(
 }
 
 impl Diagnosis {
-    /// Makes an error of the worst warning about nodes that must not start, unless the files have an
-    /// error already. Returns the old and the new index of that cause.
+    /// Makes an error of the worst warning about nodes that must not start, unless the files have
+    /// an error already. Returns the old and the new index of that cause.
     pub(crate) fn escalate_warning_about(&mut self, nodes: &[NodeIndex]) -> Option<(usize, usize)> {
         let causes = &mut self.causes;
         if causes.iter().any(Cause::is_error_on_disk) {

@@ -4,8 +4,8 @@ use crate::base::problem::{Fix, Note, Problem};
 use crate::evidence::Cluster;
 use crate::evidence::log_dirs::StateWithDeletedTopics;
 
-/// Adds a likely cause to the failed starts of combined nodes: a broker that was up when a topic was
-/// deleted, and still has its directory.
+/// Adds a likely cause to the failed starts of combined nodes: a broker that was up when a topic
+/// was deleted, and still has its directory.
 // Kafka: a broker whose only log directory fails stops, and a failed rename counts (KAFKA-1194).
 pub(super) fn explain_failed_starts(mut problem: Problem, cluster: &Cluster) -> Problem {
     let metadata = StateWithDeletedTopics::new(cluster.best_node().state(), cluster.log_dirs());

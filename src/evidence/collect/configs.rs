@@ -93,8 +93,8 @@ impl Collector<'_> {
         belongs.then_some(config)
     }
 
-    /// The one of `found` that is in the same folder as the segments and snapshots of a node without
-    /// a log directory.
+    /// The one of `found` that is in the same folder as the segments and snapshots of a node
+    /// without a log directory.
     pub(super) fn config_among_files(
         &self,
         node: &Node,

@@ -1,4 +1,5 @@
-//! The error for paths whose copies give no single state. It lists them, so that the user can choose.
+//! The error for paths whose copies give no single state. It lists them, so that the user can
+//! choose.
 
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::HumanTime;

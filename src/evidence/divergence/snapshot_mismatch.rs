@@ -106,7 +106,8 @@ pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     mismatches
 }
 
-/// A snapshot's first batch has its header, and in a dynamic quorum also kraft.version and the voters.
+/// A snapshot's first batch has its header, and in a dynamic quorum also kraft.version and the
+/// voters.
 fn has_voters_record(log: &Log) -> bool {
     log.batches().next().is_some_and(|batch| batch.records().count() > 1)
 }

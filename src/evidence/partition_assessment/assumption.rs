@@ -1,7 +1,8 @@
 //! The harmless explanations that are chosen where files do not match.
 //!
 //! An explanation applies only if its precondition holds, and is then recorded with what it covers.
-//! The facts stay as they were read, in [`PartitionSummary`](crate::evidence::log_dirs::PartitionSummary).
+//! The facts stay as they were read, in
+//! [`PartitionSummary`](crate::evidence::log_dirs::PartitionSummary).
 
 use crate::base::offset_set::OffsetSet;
 use serde::Serialize;
@@ -22,7 +23,8 @@ pub enum Assumption {
     RetentionInProgress,
     /// The oldest messages of a topic with remote.storage.enable are not on the disk.
     TieredStorage,
-    /// A log has a gap, and the log cleaner of some replica got that far, or is at work on this one.
+    /// A log has a gap, and the log cleaner of some replica got that far, or is at work on this
+    /// one.
     Compaction,
     /// An open segment ends in padding, and its topic has preallocate=true.
     Preallocation,

@@ -189,8 +189,8 @@ impl Catalog {
         defects
     }
 
-    /// A defect for each snapshot by itself that ends after `log`, and is damaged. Unlike the log of
-    /// another node, it was not merely copied a moment later.
+    /// A defect for each snapshot by itself that ends after `log`, and is damaged. Unlike the log
+    /// of another node, it was not merely copied a moment later.
     pub(crate) fn find_lost_snapshots(&self, log: &Log) -> Defects {
         let copies = self.series.iter().flat_map(|series| &series.copies);
         let damaged = copies.filter(|copy| !copy.period.is_intact).map(|copy| &copy.path);

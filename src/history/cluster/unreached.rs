@@ -1,5 +1,6 @@
-//! The events of records that no known state leads up to. Their segments are replayed by themselves,
-//! so that a snapshot, or a segment from before a gap, never takes an event out of a history.
+//! The events of records that no known state leads up to. Their segments are replayed by
+//! themselves, so that a snapshot, or a segment from before a gap, never takes an event out of a
+//! history.
 
 use crate::base::ids::Offset;
 use crate::history::{
@@ -45,7 +46,8 @@ fn identify(event: &ClusterEvent) -> (Offset, bool) {
     (event.start.offset, event.kind == ClusterEventKind::OtherPartitionChanges)
 }
 
-/// Adds the events within `offsets` that are not known. A fold is opened if only a part of it is new.
+/// Adds the events within `offsets` that are not known. A fold is opened if only a part of it is
+/// new.
 fn add_new_events(
     events: Vec<ClusterEvent>,
     offsets: &Range<Offset>,

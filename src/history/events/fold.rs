@@ -18,8 +18,8 @@ const MAX_FOLD_LOOKBACK_EVENTS: usize = 20;
 
 /// Folds `events`, which are in log order, and keeps the selected ones.
 ///
-/// Restarts are found among all events, so that a filter never forms one that did not happen. Groups
-/// only save lines, and are made of what is left.
+/// Restarts are found among all events, so that a filter never forms one that did not happen.
+/// Groups only save lines, and are made of what is left.
 pub(crate) fn fold_and_select(
     events: Vec<ClusterEvent>,
     is_selected: &dyn Fn(&ClusterEvent) -> bool,
@@ -32,8 +32,8 @@ pub(crate) fn fold_and_select(
     fold_bursts(fold_same_change_across_nodes(selected))
 }
 
-/// A restart stays one event if its beginning and its end are selected, and a rolling restart if all
-/// its restarts do. Otherwise the selected parts stand by themselves.
+/// A restart stays one event if its beginning and its end are selected, and a rolling restart if
+/// all its restarts do. Otherwise the selected parts stand by themselves.
 fn select(
     event: ClusterEvent,
     is_selected: &dyn Fn(&ClusterEvent) -> bool,

@@ -354,7 +354,8 @@ impl HistoryRecorder {
         self.queue_transition(change, (topic, after.id()), record, Some(before.isr_record()));
     }
 
-    /// Lets a notable change wait for its cause. `former_isr` is the record that set the ISR before.
+    /// Lets a notable change wait for its cause. `former_isr` is the record that set the ISR
+    /// before.
     pub(super) fn queue_transition(
         &mut self,
         change: PartitionTransition,

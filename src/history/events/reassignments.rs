@@ -1,4 +1,5 @@
-//! Reassignments as intervals. Partitions share one if their reassignments began and ended together.
+//! Reassignments as intervals. Partitions share one if their reassignments began and ended
+//! together.
 
 use super::HistoryRecorder;
 use super::index::StepKind;

@@ -1,6 +1,6 @@
 //! The one definition of damage, for queries, `diff` and the checks: an error in the records that a
-//! state was built from. An error elsewhere does not change an answer: in a side file, in a snapshot
-//! that is not used, in the log that the snapshot replaces, or after the cutoff.
+//! state was built from. An error elsewhere does not change an answer: in a side file, in a
+//! snapshot that is not used, in the log that the snapshot replaces, or after the cutoff.
 
 use super::unapplied::NewerKafkaRecords;
 use crate::base::ids::Offset;

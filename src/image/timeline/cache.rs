@@ -54,7 +54,8 @@ impl ReplayCache {
         Self { log, base_state_offset, first_offset, last_offset, paused_passes: BTreeMap::new() }
     }
 
-    /// Creates an empty cache for a snapshot without a name, which stands at `offset` in its series.
+    /// Creates an empty cache for a snapshot without a name, which stands at `offset` in its
+    /// series.
     pub(super) fn of_numbered_snapshot(log: Arc<Log>, offset: Offset) -> Self {
         Self { first_offset: Some(offset), last_offset: Some(offset), ..Self::new(log, None) }
     }

@@ -63,7 +63,8 @@ impl ScanCache {
         is_usable.then(|| Arc::clone(scan))
     }
 
-    /// Remembers a scan from the start of a file, and forgets the oldest ones if there are too many.
+    /// Remembers a scan from the start of a file, and forgets the oldest ones if there are too
+    /// many.
     pub(crate) fn insert(&self, file: &ScannedFile, version: FileVersion) {
         let is_plain = |entry: &&BatchEntry| {
             entry.is_readable_by_kafka() && !entry.has_flag(BatchEntry::DECOMPRESSED)

@@ -135,7 +135,8 @@ impl DirListing {
         Self { paths, ..listing }
     }
 
-    /// Lists files that are in no metadata directory. `is_given` says which ones the user has named.
+    /// Lists files that are in no metadata directory. `is_given` says which ones the user has
+    /// named.
     pub(crate) fn of_loose_files(
         storage: &Storage,
         paths: &[PathBuf],

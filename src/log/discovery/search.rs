@@ -84,8 +84,8 @@ pub(crate) fn contains_metadata(storage: &Storage, dir: &Path) -> bool {
     !is_data_partition(storage, dir) && listing.holds_metadata(storage)
 }
 
-/// Whether a directory with these files is a node's own, on which Kafka could be started. Only there
-/// does a file that is absent count as lost. The files of any other folder are loose.
+/// Whether a directory with these files is a node's own, on which Kafka could be started. Only
+/// there does a file that is absent count as lost. The files of any other folder are loose.
 pub(crate) fn is_metadata_dir(storage: &Storage, dir: &Path, paths: &[PathBuf]) -> bool {
     if file_name(dir).ends_with(SINGLE_FILES_SUFFIX) {
         return false;

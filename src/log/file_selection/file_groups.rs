@@ -3,8 +3,8 @@
 //!
 //! - The segments of one folder are one log. A second file at the same offset makes a second log,
 //!   which shares the other files.
-//! - If the names in a folder tell logs apart, as in `kafka-1_00000000000000000000.log`, each prefix
-//!   counts as a folder.
+//! - If the names in a folder tell logs apart, as in `kafka-1_00000000000000000000.log`, each
+//!   prefix counts as a folder.
 //! - A log without a snapshot takes those of the nearest folders that have no segments.
 //! - Every other snapshot is a copy by itself.
 //!

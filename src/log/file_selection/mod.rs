@@ -30,8 +30,9 @@ use std::path::{Path, PathBuf};
 pub(super) const MAX_READ_ATTEMPTS: u32 = 3;
 
 impl Log {
-    /// Opens a metadata directory, a directory or archive that contains one or the files of one log,
-    /// or a single segment or snapshot. Outside `__cluster_metadata-0`, the files may be renamed or compressed.
+    /// Opens a metadata directory, a directory or archive that contains one or the files of one
+    /// log, or a single segment or snapshot. Outside `__cluster_metadata-0`, the files may be
+    /// renamed or compressed.
     ///
     /// # Errors
     /// On an I/O error, or when the file is not metadata, there is not exactly one log,

@@ -1,5 +1,5 @@
-//! The records that no known state leads up to: those before the snapshot that a replay starts from,
-//! and those after a missing segment.
+//! The records that no known state leads up to: those before the snapshot that a replay starts
+//! from, and those after a missing segment.
 
 use super::load_files;
 use super::loader::LogLoader;
@@ -11,10 +11,11 @@ use std::ops::Range;
 const MAX_RUNS: usize = 100;
 
 impl Log {
-    /// Opens each unbroken run of segments that has such records, as if it had been given by itself.
-    /// Each comes with the offsets of those records. The runs are in log order.
+    /// Opens each unbroken run of segments that has such records, as if it had been given by
+    /// itself. Each comes with the offsets of those records. The runs are in log order.
     pub(crate) fn open_unreached_runs(&self) -> Vec<(Self, Range<Offset>)> {
-        // Kafka drops a log that is behind the epoch of its snapshot, and its later records with it.
+        // Kafka drops a log that is behind the epoch of its snapshot, and its later records with
+        // it.
         let snapshot_end = self.snapshot().and_then(|file| file.kind.snapshot_end());
         let replay_start = snapshot_end.unwrap_or(self.first_applied_offset);
 

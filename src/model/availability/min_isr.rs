@@ -106,7 +106,8 @@ pub(crate) fn refuses_writes(partition: &Partition, min_isr: i32, image: &Image)
 }
 
 /// Whether a write with acks=all fails, for lack of a leader or of in-sync replicas.
-// Kafka: TopicCommand --under-min-isr-partitions, which does not cap the minimum as the leader does.
+// Kafka: TopicCommand --under-min-isr-partitions, which does not cap the minimum as the leader
+// does.
 #[inline]
 pub(crate) fn is_under_min_isr(partition: &Partition, min_isr: i32, image: &Image) -> bool {
     partition.is_offline() || refuses_writes(partition, min_isr, image)

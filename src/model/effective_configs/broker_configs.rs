@@ -179,8 +179,8 @@ impl<'a> BrokerConfigs<'a> {
             || self.file(broker).is_some_and(|file| file.get(key).is_some() || file.is_complete())
     }
 
-    /// The keys that brokers do not all set to the same text, with their synonyms. Most keys are the
-    /// same everywhere, which is much cheaper to see than with [`Self::compare`].
+    /// The keys that brokers do not all set to the same text, with their synonyms. Most keys are
+    /// the same everywhere, which is much cheaper to see than with [`Self::compare`].
     pub(crate) fn keys_with_unequal_static_values(&self) -> BTreeSet<&str> {
         let mut known = Vec::from_iter(self.brokers.values());
         known.retain(|sources| sources.from_registration.is_some() || sources.file.is_some());

@@ -44,7 +44,8 @@ named! {
     pub(crate) enum ConfigAgreement {
         /// Nodes are known to run with values that mean different things.
         Differs = "differs",
-        /// A dynamic config singles out a broker, but its value cannot be compared with the others'.
+        /// A dynamic config singles out a broker, but its value cannot be compared with the
+        /// others'.
         Unknown = "unknown",
         /// The static values differ, but are overridden.
         DiffersOverridden = "overridden",
@@ -119,7 +120,8 @@ impl BrokerConfigs<'_> {
             }
         }
 
-        // Racks are supposed to differ, but Kafka cannot spread the replicas of a broker without one.
+        // Racks are supposed to differ, but Kafka cannot spread the replicas of a broker without
+        // one.
         let lacks_a_rack = &*key == RACK_KEY && has_set_and_unset(&effective);
         if lacks_a_rack {
             for (_, value) in effective.iter_mut().chain(&mut statics) {
@@ -166,8 +168,8 @@ impl BrokerConfigs<'_> {
         self.compare(leading.unwrap_or(key).into())
     }
 
-    /// A setting's value as it is compared. `hidden_values` collects those of one key that are hidden
-    /// only as a precaution.
+    /// A setting's value as it is compared. `hidden_values` collects those of one key that are
+    /// hidden only as a precaution.
     fn comparable_value(&self, setting: &Setting, hidden_values: &mut Vec<String>) -> ConfigValue {
         let shown = self.display_value(setting);
         let text = setting.value.as_deref().unwrap_or_default().trim();
@@ -217,7 +219,8 @@ impl BrokerConfigs<'_> {
         nodes
     }
 
-    /// False if a key begins with `listener.name.LISTENER.`, and the node's file lacks that listener.
+    /// False if a key begins with `listener.name.LISTENER.`, and the node's file lacks that
+    /// listener.
     fn has_listener_of(&self, node: i32, key: &str) -> bool {
         let prefixed = key.strip_prefix("listener.name.").and_then(|rest| rest.split_once('.'));
         let Some((listener, _)) = prefixed else { return true };
@@ -246,8 +249,8 @@ impl BrokerConfigs<'_> {
         self.effective_setting(node, key).is_some_and(|setting| setting.value.is_some())
     }
 
-    /// Of a key and its synonyms, the first that has a value on any node. They are all compared under
-    /// that name, and in its unit.
+    /// Of a key and its synonyms, the first that has a value on any node. They are all compared
+    /// under that name, and in its unit.
     // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not
     // null.
     fn leading_synonym(&self, key: &str, nodes: &BTreeSet<i32>) -> Option<&'static str> {
@@ -380,8 +383,8 @@ impl KeyComparison {
         others.map(|group| group.brokers.len()).sum()
     }
 
-    /// If the key differs: the effective values that are known, on the nodes that `includes` selects
-    /// and that no dynamic config singles out. The most common comes first.
+    /// If the key differs: the effective values that are known, on the nodes that `includes`
+    /// selects and that no dynamic config singles out. The most common comes first.
     pub(crate) fn drift_among(&self, includes: impl Fn(i32) -> bool) -> Vec<BrokersWithValue> {
         if !self.differs() {
             return Vec::new();

@@ -86,7 +86,8 @@ impl Setting {
         Self::new(ConfigSource::BrokerStatic, key, value.map(Cow::into_owned), record)
     }
 
-    /// Whether it is a reported password, which is null whether it is set or not, and so says nothing.
+    /// Whether it is a reported password, which is null whether it is set or not, and so says
+    /// nothing.
     fn is_withheld(&self) -> bool {
         self.source == ConfigSource::BrokerStatic
             && self.value.is_none()
@@ -94,7 +95,8 @@ impl Setting {
                 .is_some_and(|known| known.kind == Type::Password)
     }
 
-    /// Kafka's default for a key in the newest of these releases; `None` if none of them has the key.
+    /// Kafka's default for a key in the newest of these releases; `None` if none of them has the
+    /// key.
     pub(crate) fn kafka_default(
         resource: ConfigResourceType,
         key: &str,
@@ -110,8 +112,8 @@ impl Setting {
         Some(Self::new(ConfigSource::Default, key, value, None))
     }
 
-    /// Why a broker ignores this dynamic broker config, and falls back to the next source. `None` if
-    /// it applies it, and for any other source.
+    /// Why a broker ignores this dynamic broker config, and falls back to the next source. `None`
+    /// if it applies it, and for any other source.
     pub(crate) fn why_ignored(&self, releases: ReleaseRange) -> Option<String> {
         let is_cluster_default = self.source == ConfigSource::ClusterDefault;
         if !is_cluster_default && self.source != ConfigSource::Broker {

@@ -89,7 +89,8 @@ pub(super) fn check_place(node: &Node, cluster: &Cluster) -> Option<Defect> {
     check_nesting(node, cluster).or_else(|| check_replaced(node, cluster))
 }
 
-/// Finds a log directory whose name has gone to an older or empty one, as from `data.old` to `data`.
+/// Finds a log directory whose name has gone to an older or empty one, as from `data.old` to
+/// `data`.
 fn check_replaced(node: &Node, cluster: &Cluster) -> Option<Defect> {
     if node.log_dirs.is_empty() || node.has_configured_name() {
         return None;

@@ -21,7 +21,8 @@ pub struct Readiness {
     pub(super) without_vote: BTreeSet<i32>,
     /// The voters of which no file was given.
     pub(super) unseen_voters: Vec<NodeId>,
-    /// The offset after the last record of each node, unless it was seen to keep up with the leader.
+    /// The offset after the last record of each node, unless it was seen to keep up with the
+    /// leader.
     pub(super) log_ends: BTreeMap<i32, Offset>,
     /// The log directories that their brokers take offline.
     pub(super) offline_disks: BTreeSet<Uuid>,

@@ -129,7 +129,8 @@ impl Page {
         }
     }
 
-    /// From when on a start would empty a topic. That is what retention is for, so it is no problem.
+    /// From when on a start would empty a topic. That is what retention is for, so it is no
+    /// problem.
     pub(crate) fn add_retention_row(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
         let image = diagnosis.outcome.surviving_state.image();
         let Some(expiry) = first_topic_to_expire(cluster, image) else { return };

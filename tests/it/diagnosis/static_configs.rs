@@ -382,8 +382,8 @@ fn the_authorizer_of_zookeeper_stops_a_kraft_node_on_3_9() {
     }
 }
 
-/// The codes that `audit -v` gives for a real cluster of Kafka 4.4 with a file for each of its three
-/// brokers, and for those files alone. Each file ends with its entry of `lines`.
+/// The codes that `audit -v` gives for a real cluster of Kafka 4.4 with a file for each of its
+/// three brokers, and for those files alone. Each file ends with its entry of `lines`.
 fn codes_with_lines(lines: [&str; 3]) -> [BTreeSet<String>; 2] {
     let temp = tempfile::tempdir().unwrap();
     let template = samples().join("server-properties/broker-1.properties");

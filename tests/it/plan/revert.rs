@@ -39,8 +39,8 @@ fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> S
     ran.out
 }
 
-/// Runs a script against the stubs, and returns their calls and its final report. Its status must be
-/// 0 without such a report, and 1 with one.
+/// Runs a script against the stubs, and returns their calls and its final report. Its status must
+/// be 0 without such a report, and 1 with one.
 fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String) {
     let dir = tempfile::tempdir().unwrap();
     let tools = dir.path().join("tools");

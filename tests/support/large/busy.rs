@@ -223,7 +223,8 @@ impl BusyCluster {
 }
 
 /// Writes two days of 50 brokers with 200,000 partitions into `directory`. On the first day all
-/// brokers restart in turn. An hour before the end brokers 1, 2 and 3 die, and partitions go offline.
+/// brokers restart in turn. An hour before the end brokers 1, 2 and 3 die, and partitions go
+/// offline.
 pub(crate) fn write(directory: &Path) {
     const BROKERS: i32 = 50;
     let mut cluster = BusyCluster::new(BROKERS, 10_000, IDLE_INTERVAL_MS);
@@ -240,7 +241,8 @@ pub(crate) fn write(directory: &Path) {
 }
 
 /// Writes a week of 36 brokers into `directory`, with a snapshot each day, and returns the path of
-/// its one segment. On the second day all brokers restart in turn. In the last hour, broker 23 dies.
+/// its one segment. On the second day all brokers restart in turn. In the last hour, broker 23
+/// dies.
 pub(crate) fn write_week(directory: &Path, topics: u32, idle_interval_ms: i64) -> PathBuf {
     const BROKERS: i32 = 36;
     let mut cluster = BusyCluster::new(BROKERS, topics, idle_interval_ms);

@@ -23,8 +23,8 @@ pub(super) struct DocumentHeader<'a> {
     /// `--operation`, and if it is unknown.
     answer: Option<&'static str>,
     settings: &'a AuthorizerSettings,
-    /// Whether all nodes enforce ACLs. `assumed` if there are ACLs and no file shows the setting, and
-    /// `probably-not` if there are neither.
+    /// Whether all nodes enforce ACLs. `assumed` if there are ACLs and no file shows the setting,
+    /// and `probably-not` if there are neither.
     #[cfg_attr(test, schemars(extend("enum" = ["yes", "no", "assumed", "probably-not"])))]
     enforced: &'static str,
 }

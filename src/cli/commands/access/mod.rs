@@ -29,8 +29,9 @@ use std::sync::Arc;
 
 /// Show who can do what, which ACL grants it, and since when
 ///
-/// Evaluates the ACLs as Kafka's StandardAuthorizer does, with the settings of the nodes that decide
-/// on each operation. With --from or --to, lists everyone who had access at any time in that period.
+/// Evaluates the ACLs as Kafka's StandardAuthorizer does, with the settings of the nodes that
+/// decide on each operation. With --from or --to, lists everyone who had access at any time in that
+/// period.
 ///
 /// With --operation, exits with 0 if the operation is allowed, 1 if it is denied, and 2 if
 /// kraftlens cannot tell.

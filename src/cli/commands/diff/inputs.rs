@@ -61,8 +61,8 @@ impl<'a> DiffInput<'a> {
         copied
     }
 
-    /// Fails if the files have no record of a cluster. Any state would seem to differ from theirs in
-    /// everything, and theirs from itself in nothing.
+    /// Fails if the files have no record of a cluster. Any state would seem to differ from theirs
+    /// in everything, and theirs from itself in nothing.
     fn require_records(&self) -> Result<(), Failure> {
         let log = self.state.image().log();
         if log.has_records() || log.has_records_past_cutoff() || self.is_damaged() {

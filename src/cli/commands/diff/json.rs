@@ -57,7 +57,8 @@ pub(super) struct Change<'a> {
     /// Its path in the first state, if its ID was different.
     #[serde(skip_serializing_if = "Option::is_none")]
     former_path: Option<String>,
-    /// A topic that was created or deleted also has `partitions`, `replicationFactor` and `configs.KEY`.
+    /// A topic that was created or deleted also has `partitions`, `replicationFactor` and
+    /// `configs.KEY`.
     fields: Vec<ChangedField<'a>>,
     /// Worst first, and empty if none is known.
     risks: Vec<ChangeRisk<'a>>,
@@ -197,8 +198,8 @@ pub(super) struct Totals {
 
     /// Changes outside `--only` and `--ignore`. They are not in `total`.
     unselected: u64,
-    /// Differences that `damage` may have caused. They are not in `total`, unless `--include-damaged` is
-    /// given.
+    /// Differences that `damage` may have caused. They are not in `total`, unless
+    /// `--include-damaged` is given.
     withheld: u64,
     counts: Vec<Count>,
     /// Worst first. A change counts once for each of its risks.

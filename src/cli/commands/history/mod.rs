@@ -29,8 +29,8 @@ use std::sync::Arc;
 /// Show what happened to the cluster, or to one object
 ///
 /// Lists events such as elections, restarts and config changes, with their effects and how long
-/// they lasted. With OBJECT, shows how that object was at the start, and then its events. Kafka does
-/// not record who requested a change.
+/// they lasted. With OBJECT, shows how that object was at the start, and then its events. Kafka
+/// does not record who requested a change.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:

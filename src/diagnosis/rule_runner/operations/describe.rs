@@ -50,7 +50,8 @@ impl Operation {
         }
     }
 
-    /// The name of its kind in JSON. Where `history` has an interval for it, the names are the same.
+    /// The name of its kind in JSON. Where `history` has an interval for it, the names are the
+    /// same.
     pub fn kind_name(&self) -> &'static str {
         match self.kind {
             K::Broker { phase, .. } => phase.name(),

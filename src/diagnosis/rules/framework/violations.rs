@@ -137,7 +137,8 @@ impl<'a> Violations<'a> {
         is_counted
     }
 
-    /// Like `add`, for what is not an object of the state. Returns false if the baseline accepts it.
+    /// Like `add`, for what is not an object of the state. Returns false if the baseline accepts
+    /// it.
     pub(crate) fn add_subject(
         &mut self,
         subject: Subject,
@@ -246,8 +247,8 @@ impl<'a> Violations<'a> {
         self.fixes.push(fix.into().when(condition));
     }
 
-    /// Adds a fix that can delete messages, open access or cut off a node. `warning` says so, as its
-    /// condition. Add the way that changes nothing in the running cluster first.
+    /// Adds a fix that can delete messages, open access or cut off a node. `warning` says so, as
+    /// its condition. Add the way that changes nothing in the running cluster first.
     pub(crate) fn add_dangerous_fix(&mut self, warning: &'static str, fix: impl Into<Fix>) {
         self.fixes.push(fix.into().dangerous(warning));
     }

@@ -65,7 +65,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
-/// A controller with the setting exits as soon as it becomes active, before any broker can register.
+/// A controller with the setting exits as soon as it becomes active, before any broker can
+/// register.
 // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog. Kafka 4.0 has no such setting.
 fn check_controllers(context: &Context<'_>, detail: &str, violations: &mut Violations<'_>) {
     let image = context.image();

@@ -1,5 +1,5 @@
-//! The one broker that several under-replicated partitions have in common. While all brokers are up,
-//! that is the place to look.
+//! The one broker that several under-replicated partitions have in common. While all brokers are
+//! up, that is the place to look.
 
 use crate::diagnosis::rules::framework::*;
 use crate::model::nodes::only_broker_address;

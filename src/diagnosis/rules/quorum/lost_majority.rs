@@ -33,7 +33,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let has_no_leader = file.leader_id.0 < 0
         || down.contains(&file.leader_id.0)
             && context.cluster_uptime_ms_since(last) <= Shutdown::MAX_CONTROLLER_STOP_LAG_MS;
-    // Up to Kafka 3.6 a leader never resigns, so only the files of the others show that it is alone.
+    // Up to Kafka 3.6 a leader never resigns, so only the files of the others show that it is
+    // alone.
     let are_stopped = down.iter().all(|id| context.stopped_nodes.contains(&NodeId(*id)));
     if (has_no_leader || are_stopped)
         && !down.contains(&node.0)

@@ -63,7 +63,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
 
-    // Between brokers, a difference in these is drift. Controllers need not have the brokers' values.
+    // Between brokers, a difference in these is drift. Controllers need not have the brokers'
+    // values.
     let configs = &context.broker_configs;
     for key in [ALLOW_EVERYONE_KEY, SUPER_USERS_KEY] {
         let groups = configs.compare(key.into()).drift_among(|id| configs.role(id) == "controller");

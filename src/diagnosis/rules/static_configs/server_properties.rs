@@ -280,7 +280,8 @@ fn check_missing_static_voters(
 ) -> Option<Misconfiguration> {
     let image = context.image();
     let logged_voters = image.quorum().leader_history().last().map_or(&[][..], |last| &last.voters);
-    // Without an election in the log, only a controller that has its own records is sure to be stuck.
+    // Without an election in the log, only a controller that has its own records is sure to be
+    // stuck.
     let is_stuck_controller = file.is_controller()
         && context.has_log_of_node
         && image.provenance().offset >= Offset(0)

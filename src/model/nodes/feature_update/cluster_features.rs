@@ -367,8 +367,8 @@ impl ClusterFeatures {
         self.live_voters.as_ref().unwrap_or(&self.static_voters.ids).contains(&id)
     }
 
-    /// Whether a controller has left the quorum. If the files do not name the voters, any controller
-    /// may be one.
+    /// Whether a controller has left the quorum. If the files do not name the voters, any
+    /// controller may be one.
     pub(crate) fn is_former_voter(&self, id: i32) -> bool {
         !self.all_voters().is_empty()
             && !self.is_voter(id)

@@ -427,8 +427,8 @@ fn server_properties_count_among_the_paths_and_in_a_directory() {
     assert_eq!(kraftlens(as_path).err, "");
 }
 
-/// Returns the kinds of the removals and outages in `dir` from an offset on, each of which `segment`
-/// must show too. The snapshot only adds names and earlier values.
+/// Returns the kinds of the removals and outages in `dir` from an offset on, each of which
+/// `segment` must show too. The snapshot only adds names and earlier values.
 fn assert_same_events(dir: &Path, segment: &Path, from: u64) -> Vec<String> {
     let whole = run_json(&["history", arg(dir)]);
     let alone = run_json(&["history", arg(segment)]);
