@@ -30,7 +30,7 @@ fn split_command_line(line: &str) -> Vec<String> {
 
 #[test]
 fn readme_shows_real_output() {
-    assert_eq!(check(&project().join("README.md")), 7);
+    assert_eq!(check(&project().join("README.md")), 5);
 }
 
 #[test]
