@@ -2,6 +2,10 @@
 //!
 //! The caller polls; nothing here waits or watches. Even an idle metadata log grows twice a second,
 //! so notifications would save no work, and network and container file systems do not deliver them.
+//!
+//! Each poll creates a new `Log` that shares the existing data, so handles stay valid and earlier
+//! states do not change. The last segment is read into memory instead of being mapped, because a
+//! Raft follower truncates its log when a new leader requires it.
 
 use super::batch::decompression_limits::DecompressionLimits;
 use super::batch::header::HEADER_SIZE;

@@ -2,6 +2,9 @@
 //!
 //! It is just these batches, one after the other. They can be gigabytes, and few nodes need them,
 //! so the plan has only their places and hashes.
+//!
+//! Copying whole segments between brokers would not work, because replicas roll their segments at
+//! different offsets, and two of them can be damaged in the same segment.
 
 use super::plan_file::CopiedBatches;
 use super::{Reason, RecoveryPlan, Refusal};

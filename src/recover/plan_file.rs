@@ -2,6 +2,10 @@
 //!
 //! It has no paths, only the names of entries in a log directory, and only such names as Kafka
 //! gives.
+//!
+//! A plan has no timestamp and no random ID. The same input always gives the same plan, from
+//! directories or from bundles, so a test can tell whether it is still the one that was tried on
+//! real Kafka.
 
 use super::{Reason, Refusal};
 use crate::base::ids::{Epoch, Offset};

@@ -4,6 +4,10 @@
 //! 8-byte handles ([`RecordRef`]).
 //!
 //! All input goes through [`Storage`]; `clippy.toml` forbids file system calls anywhere else.
+//!
+//! Files of 1 MiB or more are mapped. If another process truncates a mapped file, reading it raises
+//! SIGBUS, even with a private map. The CLI reports that and exits with 2, and `--no-mmap` avoids
+//! it.
 
 #![allow(clippy::disallowed_methods, reason = "this is the module that reads files")]
 

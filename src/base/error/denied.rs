@@ -1,4 +1,7 @@
 //! Permission errors, with the owner and mode of the inaccessible path.
+//!
+//! These are common. Kafka's snapshots are readable only by their owner while its segments are
+//! readable by everyone, so another user can read only a part of a directory.
 
 #![allow(
     clippy::disallowed_methods,

@@ -3,6 +3,9 @@
 //! A [`Catalog`] knows the period of each copy. As [`LogOptions::series`] it makes the newest copy
 //! reach back through the older ones, so no command has to know about them. A diagnosis is about
 //! the present, and gets only the newest copies.
+//!
+//! A restore, wipe or recovery ends one joined log and begins the next, because the offsets repeat
+//! after it. `Log::former` leads back to the earlier one.
 
 mod bridge;
 mod findings;

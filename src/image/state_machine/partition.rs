@@ -1,6 +1,7 @@
 //! A partition: the equivalent of `PartitionRegistration` in 48 bytes.
 //!
-//! Instead of its lists, a partition stores handles of the records that set them.
+//! Instead of its lists, a partition stores handles of the records that set them. A small Bloom
+//! filter over the broker IDs usually shows that a broker is not a replica without decoding them.
 
 use super::broker_lists::{self, BrokerBloomFilter, BrokerList};
 use crate::base::ids::{Epoch, NodeId, Uuid};

@@ -1,4 +1,9 @@
 //! User-supplied schemas from files or a Kafka jar, and what they add to the built-in ones.
+//!
+//! If a supplied layout is identical to a built-in one, the typed decoder is still used. Otherwise
+//! the record is decoded by its schema, and encoded again in the newest built-in layout of its
+//! type, so that later modules see only one format. A type that is not built in does not affect the
+//! image.
 
 use super::validate::MAX_SCHEMA_BYTES;
 use super::{RecordSchema, SchemaFile, Schemas, load};

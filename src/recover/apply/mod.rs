@@ -7,6 +7,10 @@
 //!
 //! This may run as root, in directories that another user changes meanwhile. So each is opened
 //! once, and every change is made relative to that handle, without following a link.
+//!
+//! The backup stays inside the log directory, since that is often the root of a volume. A broker
+//! fails on any directory there that is not named like a partition, but skips those of the metadata
+//! topic. That is why the backup is named `__cluster_metadata-0.kraftlens-*`.
 
 #![allow(
     clippy::disallowed_methods,
