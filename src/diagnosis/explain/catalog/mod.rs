@@ -9,6 +9,7 @@ use crate::diagnosis::rules::find_rule;
 use crate::diagnosis::rules::partitions::{recovering_partition, unclean_election};
 use crate::kafka::configs::checks::Check;
 use itertools::Itertools as _;
+use memchr::memmem::Finder;
 use regex::Regex;
 use serde::Serialize;
 use std::sync::LazyLock;
@@ -127,6 +128,8 @@ pub(super) struct Catalog {
     messages: Vec<KnownMessage>,
     /// The longest literal of each pattern. This alone rejects most entries.
     any_literal: Regex,
+    /// The same literals for each message. Preparing a search takes longer than running it.
+    finders: Vec<Vec<Finder<'static>>>,
 }
 
 /// A message in a chain of causes.
@@ -147,10 +150,15 @@ impl Catalog {
             }
         }
 
-        let patterns = messages.iter().flat_map(|message| &message.patterns);
-        let literals = patterns.filter_map(|text| text.split('*').max_by_key(|part| part.len()));
+        let literals = messages.iter().flat_map(KnownMessage::longest_literals);
         let any_literal = compile(&literals.map(regex::escape).join("|"));
-        Ok(Self { messages, any_literal })
+
+        let mut finders = Vec::new();
+        for message in &messages {
+            let literals = message.longest_literals();
+            finders.push(literals.map(|literal| Finder::new(literal).into_owned()).collect());
+        }
+        Ok(Self { messages, any_literal, finders })
     }
 
     /// False if no known message is in the text.
@@ -169,7 +177,7 @@ impl Catalog {
             if !self.any_literal.is_match(&text) {
                 continue;
             }
-            for message in self.messages.iter().filter(|known| known.matches(&text, &entry)) {
+            for message in self.candidates(&text).filter(|known| known.matches(&text, &entry)) {
                 let found = Some(Identified { message, depth });
                 match message.kind {
                     MessageKind::General | MessageKind::Waiting | MessageKind::Harmless => {
@@ -184,12 +192,24 @@ impl Catalog {
         }
         general.or(wrapper)
     }
+
+    /// The messages that may match a text in lower case.
+    fn candidates(&self, text: &str) -> impl Iterator<Item = &KnownMessage> {
+        let all = self.messages.iter().zip(&self.finders);
+        all.filter(|(_, finders)| finders.iter().any(|it| it.find(text.as_bytes()).is_some()))
+            .map(|(message, _)| message)
+    }
 }
 
 impl KnownMessage {
     /// The problems that it can mean, most likely first.
     pub fn codes(&self) -> impl Iterator<Item = Code> {
         self.causes.iter().filter_map(|cause| cause.code)
+    }
+
+    /// The longest part without a wildcard of each pattern.
+    fn longest_literals(&self) -> impl Iterator<Item = &str> {
+        self.patterns.iter().filter_map(|text| text.split('*').max_by_key(|part| part.len()))
     }
 
     fn matches(&self, text: &str, entry: &str) -> bool {
@@ -294,11 +314,8 @@ fn contains_any(text: &str, patterns: &[String]) -> bool {
 
 fn contains_pattern(mut text: &str, pattern: &str) -> bool {
     for literal in pattern.split('*') {
-        // `contains` rejects much faster than `split_once`.
-        if !text.contains(literal) {
-            return false;
-        }
-        text = text.split_once(literal).map_or("", |(_, rest)| rest);
+        let Some((_, rest)) = text.split_once(literal) else { return false };
+        text = rest;
     }
     true
 }
