@@ -134,6 +134,7 @@ impl<'a> DecodedRecord<'a> {
     }
 
     /// Returns a defect if any part of the record was not understood.
+    #[inline]
     pub(crate) fn defect(&self, location: impl FnOnce() -> Location) -> Option<Defect> {
         let record = |frame: &Frame<'_>| format!("{} version {}", self.type_name(), frame.version);
         let defect = match self {

@@ -717,6 +717,7 @@ impl Log {
         last.map(BatchEntry::next_offset).or_else(|| segments.last()?.kind.base_offset())
     }
 
+    #[inline]
     fn buffer_owner(&self, buffer: BufferId) -> Option<BufferOwner> {
         let index = self
             .buffer_owners

@@ -34,6 +34,7 @@ impl<'a> ReplicaSet<'a> {
     }
 }
 
+#[inline]
 pub(crate) fn has_duplicates(list: Array<'_, i32>) -> bool {
     if list.len() > MAX_LINEAR_SEARCH {
         let mut seen = HashSet::new();

@@ -64,6 +64,7 @@ impl<'t> ValueWriter<'t> {
         self.has_elements_bits |= 1;
     }
 
+    #[inline]
     fn push_text(&mut self, text: &str) {
         if self.format == ValueFormat::Json {
             let plain = |byte: u8| byte >= b' ' && byte != b'"' && byte != b'\\';
@@ -116,6 +117,7 @@ impl Value {
 }
 
 impl ValueSink for ValueWriter<'_> {
+    #[inline]
     fn scalar(&mut self, value: &Value) {
         self.write_separator();
         let format = self.format;
@@ -184,6 +186,7 @@ impl ValueSink for ValueWriter<'_> {
         write_null(self.format, self.out);
     }
 
+    #[inline]
     fn bool(&mut self, flag: bool) {
         self.write_separator();
         write_bool(
@@ -193,6 +196,7 @@ impl ValueSink for ValueWriter<'_> {
         );
     }
 
+    #[inline]
     fn int(&mut self, number: i64) {
         self.write_separator();
         self.out.add_number(number);

@@ -185,6 +185,7 @@ impl<'a> RowCursor<'_, 'a> {
         self.object.as_ref()
     }
 
+    #[inline]
     fn seek_partition(&mut self, row: RowIndex) -> Option<Object<'a>> {
         let after = self.table.first_rows_and_topics.partition_point(|(first, _)| *first <= row);
         let (first, topic) = self.table.first_rows_and_topics[after.checked_sub(1)?];

@@ -82,6 +82,7 @@ impl JsonWriter {
 }
 
 /// Adds what comes before the fields of a record in Kafka's JSON.
+#[inline]
 pub(crate) fn write_record_prefix(schema: &RecordSchema, version: i16, out: &mut String) {
     out.add("{\"type\":\"")
         .add(schema.upper_snake_name())

@@ -44,6 +44,7 @@ type ValuesByTag<'a> = [Option<&'a [u8]>; 16];
 
 impl JsonTemplate {
     /// The template for the type and version in a frame, if there is one.
+    #[inline]
     pub fn for_frame(frame: &Frame<'_>) -> Option<&'static Self> {
         static TEMPLATES: LazyLock<Vec<Vec<Option<JsonTemplate>>>> = LazyLock::new(|| {
             let schemas = Schemas::builtin();

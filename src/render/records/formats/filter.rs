@@ -25,6 +25,7 @@ impl RecordFilter {
             && self.bounds.to.is_none()
     }
 
+    #[inline]
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
         self.bounds.contains(context.origin_offset(), Some(context.origin_time()))
             && (self.types.is_empty()
