@@ -16,22 +16,22 @@ pub(crate) use confirmation::{
 pub(crate) use incidents::{Entries, Incident, LogHistory, Obstacle, Zone, describe_span};
 pub use server_log::{LogTime, LoggedFailure, ServerLog, Subjects, Timing, UtcOffset};
 
-use crate::base::problem::{Code, Severity};
+use crate::base::problem::Code;
 use crate::diagnosis::rules::find_rule;
 use serde::Serialize;
 use std::borrow::Cow;
 
-/// What a code means, and what to do in general.
+/// What a code means, and what to do in general. It has no severity: that depends on the problem.
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Explanation {
     #[serde(rename = "code")]
     pub id: &'static str,
-    pub severity: Severity,
     pub title: &'static str,
     pub meaning: &'static str,
     /// How Kafka behaves; null where the meaning says it.
     pub behaviour: Option<&'static str>,
+    /// One step in each line.
     pub advice: Cow<'static, str>,
     /// Where Kafka defines it; null for file problems.
     #[serde(rename = "kafka")]
@@ -47,7 +47,7 @@ impl Explanation {
             } else {
                 let help = code.help()?;
                 let advice =
-                    [help.advice, help.multi_controller_advice].join(" ").trim_end().to_owned();
+                    [help.advice, help.multi_controller_advice].join("\n").trim_end().to_owned();
                 (
                     code.description().trim_end_matches('.'),
                     help.meaning,
@@ -56,14 +56,6 @@ impl Explanation {
                     None,
                 )
             };
-        Some(Self {
-            id: code.as_str(),
-            severity: code.severity(),
-            title,
-            meaning,
-            behaviour,
-            advice,
-            kafka_references,
-        })
+        Some(Self { id: code.as_str(), title, meaning, behaviour, advice, kafka_references })
     }
 }

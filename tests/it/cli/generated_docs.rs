@@ -29,34 +29,34 @@ fn rule_reference_is_current() {
          What does this code mean, and what should I do? Generated from the rules; `kraftlens \
          explain CODE` prints the same.\n\
          `audit --only` and `--ignore` take these codes.\n\n\
-         | code | severity | finds |\n\
-         |---|---|---|\n",
+         | code | finds |\n\
+         |---|---|\n",
     );
     for rule in RULES {
         let id = rule.code.id;
-        let severity = rule.code.severity;
         let title = rule.title;
-        let _ = writeln!(page, "| [`{id}`](#{id}) | {severity} | {title} |");
+        let _ = writeln!(page, "| [`{id}`](#{id}) | {title} |");
     }
     for rule in RULES {
         let id = rule.code.id;
-        let severity = rule.code.severity;
         let title = rule.title;
         let _ = write!(
             page,
-            "\n## {id}\n\n**{title}** ({severity})\n\n{}\n\nWhat to do: {}\n\nKafka: {}\n",
-            rule.meaning, rule.advice, rule.kafka_references
+            "\n## {id}\n\n**{title}**\n\n{}\n\nWhat to do: {}\n\nKafka: {}\n",
+            rule.meaning,
+            rule.advice.replace('\n', " "),
+            rule.kafka_references
         );
     }
     page.push_str(
         "\n\
          ## Problems in the files\n\n\
          `audit` also reports damage, and records that are unknown or cannot be applied.\n\n\
-         | code | severity | meaning |\n\
-         |---|---|---|\n",
+         | code | meaning |\n\
+         |---|---|\n",
     );
     for code in Code::ALL {
-        let _ = writeln!(page, "| `{code}` | {} | {} |", code.severity(), code.description());
+        let _ = writeln!(page, "| `{code}` | {} |", code.description());
     }
     check_generated("docs/audit-rules.md", &page);
 }

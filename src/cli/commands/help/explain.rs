@@ -46,12 +46,13 @@ pub(crate) struct ExplainArgs {
 impl Explanation {
     fn page(&self) -> Page {
         let mut page = Page::default();
-        let tone = Tone::from_severity(self.severity).unwrap_or(Tone::Heading);
-        page.line(format!("{}: {}", self.severity, self.title), tone);
+        page.line(format!("{}: {}", self.id, self.title), Tone::Heading);
         page.blank_line();
         page.line(self.meaning, None);
         let mut rows = Vec::from_iter(self.behaviour.map(Row::note));
-        rows.extend(Row::instruction("help:", &self.advice, Vec::new()));
+        for step in self.advice.lines() {
+            rows.push(Row::prose("help:", step));
+        }
         if let Some(references) = self.kafka_references {
             rows.push(Row::note(&format!("In Kafka, see {references}")));
         }
@@ -131,10 +132,7 @@ impl ExplainDocument {
         ] {
             page.blank_line();
             page.line(heading, Tone::Heading);
-            let row = |explanation: &Explanation| {
-                Row::new(explanation.id, explanation.title)
-                    .with_tone(Tone::from_severity(explanation.severity))
-            };
+            let row = |explanation: &Explanation| Row::new(explanation.id, explanation.title);
             page.rows(all.iter().map(row).collect());
         }
         page.blank_line();

@@ -16,15 +16,16 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
          others become under-replicated, and reject writes with acks=all once the ISR is smaller \
          than min.insync.replicas.",
     advice:
-        "The brokers need to come back with their existing data. To check whether that is safe, and in \
-         which order, run `kraftlens audit` on the log directories of all nodes. If you want to \
-         remove a broker, keep it running until its replicas have been reassigned. Do not \
-         unregister or format a broker that offline partitions depend on. If a broker and its data \
-         are gone for good, first give each of its offline partitions a leader with an unclean \
-         election (kafka-leader-election.sh), which loses the messages that only this broker had. \
-         A partition without another replica cannot get one, so delete its topic and create it \
-         again. Then reassign the broker's replicas to other brokers \
-         (kafka-reassign-partitions.sh), and finally unregister it (kafka-cluster.sh).",
+        "Bring the brokers back with their existing data. First run `kraftlens audit` on the \
+         log directories of all nodes to see whether that is safe, and in which order.\n\
+         Do not unregister or format a broker that offline partitions depend on.\n\
+         To remove a broker, keep it running until its replicas have been reassigned \
+         (kafka-reassign-partitions.sh), and then unregister it (kafka-cluster.sh).\n\
+         Only if a broker's data is gone for good, give up the messages that only it had: run \
+         an unclean election for each of its offline partitions (kafka-leader-election.sh), and \
+         then reassign its replicas and unregister it.\n\
+         If that data included the only replica of a partition, no election can help. Delete \
+         the topic, which loses all of its messages, and create it again.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
     properties: [Transient, FollowsShutdown],
 });

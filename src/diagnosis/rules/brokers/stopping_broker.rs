@@ -10,9 +10,11 @@ pub(crate) const RULE: Rule = rule!("stopping-broker", Severity::Warning, Check:
          this is a note, unless partitions are offline or reject writes. After that, the broker is \
          either hung but still sending heartbeats, or it stopped and cannot re-register.",
     advice:
-        "Check whether the process is still running, and if so, look in its server log for why it \
-         is stuck. Any partitions it still leads have no other in-sync replica. If it leads none, \
-         it is safe to kill. If it was restarted and does not register, see KAFKA-19047.",
+        "Check whether the process is still running, and if so, look in its server log for why \
+         it is stuck.\n\
+         Any partitions it still leads have no other in-sync replica. If it leads none, it is \
+         safe to kill.\n\
+         If it was restarted and does not register, see KAFKA-19047.",
     kafka_references:
         "BrokerRegistration.inControlledShutdown, BrokerHeartbeatManager, KAFKA-19047",
     properties: [Transient],

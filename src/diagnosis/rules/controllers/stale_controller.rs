@@ -12,8 +12,9 @@ pub(crate) const RULE: Rule = rule!("stale-controller", Severity::Warning, Check
          upgrade.",
     advice:
         "Find out whether it is coming back. If not, unregister it (requires metadata.version \
-         4.4-IV2). Below that level, patched Kafka can decommission it. With stock Kafka, it has \
-         to register again from a temporary node: `kraftlens preflight` has the steps.",
+         4.4-IV2).\n\
+         Below that level, patched Kafka can decommission it. With stock Kafka, it has to \
+         register again from a temporary node: `kraftlens preflight` has the steps.",
     kafka_references: "QuorumFeatures, ClusterControlManager, KAFKA-20295",
 });
 

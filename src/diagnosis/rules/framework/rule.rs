@@ -17,8 +17,8 @@ pub struct Rule {
     /// What it means for the cluster, in complete sentences. Mentions if Kafka's tools count
     /// differently.
     pub meaning: &'static str,
-    /// What to do in general, in complete sentences. It may name a tool, but command lines belong
-    /// in fixes.
+    /// What to do in general, in complete sentences, with one step in each line. It may name a
+    /// tool, but command lines belong in fixes.
     pub advice: &'static str,
     /// Where Kafka defines it: classes, KIPs, configs.
     pub kafka_references: &'static str,

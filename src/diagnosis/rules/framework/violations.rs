@@ -254,7 +254,7 @@ impl<'a> Violations<'a> {
     }
 
     pub(crate) fn add_general_advice(&mut self) {
-        self.add_fix(sentence_to_clause(self.rule.advice));
+        self.add_fix(sentence_to_clause(&self.rule.advice.replace('\n', " ")));
     }
 
     /// Adds a fix for each of the first few objects for which `fix` returns an action and its

@@ -13,9 +13,11 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
          them all as strays, and rename or delete them.",
     advice:
         "Do not restart any broker in KRaft mode. Leave them all in ZooKeeper mode, where they \
-         keep working. Stop the controllers, empty their metadata log directories, and reformat \
-         them with the cluster ID from ZooKeeper. Set zookeeper.metadata.migration.enable=true and \
-         zookeeper.connect before you start them again.",
+         keep working.\n\
+         Stop the controllers, empty their metadata log directories, and reformat them with the \
+         cluster ID from ZooKeeper.\n\
+         Set zookeeper.metadata.migration.enable=true and zookeeper.connect before you start \
+         them again.",
     kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
 });
 

@@ -11,10 +11,10 @@ pub(crate) const RULE: Rule = rule!("migration-pending", Severity::Warning, CHEC
     advice:
         "Check that each controller is ready and each broker has registered. If one is not, set \
          zookeeper.metadata.migration.enable=true and zookeeper.connect on it (and \
-         controller.quorum.voters on a broker), then restart it. If copying started but did not \
-         finish, check the server log of the controller that was active at the time. The next \
-         active controller aborts the transaction and starts over. Leave the brokers in ZooKeeper \
-         mode until the metadata has been copied.",
+         controller.quorum.voters on a broker), then restart it.\n\
+         If copying started but did not finish, check the server log of the controller that was \
+         active at the time. The next active controller aborts the transaction and starts over.\n\
+         Leave the brokers in ZooKeeper mode until the metadata has been copied.",
     kafka_references: "KRaftMigrationDriver, ZkMigrationState, KIP-866",
 });
 

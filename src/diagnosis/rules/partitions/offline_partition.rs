@@ -10,9 +10,10 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
          enough to fix them. Partitions that are only waiting for a broker to come back are \
          reported as broker-down.",
     advice:
-        "Bring back a broker that is in the partition's ISR or ELR. First run `kraftlens audit` on \
-         the directories of all nodes to see whether that is safe, and in what order to start \
-         them. Only if none of those brokers can come back, run an unclean election. Any messages \
+        "Bring back a broker that is in the partition's ISR or ELR. First run `kraftlens audit` \
+         on the directories of all nodes to see whether that is safe, and in what order to \
+         start them.\n\
+         Only if none of those brokers can come back, run an unclean election. Any messages \
          that the new leader does not have are lost.",
     kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
     properties: [Transient, FollowsShutdown],

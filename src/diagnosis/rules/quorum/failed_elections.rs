@@ -11,12 +11,13 @@ pub(crate) const RULE: Rule = rule!("failed-elections", Severity::Warning, Check
          not reach a majority of the voters, or their leader, for a long time.",
     advice:
         "Make sure a majority of the voters is running. Before you start any, run `kraftlens \
-         audit` on the directories of all nodes to see whether that is safe, and in what order. If \
-         they are already up, check their server logs for connection errors involving the hosts \
-         and ports in controller.quorum.voters, certificates or authentication. Controllers cannot \
-         authenticate to each other with SCRAM while there is no leader, because the credentials \
-         are in the metadata log. Use SASL/PLAIN or TLS client certificates on the controller \
-         listener instead. Do not reformat, and do not delete quorum-state.",
+         audit` on the directories of all nodes to see whether that is safe, and in what order.\n\
+         If they are already up, check their server logs for connection errors involving the \
+         hosts and ports in controller.quorum.voters, certificates or authentication.\n\
+         Controllers cannot authenticate to each other with SCRAM while there is no leader, \
+         because the credentials are in the metadata log. Use SASL/PLAIN or TLS client \
+         certificates on the controller listener instead.\n\
+         Do not reformat, and do not delete quorum-state.",
     kafka_references: "QuorumState, CandidateState, KIP-900",
     properties: [MeansNoLeader],
 });

@@ -11,9 +11,10 @@ pub(crate) const RULE: Rule = rule!("frequent-elections", Severity::Warning, Che
          controller registers are part of its restart, and are not counted.",
     advice:
         "Check the controllers' server logs for what preceded each election, such as a fetch \
-         timeout or a leader resigning. The usual causes are a slow metadata disk, CPU starvation, \
-         long GC pauses and an unreliable network. Until that is fixed, raising \
-         controller.quorum.fetch.timeout.ms (default: 2000) can help.",
+         timeout or a leader resigning. The usual causes are a slow metadata disk, CPU \
+         starvation, long GC pauses and an unreliable network.\n\
+         Until that is fixed, raising controller.quorum.fetch.timeout.ms (default: 2000) can \
+         help.",
     kafka_references: "LeaderChangeMessage, KafkaRaftClient",
 });
 

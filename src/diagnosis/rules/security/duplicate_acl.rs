@@ -10,9 +10,10 @@ pub(crate) const RULE: Rule = rule!("duplicate-acl", Severity::Error, Check::Sta
          exists, so something else wrote them. On startup, StandardAuthorizer rejects the \
          duplicate and fails to load the other ACLs as well.",
     advice:
-        "Removing an ACL removes all of its duplicates, which can open access or cut off clients \
-         until it is back. As a super user, remove it with kafka-acls.sh, and add it again. Then \
-         restart any nodes that failed to load the ACLs.",
+        "Removing an ACL removes all of its duplicates, which can open access or cut off \
+         clients until it is back. As a super user, remove it with kafka-acls.sh, and add it \
+         again.\n\
+         Then restart any nodes that failed to load the ACLs.",
     kafka_references: "AclCache.addAcl, StandardAuthorizer.loadSnapshot, AclPublisher",
 });
 

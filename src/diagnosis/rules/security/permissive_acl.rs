@@ -11,9 +11,11 @@ pub(crate) const RULE: Rule = rule!("permissive-acl", Severity::Warning, Check::
          reported when an ACL grants it more than DESCRIBE on the cluster or on all resources of a \
          type. Anyone with ALTER on the cluster can grant themselves any permission.",
     advice:
-        "Find out who needs this access, including the nodes themselves, and grant it to them by \
-         name. With allow.everyone.if.no.acl.found=true, a resource without any ACL is open to \
-         everyone, so give each one another ACL first. Then remove this ACL with kafka-acls.sh.",
+        "Find out who needs this access, including the nodes themselves, and grant it to them \
+         by name.\n\
+         With allow.everyone.if.no.acl.found=true, a resource without any ACL is open to \
+         everyone, so give each one another ACL first.\n\
+         Then remove this ACL with kafka-acls.sh.",
     kafka_references: "StandardAuthorizerData.authorize, StandardAcl",
 });
 

@@ -9,9 +9,10 @@ pub(crate) const RULE: Rule = rule!("unenforced-acls", Severity::Info, Check::St
          User:ANONYMOUS is a super user. This is only checked if a broker's server.properties is \
          available.",
     advice:
-        "Check whether this is intended. An authorizer cuts off every node whose own principal is \
-         not in super.users, and every client that no ACL allows. So first add that principal to \
-         super.users on all brokers and controllers, and only then set authorizer.class.name.",
+        "Check whether this is intended.\n\
+         An authorizer cuts off every node whose own principal is not in super.users, and every \
+         client that no ACL allows. So first add that principal to super.users on all brokers \
+         and controllers, and only then set authorizer.class.name.",
     kafka_references: "authorizer.class.name, StandardAuthorizer",
 });
 

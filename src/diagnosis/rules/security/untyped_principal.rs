@@ -11,9 +11,11 @@ pub(crate) const RULE: Rule = rule!("untyped-principal", Severity::Error, Check:
          authorizer throws an exception, so every request for the resource fails, except those \
          from super users. Kafka's own tools reject such an ACL, so something else wrote it.",
     advice:
-        "Check that you still want the ACL, because it could open access or cut off clients once it \
-         works. As a super user, add it again with the User: prefix. Then delete this one with an \
-         admin client (deleteAcls), because kafka-acls.sh rejects such a principal.",
+        "Check that you still want the ACL, because it could open access or cut off clients \
+         once it works.\n\
+         As a super user, add it again with the User: prefix.\n\
+         Then delete this one with an admin client (deleteAcls), because kafka-acls.sh rejects \
+         such a principal.",
     kafka_references: "StandardAcl.kafkaPrincipal, StandardAuthorizerData",
 });
 

@@ -24,10 +24,10 @@ pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check:
          protocol, the addresses of voters and brokers, the heartbeat interval, and whether only \
          some nodes set log.dirs.",
     advice:
-        "Another retention or cleanup policy can delete messages, and an authorizer cuts off every \
-         node whose own principal is not in super.users. With that in mind, set the same value on \
-         all of these nodes, and restart the changed nodes one at a time. To see all differences, \
-         run `kraftlens list PATH config-differences`.",
+        "Another retention or cleanup policy can delete messages, and an authorizer cuts off \
+         every node whose own principal is not in super.users. With that in mind, set the same \
+         value on all of these nodes, and restart the changed nodes one at a time.\n\
+         To see all differences, run `kraftlens list PATH config-differences`.",
     kafka_references: "ControllerServer, BrokerServer, KafkaConfigSchema",
     properties: [NeedsStaticConfigs],
 });

@@ -16,9 +16,10 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
          the value that most other brokers use. It is a warning if a broker has dropped a duration \
          in hours or minutes, as Kafka up to 3.8.0 does with any dynamic default of topics.",
     advice:
-        "Removing the line from server.properties changes nothing. Letting the file's value apply \
-         can delete messages, open access or cut off a node, depending on the key. Do not delete a \
-         cluster-wide default for the sake of one broker, because the others would lose it too.",
+        "Removing the line from server.properties changes nothing. Letting the file's value \
+         apply can delete messages, open access or cut off a node, depending on the key.\n\
+         Do not delete a cluster-wide default for the sake of one broker, because the others \
+         would lose it too.",
     kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord, KAFKA-17584",
 });
 

@@ -13,10 +13,11 @@ pub(crate) const RULE: Rule = rule!("replaced-voter-directory",
          it appears to. The disk was replaced, reformatted or attached to the wrong machine.",
     advice:
         "Check whether the directory.id belongs to another voter. If so, move the disks back to \
-         their original machines. Otherwise, while the other voters have a leader, remove the old \
-         voter and add this node with kafka-metadata-quorum.sh. Both commands time out if there \
-         is no leader. If the missing voters are not coming back, run `kraftlens audit` on the \
-         directories of all nodes together, and follow its steps.",
+         their original machines.\n\
+         Otherwise, while the other voters have a leader, remove the old voter and add this \
+         node with kafka-metadata-quorum.sh. Both commands time out if there is no leader.\n\
+         If the missing voters are not coming back, run `kraftlens audit` on the directories of \
+         all nodes together, and follow its steps.",
     kafka_references: "VoterSet.isVoter, ReplicaKey, KIP-853",
     properties: [OfMetadataLogDir],
 });

@@ -12,9 +12,9 @@ pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Che
          rejects upgrades.",
     advice:
         "Check that the controller is running, and look in its server log for why it has not \
-         registered. If it is not coming back, remove it from the voters with \
-         kafka-metadata-quorum.sh or, in a static quorum, from controller.quorum.voters on every \
-         node.",
+         registered.\n\
+         If it is not coming back, remove it from the voters with kafka-metadata-quorum.sh or, \
+         in a static quorum, from controller.quorum.voters on every node.",
     kafka_references: "ControllerRegistrationManager, QuorumFeatures",
 });
 

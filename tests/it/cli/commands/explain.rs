@@ -164,7 +164,7 @@ fn pasted_text_may_be_folded_and_unknown_text_fails() {
 #[test]
 fn no_advice_orders_a_start() {
     let imperative =
-        regex::Regex::new(r"(?i)(^|[.,:;] |\b(and|or|then|otherwise) )start (?<object>\w+)")
+        regex::Regex::new(r"(?i)(^|[.,:;]\s|\b(and|or|then|otherwise) )start (?<object>\w+)")
             .unwrap();
     let all = crate::cli::run_json(&["explain"]);
     for group in ["rules", "reading"] {
@@ -175,4 +175,28 @@ fn no_advice_orders_a_start() {
             }
         }
     }
+}
+
+#[test]
+fn advice_comes_in_short_steps() {
+    let all = run_json(&["explain"]);
+    for explanation in items(&all["rules"]).iter().chain(items(&all["reading"])) {
+        for step in explanation["advice"].as_str().unwrap().lines() {
+            assert!(step.split(' ').count() <= 45, "{}: {step}", explanation["code"]);
+        }
+    }
+
+    let text = kraftlens(["explain", "broker-down"]).out;
+    assert_eq!(text.matches("help:").count(), 5, "{text}");
+}
+
+/// The same code is an error in one cluster and a warning in another.
+#[test]
+fn explanation_names_no_severity() {
+    let text = kraftlens(["explain", "broker-down"]).out;
+    assert!(text.starts_with("broker-down: ") && !text.contains("warning"), "{text}");
+    assert!(run_json(&["explain", "broker-down"])["rules"][0]["severity"].is_null());
+
+    // A risk of `diff` always has the same level.
+    assert_eq!(run_json(&["explain", "locked-out"])["risks"][0]["level"], "high");
 }
