@@ -170,7 +170,12 @@ fn hint_with_path_check(
     }
 
     let arg = second?;
-    let path = third.filter(|third| exists(third))?;
+    // `/` exists on every machine, but here it is the root of the tree.
+    let path = third.filter(|third| exists(third) && *third != "/");
+    if first == "shell" && path.is_none() && is_command(arg) && !exists(arg) {
+        return Some(format!("PATH comes first: kraftlens shell PATH {arg}"));
+    }
+    let path = path?;
     // If all its operands are paths, one that does not exist is only mistyped.
     let takes_only_paths = program.find_subcommand(first)?.get_positionals().count() == 1;
     if !exists(arg) && first != "whatif" && !takes_only_paths {
@@ -195,6 +200,11 @@ mod tests {
                 "history -o json payments-0 DIR",
                 "PATH comes first: kraftlens history DIR payments-0",
             ),
+            ("shell ls /", "PATH comes first: kraftlens shell PATH ls"),
+            ("shell ls /image", "PATH comes first: kraftlens shell PATH ls"),
+            ("shell ls DIR", "PATH comes first: kraftlens shell DIR ls"),
+            ("shell DIR ls /", ""),
+            ("ls DIR /", ""),
             ("info DIR DIR", ""),
             ("growth DIR DIR", "growth takes one PATH; `verify` takes several"),
             ("diff DIR DIR", ""),
@@ -212,7 +222,8 @@ mod tests {
             ("/some/where/else", ""),
         ] {
             let args: Vec<String> = args.split(' ').map(str::to_owned).collect();
-            let found = hint_with_path_check(&super::super::command(), &args, &|arg| arg == "DIR");
+            let exists = |arg: &str| ["DIR", "/"].contains(&arg);
+            let found = hint_with_path_check(&super::super::command(), &args, &exists);
             assert_eq!(found.unwrap_or_default(), expected, "{args:?}");
         }
     }

@@ -251,7 +251,7 @@ impl Interpreter for KafkaShell<'_> {
                     Ok(entry) if self.tree.is_directory(&entry.node) => entry.node,
                     _ => return (from, Vec::new()),
                 };
-                let matching = self.tree.complete(&node, name, complete::MAX_CANDIDATES);
+                let matching = self.tree.complete(&node, name, usize::MAX);
                 let dir = complete::escape_for_kafka_shell(dir);
                 complete::entry_candidates(matching, &dir, complete::escape_for_kafka_shell)
             }

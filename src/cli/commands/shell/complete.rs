@@ -5,9 +5,6 @@ use crate::cli::commands::tree::entries::WorkingDir;
 use crate::query::tree::{Completions, quote, split_partial_path};
 use rustyline::completion::Pair;
 
-/// Further names are only counted.
-pub(super) const MAX_CANDIDATES: usize = 1000;
-
 /// What is completed.
 pub(super) enum CompletionTarget {
     Command,
@@ -72,19 +69,19 @@ pub(crate) fn argument_candidates(
 pub(crate) fn tree_path_candidates(cwd: WorkingDir<'_>, path: &str) -> Vec<Pair> {
     let (dir, name) = split_partial_path(path);
     let matching = match cwd.tree.find(&cwd.absolute_path(dir)).as_slice() {
-        [node] if node.is_directory() => cwd.tree.complete(node, &name, MAX_CANDIDATES),
+        [node] if node.is_directory() => cwd.tree.complete(node, &name, usize::MAX),
         _ => return Vec::new(),
     };
     entry_candidates(matching, dir, quote_component)
 }
 
-/// The names in the typed directory that have this prefix.
+/// The names in the typed directory that have this prefix. None is left out, because the line
+/// editor tells the user how many there are.
 pub(super) fn entry_candidates(
     matching: Completions,
     dir: &str,
     escape_name: fn(&str) -> String,
 ) -> Vec<Pair> {
-    let omitted = matching.total - matching.first_matches.len();
     let candidate = |(name, is_directory): &(String, bool)| {
         let slash = if *is_directory { "/" } else { "" };
         let end = if matching.total == 1 && !is_directory { " " } else { slash };
@@ -93,12 +90,7 @@ pub(super) fn entry_candidates(
             replacement: format!("{dir}{}{end}", escape_name(name)),
         }
     };
-    let mut candidates: Vec<_> = matching.first_matches.iter().map(candidate).collect();
-    if omitted > 0 {
-        let display = format!("... and {omitted} more");
-        candidates.push(Pair { display, replacement: format!("{dir}{}", matching.common_prefix) });
-    }
-    candidates
+    matching.first_matches.iter().map(candidate).collect()
 }
 
 /// A name as a component of a path at our prompt.
