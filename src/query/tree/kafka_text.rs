@@ -14,6 +14,25 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 impl Tree<'_> {
+    /// The value of a leaf of Kafka's tree that holds only one, unescaped.
+    pub(crate) fn single_value(&self, node: &Node) -> Option<String> {
+        match node {
+            Node::ProgramVersion => Some(env!("CARGO_PKG_VERSION").to_owned()),
+            // Kafka wraps this one in Java's `Optional[...]`.
+            Node::Object(Id::Feature(name)) if **name == *METADATA_VERSION => {
+                let ObjectData::FeatureLevel(level, _) = self.object(node)?.data() else {
+                    return None;
+                };
+                Some(super::metadata_version_name(level?).into_owned())
+            }
+            Node::TopicField(..)
+            | Node::Object(Id::Feature(_) | Id::Config(..) | Id::Quota(..) | Id::ProducerIds) => {
+                self.metadata_shell_text(node)
+            }
+            _ => None,
+        }
+    }
+
     /// The text MetadataShell prints for a leaf under `/image`, without the final newline. `None`
     /// for directories and nodes outside Kafka's tree.
     pub fn metadata_shell_text(&self, node: &Node) -> Option<String> {

@@ -78,7 +78,7 @@ fn exit_status_and_stderr() {
         (vec!["verify".into(), arg(&text).into()], 2, &["a text file"]),
         (vec!["verify".into(), arg(&kafka_4_4).into()], 0, &[]),
         (vec!["verify".into(), arg(&intact).into(), "--at".into(), "1".into()], 2, &["'--at'"]),
-        // A rule violation in the state is not file damage: only `info` and /problems report it.
+        // A rule violation in the state is not file damage: only `info` and `audit` report it.
         (ls(&marked), 0, &[]),
         (with(&marked, &["--strict"]), 0, &[]),
         (ls(&path_of("nothing")), 2, &["nothing: No such file or directory"]),
@@ -407,7 +407,7 @@ fn near_misses_get_suggestions() {
         (&["diff", path], 2, "`kraftlens diff --help`"),
         (&["info", path, "--nope"], 2, "`kraftlens info --help`"),
         (&["cat", path, "/image/features/metadata.version"], 0, "4.4-IV2"),
-        (&["cat", path, "/image/features/group.version"], 0, "group.version"),
+        (&["cat", path, "/image/features/group.version"], 0, "1\n"),
         (&["history", path, "metadata.version"], 0, "metadata.version: 4.4-IV2"),
         (&["history", path, "/image/features/metadataVersion"], 0, "metadata.version: 4.4-IV2"),
     ] {

@@ -1,4 +1,4 @@
-//! `cat`: the page of an object, or the fields of a tree entry.
+//! `cat`: the page of an object, the value of a leaf, or the fields of another tree entry.
 
 use super::entries::{
     EntryArgs, Lookup, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note,
@@ -31,7 +31,8 @@ const MAX_COMPLETE_PAGES: usize = 5;
 
 /// Show the details of a topic, broker, user or other object
 ///
-/// A deleted topic or broker is shown in its last state. JSON omits deleted objects.
+/// A path to a single value prints only that value. A deleted topic or broker is shown in its last
+/// state, except in JSON.
 ///
 /// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. To take a name
 /// literally, put it in double quotes.
@@ -152,6 +153,7 @@ fn show_text<'a>(
         background: &background,
         prints_complete_pages: true,
         is_first: true,
+        follows_page: false,
         has_printed_page: false,
     };
 
@@ -167,12 +169,15 @@ fn show_text<'a>(
         }
 
         has_failed |= cwd.report_if_missing(argument, &lookup, console);
+        let prints_values = lookup.is_path && !args.verbose;
         let nodes = lookup.nodes;
         printer.prints_complete_pages = nodes.len() <= MAX_COMPLETE_PAGES;
         for node in &nodes {
             if is_directory_without_fields(node) {
                 report_directory(&tree.path(node), console);
                 has_failed = true;
+            } else if prints_values && let Some(value) = tree.single_value(node) {
+                printer.print_value(&value, console)?;
             } else {
                 printer.print_node(node, console)?;
             }
@@ -246,6 +251,8 @@ struct TextPrinter<'p, 'a> {
     background: &'p dyn Deref<Target = PageBackground>,
     prints_complete_pages: bool,
     is_first: bool,
+    /// Whether the last entry had a title, rather than only a value.
+    follows_page: bool,
     has_printed_page: bool,
 }
 
@@ -254,7 +261,17 @@ impl TextPrinter<'_, '_> {
         if !std::mem::take(&mut self.is_first) {
             writeln!(console.out)?;
         }
+        self.follows_page = true;
         writeln!(console.out, "{}", console.paint.colorize(Tone::Heading, title))
+    }
+
+    /// As in Kafka's shell, nothing else is printed, so that a script can use the value.
+    fn print_value(&mut self, value: &str, console: &mut Console<'_>) -> io::Result<()> {
+        if std::mem::take(&mut self.follows_page) {
+            writeln!(console.out)?;
+        }
+        self.is_first = false;
+        writeln!(console.out, "{}", escape(value))
     }
 
     /// Returns whether the files have the subject.

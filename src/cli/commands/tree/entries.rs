@@ -4,7 +4,7 @@ use super::suggest::{object_in_path, report_missing};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
-use crate::model::{Fields, Id, Selector, selected_paths};
+use crate::model::{Fields, Id, Kind, Selector, selected_paths};
 use crate::query::tree::{Node, StatusMark, Tree, push_component};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -12,6 +12,9 @@ use serde::Serialize;
 use std::borrow::Cow;
 use std::io::{self, Write};
 use std::path::PathBuf;
+
+const PROBLEMS_NOTE: &str = "/problems lists only what is wrong with the metadata files. For the \
+    problems of the cluster, run `kraftlens audit PATH`";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct EntryArgs {
@@ -145,6 +148,10 @@ impl<'a> WorkingDir<'a> {
         for argument in arguments {
             let lookup = self.look_up(argument);
             is_missing |= self.report_if_missing(argument, &lookup, console);
+            // An empty listing must not pass for a healthy cluster.
+            if lookup.nodes == [Node::Objects(Kind::Problem)] {
+                let _ = console.note(PROBLEMS_NOTE);
+            }
             found.extend(lookup.nodes);
         }
         (found, is_missing)
@@ -154,6 +161,7 @@ impl<'a> WorkingDir<'a> {
     pub(super) fn look_up(&self, argument: &str) -> Lookup {
         let path = self.absolute_path(argument);
         let mut nodes = self.tree.find(&path);
+        let is_path = !nodes.is_empty();
         let name = argument.parse::<ObjectName>().ok();
         for reading in name.iter().flat_map(ObjectName::readings) {
             if nodes.is_empty() {
@@ -162,7 +170,7 @@ impl<'a> WorkingDir<'a> {
             }
         }
         if !nodes.is_empty() {
-            return Lookup { nodes, missing_object: None };
+            return Lookup { nodes, is_path, missing_object: None };
         }
 
         let image = self.tree.state().image();
@@ -177,7 +185,7 @@ impl<'a> WorkingDir<'a> {
                 matches!(resolved.presence, Presence::Removed(_) | Presence::CreatedLater(_))
             }),
         };
-        Lookup { nodes, missing_object }
+        Lookup { nodes, is_path, missing_object }
     }
 
     /// Reports an argument without a match on stderr. Returns whether the command has failed.
@@ -201,6 +209,8 @@ impl<'a> WorkingDir<'a> {
 /// What an ENTRY names.
 pub(super) struct Lookup {
     pub(super) nodes: Vec<Node>,
+    /// Whether they were found by their path, rather than as objects.
+    pub(super) is_path: bool,
     /// If there are no nodes: what the files know of the object, unless the entry is just a path.
     pub(super) missing_object: Option<ResolvedName>,
 }

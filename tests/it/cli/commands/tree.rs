@@ -117,3 +117,47 @@ fn ls_and_find_print_csv() {
         ls[..2]
     );
 }
+
+const DEMO_NODE: &str = "sample-snapshots/demo/controller-3001";
+
+#[test]
+fn cat_of_a_leaf_with_one_value_prints_only_that() {
+    let cat = |args: &[&str]| kraftlens([&["cat", DEMO_NODE], args].concat()).out;
+    for path in [
+        "/image/topics/byName/orders/id",
+        "/image/topics/byName/*/name",
+        "/image/configs/*/*",
+        "/image/clientQuotas/*/*",
+        "/image/producerIds/nextProducerId",
+    ] {
+        assert_eq!(cat(&[path]), cat(&[path, "-o", "kafka"]), "{path}");
+    }
+    assert_eq!(cat(&["/image/topics/byName/orders/name"]), "orders\n");
+    assert!(!cat(&["/image/features/metadataVersion"]).trim_end().contains(['\n', '[']));
+
+    for page in [
+        &["/image/features/metadataVersion", "-v"][..],
+        &["feature:metadata.version"],
+        &["/image/topics/byName/orders/0"],
+        &["/image/provenance"],
+    ] {
+        assert!(cat(page).lines().count() > 2, "{page:?}");
+    }
+}
+
+#[test]
+fn listing_of_problems_points_to_audit() {
+    let during_outage = kraftlens(["ls", DEMO_NODE, "/problems"]);
+    assert_eq!(during_outage.status, 0);
+    assert!(during_outage.err.contains("kraftlens audit"), "{}", during_outage.err);
+    assert_eq!(kraftlens(["ls", DEMO_NODE, "/"]).err, "");
+}
+
+#[test]
+fn completion_offers_every_name_and_nothing_else() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = crate::support::large::write_snapshot(dir.path(), 1_100, 1);
+    let names = kraftlens(["complete", "--", "ls", arg(&file), "/image/topics/byName/"]).out;
+    assert_eq!(names.lines().count(), 1_100);
+    assert!(names.lines().all(|name| name.ends_with('/')));
+}
