@@ -20,7 +20,8 @@ use crate::kafka::secrets::{is_masked_value, is_secret_config};
 use crate::log::ServerProperties;
 use crate::model::{Id, Kind, Object, RecordSubject, was_set_again};
 use crate::source::RecordRef;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::convert::Infallible;
 
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
 /// A topic that was created or deleted is one change, with its partitions and configs. So are the
@@ -380,6 +381,27 @@ impl<'a> Comparison<'a> {
             count_and_emit((None, outcome))?;
         }
         Ok(totals)
+    }
+
+    /// The worst risk of each changed object that has one. There may be millions of partitions, so
+    /// they are not compared.
+    pub(crate) fn worst_risks_without_partitions(&self) -> HashMap<Id, RiskCode> {
+        let mut risks = HashMap::new();
+        let Ok(()) = for_each_difference::<_, Infallible>(
+            self.images,
+            self.selection.is_cross_cluster,
+            |kind| kind != Kind::Partition,
+            |difference, object| self.judge(difference, object),
+            &mut |outcome| {
+                if let DifferenceOutcome::Change(change) = outcome
+                    && let Some(risk) = change.worst_risk()
+                {
+                    risks.insert(change.difference.id, risk);
+                }
+                Ok(())
+            },
+        );
+        risks
     }
 
     /// Like [`Self::run`], but by risk level, the worst first. There may be millions of changes, so

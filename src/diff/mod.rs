@@ -27,7 +27,7 @@ pub(crate) use describe::{
 };
 pub(crate) use replica_change::ReplicaChange;
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
-pub(crate) use risk::{StepRater, decides_what_is_kept, is_high_risk_config_change};
+pub(crate) use risk::{StepRater, decides_what_is_kept, is_high_risk_config_change, rate_lone_acl};
 pub use selection::{Selection, SelectionTerm};
 pub(crate) use server_properties::server_properties_differences;
 pub use state_lines::write_state_lines;

@@ -103,6 +103,15 @@ impl RiskAssessor<'_> {
     }
 }
 
+/// The risk of adding an ACL, if no other one decides about the same requests.
+pub(crate) fn rate_lone_acl(acl: &Acl) -> Option<R> {
+    let access = Access::new(&acl.scope, acl.operations())?;
+    if !acl.is_allow() {
+        return Some(R::AclNarrowed);
+    }
+    Some(if access.is_wide() { R::AclOpenedWidely } else { R::AclWidened })
+}
+
 fn read_acl(image: &Image, authorizer: &Authorizer, record: Option<RecordRef>) -> Option<Acl> {
     Acl::read(image.records(), record?, authorizer.acls.supports_ranges)
 }
@@ -191,7 +200,10 @@ impl Access {
     /// Wide access gets both codes, so that a gate on the first misses nothing.
     fn report_opened(&self, found: &mut RiskList) {
         found.add_with_details(R::AclWidened, self.describe());
+        found.add_if(self.is_wide(), R::AclOpenedWidely);
+    }
 
+    fn is_wide(&self) -> bool {
         let Scope { principal, resources, .. } = &self.scope;
         let is_public = [Principal::Everyone, Principal::new("User:ANONYMOUS")].contains(principal);
         // Ordinary clients create topics, and often may use any group or transactional ID.
@@ -201,6 +213,6 @@ impl Access {
                 .operations
                 .iter()
                 .any(|it| *it != AclOperation::CREATE && !is_harmless_operation(*it));
-        found.add_if((is_public && !self.is_harmless()) || is_administration, R::AclOpenedWidely);
+        (is_public && !self.is_harmless()) || is_administration
     }
 }

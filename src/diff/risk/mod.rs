@@ -17,6 +17,7 @@ mod steps;
 mod topic_configs;
 mod values;
 
+pub(crate) use acls::rate_lone_acl;
 pub use code::{RiskCode, RiskLevel};
 pub(crate) use configs::decides_what_is_kept;
 pub(crate) use steps::StepRater;
@@ -28,6 +29,7 @@ use crate::image::{Image, State, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Mistake;
 use crate::log::ServerProperties;
+use crate::model::access::Acl;
 use crate::model::{DerivedState, Id, Value};
 use config_view::ConfigView;
 use configs::{ConfigPlace, Transition};
@@ -35,6 +37,7 @@ use security::AccessFacts;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 use topic_configs::InheritedEffect;
+use values::ValueChange;
 
 /// With fewer replicas or voters, one failure during a restart is an outage.
 const MIN_SAFE_COPIES: usize = 3;
@@ -265,6 +268,19 @@ impl RiskList {
 }
 
 impl Difference {
+    /// The risk of a config's change or of a new ACL, without the rest of the state. `image` is any
+    /// image of the same log.
+    pub(crate) fn isolated_risk(&self, image: &Image) -> Option<RiskCode> {
+        match &self.id {
+            Id::Config(resource, key) => {
+                let [old, new] = self.old_and_new("value").map(|value| value?.as_text());
+                ValueChange::new(ConfigResourceType(resource.kind), key, old, new).rate()
+            }
+            Id::Acl(_) => rate_lone_acl(&Acl::read(image.records(), self.after_record?, true)?),
+            _ => None,
+        }
+    }
+
     /// Whether a numeric field is lower than it was.
     fn has_decreased(&self, name: &str) -> bool {
         matches!(self.old_and_new_numbers(name), [Some(old), Some(new)] if new < old)

@@ -4,7 +4,7 @@ use super::effects::{Effect, PartitionEffects};
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
-use crate::diff::Action;
+use crate::diff::{Action, RiskCode};
 use crate::history::EventSubject;
 use crate::log::Reset;
 use crate::model::{Id, ObjectKey, Value};
@@ -225,6 +225,8 @@ pub(crate) struct ObjectUpdate {
     pub id: Id,
     pub subject: EventSubject,
     pub action: Action,
+    /// What the change may do, judged without the rest of the state.
+    pub isolated_risk: Option<RiskCode>,
     /// Whether it was copied from ZooKeeper, and is older.
     pub is_migrated: bool,
     /// What happened, unescaped.

@@ -308,6 +308,7 @@ impl HistoryRecorder {
             id,
             subject,
             action,
+            isolated_risk: None,
             is_migrated: false,
             description,
             before: None,

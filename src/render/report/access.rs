@@ -1,13 +1,16 @@
 //! The report's tables of who has access, and who lost it.
 
+use super::importance::{Importance, Ratings};
 use super::markup::{
-    HeadingZone, MAX_ROWS, name_to_html, prose_to_html, table, text_to_html, truncation_note,
+    HeadingZone, MAX_ROWS, name_to_html, prose_to_html, ranked_table, text_to_html, truncation_note,
 };
 use crate::base::text::capitalize;
-use crate::history::HistoryBounds;
+use crate::diff::{RiskCode, rate_lone_acl};
+use crate::history::{HistoryBounds, PointInTime};
 use crate::image::Image;
 use crate::log::ServerProperties;
-use crate::model::access::{AccessFilter, AccessHistory, Right};
+use crate::model::Id;
+use crate::model::access::{AccessFilter, AccessHistory, Reason, Right};
 use crate::render::formats::fit::is_name_column;
 use crate::render::pages::access::{access_notes, rights_table, summarize_rights};
 use maud::{Markup, html};
@@ -17,6 +20,7 @@ pub(super) fn to_html(
     image: &Image,
     files: &[ServerProperties],
     bounds: HistoryBounds,
+    ratings: &Ratings,
     zone: HeadingZone,
 ) -> Markup {
     let history = AccessHistory::read(image, files);
@@ -31,21 +35,56 @@ pub(super) fn to_html(
         @for note in access_notes(&history, image, &filter) {
             p.intro { (prose_to_html(&note)) }
         }
-        @if !current.is_empty() { (rights_to_html(&current, "kraftlens access", zone)) }
+        (rights_to_html(&current, "kraftlens access", ratings, zone))
         @if !ended.is_empty() {
             h3 { "Revoked permissions" }
-            (rights_to_html(&ended, "kraftlens access --from", zone))
+            (rights_to_html(&ended, "kraftlens access --from", ratings, zone))
         }
     }
 }
 
-fn rights_to_html(rights: &[Right<'_>], command: &str, zone: HeadingZone) -> Markup {
-    let cells = rights_table(&rights[..rights.len().min(MAX_ROWS)], |time| zone.format(time));
-    let head: Vec<String> = cells[0].iter().map(|name| capitalize(name)).collect();
-    let rows = cells[1..].iter().map(|row| {
-        html! { tr { @for (column, cell) in cells[0].iter().zip(row) { td {
-            @if is_name_column(column) { (name_to_html(cell)) } @else { (text_to_html(cell)) }
-        } } } }
-    });
-    html! { (table(&head, rows)) (truncation_note(rights.len(), command)) }
+fn importance(right: &Right<'_>, ratings: &Ratings) -> Importance {
+    // Every other reason gives access to everything, or to everyone.
+    let Reason::Acl(acl) = right.reason else { return Importance::High };
+    // Wide access matters however old it is.
+    if rate_lone_acl(acl).is_some_and(RiskCode::is_high) {
+        return Importance::High;
+    }
+
+    let id = Id::Acl(acl.id);
+    if let Some(until) = acl.period.until
+        && ratings
+            .is_short_lived(id.clone(), PointInTime { offset: until.offset, time: until.time })
+    {
+        return Importance::ShortLived;
+    }
+    ratings.of_object(&id)
+}
+
+fn rights_to_html(
+    rights: &[Right<'_>],
+    command: &str,
+    ratings: &Ratings,
+    zone: HeadingZone,
+) -> Markup {
+    // All rights of a table have ended, or none has, so any of them gives the same columns.
+    let to_cells =
+        |right: &Right<'_>| rights_table(std::slice::from_ref(right), |time| zone.format(time));
+    let Some(first) = rights.first() else { return html! {} };
+    let columns = to_cells(first).remove(0);
+    let head: Vec<String> = columns.iter().map(|name| capitalize(name)).collect();
+
+    let to_row = |right: &&Right<'_>| {
+        let is_important = importance(right, ratings) == Importance::High;
+        html! { tr.important[is_important] {
+            @for (column, cell) in columns.iter().zip(&to_cells(right)[1]) { td {
+                @if is_name_column(column) { (name_to_html(cell)) } @else { (text_to_html(cell)) }
+            } }
+        } }
+    };
+    let ranked: Vec<_> = rights.iter().map(|right| (importance(right, ratings), right)).collect();
+    html! {
+        (ranked_table(&head, &ranked, MAX_ROWS, to_row))
+        (truncation_note(rights.len(), command))
+    }
 }

@@ -1,7 +1,8 @@
 //! The report's grid of the broker configs that differ.
 
+use super::importance::Importance;
 use super::markup::{
-    MAX_ROWS, nothing_found, severity_class, table, text_to_html, truncation_note,
+    MAX_ROWS, nothing_found, ranked_table, severity_class, text_to_html, truncation_note,
 };
 use crate::base::problem::Severity;
 use crate::model::DerivedState;
@@ -37,7 +38,16 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
         head.push("Remark".to_owned());
     }
 
-    let rows = notable.iter().take(MAX_ROWS).map(|row| {
+    let mut ranked = Vec::new();
+    for &row in &notable {
+        let importance = match severity(row) {
+            Some(Severity::Error) => Importance::High,
+            Some(Severity::Warning) => Importance::Medium,
+            _ => Importance::Low,
+        };
+        ranked.push((importance, row));
+    }
+    let to_row = |row: &&ConfigRow<'_>| {
         html! { tr.(severity_class(severity(row))) {
             td.what.key { (text_to_html(&row.comparison.key)) }
             @if fits {
@@ -47,13 +57,13 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
             }
             @if has_remarks { td.intro { (row.remark()) } }
         } }
-    });
+    };
     html! {
         p.intro {
             "Effective values."
             @if fits { " Nodes that agree share a column, and odd values are highlighted." }
         }
-        (table(&head, rows))
+        (ranked_table(&head, &ranked, MAX_ROWS, to_row))
         (truncation_note(notable.len(), "kraftlens list PATH config-differences"))
     }
 }

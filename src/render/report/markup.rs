@@ -1,5 +1,6 @@
 //! Pages, rows and tables as HTML.
 
+use super::importance::{Importance, Ratings};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::text::{
@@ -13,6 +14,7 @@ use crate::record::schema::snake_case;
 use crate::render::formats::fit::is_name_column;
 use crate::render::subject::{Mark, ProblemMarks, Subject};
 use crate::render::{Block, Page, Row, Tone, stopped_cluster_note};
+use itertools::Itertools as _;
 use maud::{Markup, html};
 use std::cmp::Reverse;
 
@@ -52,19 +54,9 @@ pub(super) fn nothing_found(derived: &DerivedState<'_>) -> Markup {
     }
 }
 
-/// A name that loses its middle on a screen if it is long. It can still be searched for, copied and
-/// printed in full.
+/// A name is never cut. It gets its width before the other cells of its row do.
 pub(super) fn name_to_html(name: &str) -> Markup {
-    const MAX_UNCUT_CHARS: usize = 40;
-    const END_CHARS: usize = 16;
-    let name = escape(name);
-    let end = name.char_indices().nth_back(END_CHARS - 1);
-    match end {
-        Some((index, _)) if name.chars().count() > MAX_UNCUT_CHARS => {
-            html! { span.name { span { (&name[..index]) } span { (&name[index..]) } } }
-        }
-        _ => html! { (name) },
-    }
+    html! { span.name { (escape(name)) } }
 }
 
 /// The zone that the heading of a report names, so that its tables need not repeat it. Sentences
@@ -143,13 +135,72 @@ pub(super) fn table(head: &[impl AsRef<str>], rows: impl Iterator<Item = Markup>
     }
 
     let (first, rest) = rows.split_at(UNFOLDED_ROWS);
-    html! {
-        (unfolded_table(head, first))
-        details.more {
-            summary { (counted(Thousands(rest.len() as u64), "more row", "more rows")) }
-            (unfolded_table(head, rest))
-        }
+    html! { (unfolded_table(head, first)) (folded_table(head, rest, "")) }
+}
+
+/// Keeps the `limit` most important items, and folds all but the first few of those. Each part of
+/// the table is in the order of `items`, which also decides between items of equal importance.
+pub(super) fn ranked_table<T>(
+    head: &[impl AsRef<str>],
+    items: &[(Importance, T)],
+    limit: usize,
+    to_row: impl Fn(&T) -> Markup,
+) -> Markup {
+    if items.len() <= MAX_ROWS_WITHOUT_FOLD {
+        return table(head, items.iter().map(|(_, item)| to_row(item)));
     }
+
+    let mut ranked = Vec::from_iter(0..items.len());
+    ranked.sort_by_key(|index| items[*index].0);
+    ranked.truncate(limit);
+    let lasting_count = ranked.partition_point(|index| items[*index].0 < Importance::ShortLived);
+    let (lasting, short_lived) = ranked.split_at(lasting_count);
+    let (unfolded, folded) = choose_unfolded(lasting, |index| items[index].0);
+
+    let rows = |indexes: &[usize]| -> Vec<Markup> {
+        indexes.iter().sorted().map(|index| to_row(&items[*index].1)).collect()
+    };
+    let skips_rows = unfolded.iter().any(|index| *index >= unfolded.len());
+    html! {
+        @if skips_rows {
+            p.intro { "These rows were chosen by importance. The others are folded." }
+        }
+        @if !unfolded.is_empty() { (unfolded_table(head, &rows(&unfolded))) }
+        (folded_table(head, &rows(&folded), ""))
+        (folded_table(head, &rows(short_lived), " about objects that came and went"))
+    }
+}
+
+/// Splits indexes, the most important first, into those that are shown and those that are folded.
+fn choose_unfolded(
+    ranked: &[usize],
+    importance: impl Fn(usize) -> Importance,
+) -> (Vec<usize>, Vec<usize>) {
+    let mut unfolded = Vec::new();
+    let mut folded = Vec::new();
+    // Each level has rows of its own, or many ordinary grants would hide the one revocation.
+    for level in ranked.chunk_by(|a, b| importance(*a) == importance(*b)) {
+        let share = match importance(level[0]) {
+            Importance::High => 30,
+            Importance::Medium | Importance::Low => 3,
+            Importance::Routine | Importance::ShortLived => 0,
+        };
+        let (first, rest) = level.split_at(share.min(level.len()));
+        unfolded.extend(first);
+        folded.extend(rest);
+    }
+
+    let free_rows = UNFOLDED_ROWS.saturating_sub(unfolded.len()).min(folded.len());
+    unfolded.extend(folded.drain(..free_rows));
+    (unfolded, folded)
+}
+
+/// Nothing if there are no rows. `about` follows their number.
+fn folded_table(head: &[impl AsRef<str>], rows: &[Markup], about: &str) -> Markup {
+    html! { @if !rows.is_empty() { details.more {
+        summary { (counted(Thousands(rows.len() as u64), "more row", "more rows")) (about) }
+        (unfolded_table(head, rows))
+    } } }
 }
 
 fn unfolded_table(head: &[impl AsRef<str>], rows: &[Markup]) -> Markup {
@@ -185,13 +236,16 @@ pub(super) fn object_table(
     derived: &DerivedState<'_>,
     kind: Kind,
     marks: &ProblemMarks,
+    ratings: &Ratings,
     zone: HeadingZone,
 ) -> Markup {
     let mut ids = derived.ids(kind);
-    // The fold must not hide a node that is down, or that a problem is about.
+    // The fold must not hide a node that is down, what a problem is about, or a risky change.
     ids.sort_by_cached_key(|id| {
         let severity = worst_mark(id, marks).map(|mark| mark.severity);
-        (Reverse(severity), matches!(id, Id::Broker(id) if derived.is_broker_unfenced(*id)))
+        let is_up = matches!(id, Id::Broker(id) if derived.is_broker_unfenced(*id));
+        let has_high_risk = ratings.of_object(id) == Importance::High;
+        (Reverse(severity), is_up, Reverse(has_high_risk))
     });
 
     let mut fields: Vec<&Field> = kind.fields().filter(|field| has_column(kind, field)).collect();
@@ -282,8 +336,9 @@ fn value_cell(column: &str, value: &Value, zone: HeadingZone) -> Markup {
             "before " (zone.format(*time))
         },
         _ if value.is_empty() => td { "–" },
-        Value::Text(text) if column == "rack" => td.rack { (name_to_html(text)) },
-        Value::Text(text) if is_name_column(column) => td { (name_to_html(text)) },
+        Value::Text(text) if column == "rack" || is_name_column(column) => td {
+            (name_to_html(text))
+        },
         _ => td { (value.format(ValueFormat::Inline)) },
     } }
 }

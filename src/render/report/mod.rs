@@ -6,6 +6,7 @@
 mod access;
 mod configs;
 mod events;
+mod importance;
 mod incidents;
 mod input_files;
 mod markup;
@@ -17,17 +18,20 @@ use super::subject::ProblemMarks;
 use super::{Page, Row, describe_not_checked, stopped_cluster_note};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
-use crate::base::text::{Thousands, capitalize, counted, escape, to_sentence, zone_name};
+use crate::base::text::{Thousands, counted, escape, to_sentence, zone_name};
+use crate::diff::RiskCode;
 use crate::evidence::describe_lost_records;
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
-use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds};
+use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, PointInTime};
 use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
+use importance::{Importance, Ratings};
 use markup::{
-    HeadingZone, MAX_ROWS, object_table, page_to_html, prose_to_html, table, text_to_html,
+    HeadingZone, MAX_ROWS, object_table, page_to_html, prose_to_html, ranked_table, table,
+    text_to_html,
 };
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use std::collections::BTreeMap;
@@ -73,6 +77,16 @@ pub(crate) struct ClusterReport<'a> {
     pub(crate) older_copies: Vec<CopyReceipt>,
     /// The history of the copy to keep, then one for each group of copies that diverged from it.
     pub(crate) histories_by_lineage: Vec<(Vec<NodeIndex>, ClusterHistory)>,
+}
+
+/// A change to an ACL, a credential, a token or a quota.
+struct AccessChange {
+    point: PointInTime,
+    offset: Option<Offset>,
+    summary: String,
+    risk: Option<RiskCode>,
+    /// Those whose copies have it.
+    nodes: Vec<NodeIndex>,
 }
 
 impl Report<'_> {
@@ -188,7 +202,8 @@ impl ClusterReport<'_> {
             .with_full_replay()
             .revealing_secrets(self.reveals_secrets);
         let marks = ProblemMarks::new(self.assessment);
-        let objects = |kind| object_table(&derived, kind, &marks, zone);
+        let ratings = self.rate_histories();
+        let objects = |kind| object_table(&derived, kind, &marks, &ratings[0], zone);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
         };
@@ -206,7 +221,7 @@ impl ClusterReport<'_> {
                 (self.source_nodes_note(nodes, fork))
                 @if let Some(timeline) = timeline {
                     (incidents::to_html(timeline.outages(fork), history, zone))
-                    (events::to_html(history, fork, zone))
+                    (events::to_html(history, &ratings[index], fork, zone))
                 }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
             } },
@@ -223,8 +238,10 @@ impl ClusterReport<'_> {
             },
             html! {
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
-                (access::to_html(state.image(), &self.server_properties, self.history_bounds, zone))
-                (self.access_changes(timelines.iter().any(Option::is_some)))
+                (access::to_html(
+                    state.image(), &self.server_properties, self.history_bounds, &ratings[0], zone
+                ))
+                (self.access_changes(&ratings, timelines.iter().any(Option::is_some)))
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 @for (kind, name) in ACCESS_CONTROL_KINDS {
                     // The permissions above are the ACLs.
@@ -278,6 +295,16 @@ impl ClusterReport<'_> {
         } }
     }
 
+    /// In the order of [`Self::histories_by_lineage`].
+    fn rate_histories(&self) -> Vec<Ratings> {
+        let mut all = Vec::new();
+        for (nodes, history) in &self.histories_by_lineage {
+            let state = self.assessment.cluster.nodes[nodes[0]].state();
+            all.push(Ratings::new(history, state, &self.server_properties, self.history_bounds));
+        }
+        all
+    }
+
     fn verdict(&self, report: &Report<'_>, caveats: &[String]) -> Markup {
         let diagnosis = &self.assessment.diagnosis;
         let count = |severity| {
@@ -308,30 +335,45 @@ impl ClusterReport<'_> {
         } } }
     }
 
-    /// Every change, however many there are. Of diverged copies, each has its own.
-    fn access_changes(&self, has_history: bool) -> Markup {
-        let mut changes: BTreeMap<_, Vec<NodeIndex>> = BTreeMap::new();
-        for (nodes, history) in &self.histories_by_lineage {
-            for event in
-                history.expanded_events().into_iter().filter(|event| is_access_change(event))
-            {
-                let offset = history.coverage.real_offset(event.start.offset);
-                changes.entry((event.start, offset, event.summary())).or_default().extend(nodes);
+    /// Every change in log order. Of diverged copies, each has its own.
+    fn find_access_changes(&self, ratings: &[Ratings]) -> Vec<(Importance, AccessChange)> {
+        let mut changes = BTreeMap::new();
+        for ((nodes, history), ratings) in self.histories_by_lineage.iter().zip(ratings) {
+            for event in history.expanded_events() {
+                if !is_access_change(event) {
+                    continue;
+                }
+                let change = AccessChange {
+                    point: event.start,
+                    offset: history.coverage.real_offset(event.start.offset),
+                    summary: event.summary(),
+                    risk: ratings.own_risk(event),
+                    nodes: Vec::new(),
+                };
+                let key = (change.point, change.offset, change.summary.clone());
+                let (_, change) = changes.entry(key).or_insert((ratings.of_event(event), change));
+                change.nodes.extend(nodes);
             }
         }
+        changes.into_values().collect()
+    }
+
+    /// This table is never cut, however many changes there are.
+    fn access_changes(&self, ratings: &[Ratings], has_history: bool) -> Markup {
+        let changes = self.find_access_changes(ratings);
         let head = &["Time", "Offset", "Change", "Recorded on"]
             [..if self.histories_by_lineage.len() > 1 { 4 } else { 3 }];
         let zone = self.zone();
-        let rows = changes.iter().map(|((point, offset, summary), nodes)| {
+        let to_row = |change: &AccessChange| {
             html! { tr {
-                td.time { (zone.format(point.time)) }
-                td.number { @if let Some(offset) = offset { (offset) } }
-                td.what { (text_to_html(&capitalize(summary))) }
+                td.time { (zone.format(change.point.time)) }
+                td.number { @if let Some(offset) = change.offset { (offset) } }
+                (events::change_cell(&change.summary, change.risk))
                 @if head.len() > 3 {
-                    td { (text_to_html(&self.assessment.cluster.node_names(nodes))) }
+                    td { (text_to_html(&self.assessment.cluster.node_names(&change.nodes))) }
                 }
             } }
-        });
+        };
         html! {
             h3 { "Changes" }
             @if !has_history {
@@ -340,13 +382,13 @@ impl ClusterReport<'_> {
                 p.intro {
                     "In the period of the timeline, the log has "
                     @if changes.is_empty() { "no changes" }
-                    @else { (counted(changes.len(), "change", "changes")) }
+                    @else { (counted(Thousands(changes.len() as u64), "change", "changes")) }
                     " to ACLs, SCRAM users, delegation tokens and quotas."
                     @if self.assessment.cluster.best_node().state().image().is_incomplete() {
                         " Any changes in the records that could not be read are unknown."
                     }
                 }
-                @if !changes.is_empty() { (table(head, rows)) }
+                @if !changes.is_empty() { (ranked_table(head, &changes, usize::MAX, to_row)) }
             }
         }
     }

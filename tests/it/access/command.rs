@@ -147,7 +147,7 @@ fn nothing_is_claimed_about_a_gap() {
 fn report_has_the_rights_that_ended() {
     let log = log_with(&[rule(1, "ALLOW User:eve ALTER_CONFIGS t"), remove_acl(id(1))]);
     let report = kraftlens(["report", arg(log.path()), "--out", "-"]).out;
-    assert!(report.contains("<td>User:eve</td><td>DESCRIBE_CONFIGS, ALTER_CONFIGS</td>"));
+    assert!(report.contains(">User:eve</span></td><td>DESCRIBE_CONFIGS, ALTER_CONFIGS</td>"));
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{self, LogBuilder};
 use crate::support::{case, copy_dir, project, samples};
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
-use kraftlens::internal::record::record;
+use kraftlens::internal::record::{RecordBuilder, record};
 use regex::Regex;
 use std::fs;
 use std::path::Path;
@@ -144,8 +144,8 @@ fn snapshot_has_no_timeline_and_no_count_of_changes() {
     );
 }
 
-fn acl(id: u16, user: &str) -> kraftlens::internal::record::RecordBuilder {
-    builder::acl(Uuid((u128::from(id) + 100).to_be_bytes()), ("t", 3), (user, "*"), 4, 3)
+fn acl(id: u16, user: &str) -> RecordBuilder {
+    builder::acl(acl_id(id), ("t", 3), (user, "*"), 4, 3)
 }
 
 #[test]
@@ -332,7 +332,7 @@ fn card_has_the_fault_then_the_action_then_the_background() {
 #[test]
 fn affected_topics_are_listed_with_the_worst_first() {
     let problems = section(&report(&[DEMO]), 1);
-    let topics = captures(r#"<td class="what">([^<]*)"#, &problems);
+    let topics = captures(r#"<td class="what"><span class="name">([^<]*)"#, &problems);
     assert_eq!((topics.len(), &*topics[0]), (20, "audit"));
 
     let healthy = report(&[arg(&samples().join("kafka-4.4.0-dynamic"))]);
@@ -360,12 +360,110 @@ fn topics_that_came_and_went_are_left_out_before_older_changes() {
         records.push(record("RemoveTopicRecord", 0).set("TopicId", id));
     }
 
-    // Events that are an hour apart are not folded.
+    let events = section(&hourly_report(&records, &[]), 2);
+    assert!(events.contains("These are 200 of"), "{events}");
+    assert!(unfolded(&events).contains("lasting"), "{events}");
+    assert!(!unfolded(&events).contains("temporary"), "{events}");
+}
+
+/// What a reader sees without a click.
+fn unfolded(html: &str) -> String {
+    Regex::new(r#"(?s)<details class="more">.*?</details>"#).unwrap().replace_all(html, "").into()
+}
+
+/// The report of records that are an hour apart, so that no events are grouped.
+fn hourly_report(records: &[RecordBuilder], args: &[&str]) -> String {
     let times = (1..).map(|hour| Timestamp(hour * 3_600_000));
     let dir = tempdir().unwrap();
-    LogBuilder::from_timed(times.zip(&records)).write(&dir.path().join("__cluster_metadata-0"));
+    LogBuilder::from_timed(times.zip(records)).write(&dir.path().join("__cluster_metadata-0"));
+    report(&[&[arg(dir.path())], args].concat())
+}
 
-    let events = section(&report(&[arg(dir.path())]), 2);
-    assert!(events.contains("These are 200 of"), "{events}");
-    assert!(events.contains("lasting"), "{events}");
+fn acl_id(id: u16) -> Uuid {
+    Uuid((u128::from(id) + 100).to_be_bytes())
+}
+
+fn acl_removal(id: u16) -> RecordBuilder {
+    record("RemoveAccessControlEntryRecord", 0).set("Id", acl_id(id))
+}
+
+fn all_on_every_topic(id: u16, user: &str) -> RecordBuilder {
+    builder::acl(acl_id(id), ("*", 3), (user, "*"), 2, 3)
+}
+
+#[test]
+fn objects_that_came_and_went_are_folded_unless_they_could_do_harm() {
+    let mut records = vec![builder::feature("metadata.version", 29), acl(0, "User:veteran")];
+    for run in 1..=30 {
+        let user = format!("ci-{run}");
+        records.extend([
+            builder::scram(&user, 1, 7, 4096),
+            acl(run, &format!("User:{user}")),
+            builder::config(4, "", "num.io.threads", Some("16")),
+            builder::config(4, "", "num.io.threads", None),
+            acl_removal(run),
+            record("RemoveUserScramCredentialRecord", 0).set("Name", &*user).set("Mechanism", 1i8),
+        ]);
+    }
+    records.extend([
+        acl_removal(0),
+        all_on_every_topic(99, "User:intruder"),
+        acl_removal(99),
+        builder::config(4, "", "log.retention.ms", Some("1000")),
+        builder::config(4, "", "log.retention.ms", None),
+    ]);
+    let page = hourly_report(&records, &[]);
+
+    let access = unfolded(&section(&page, 5));
+    assert!(!access.contains("ci-") && section(&page, 5).contains("ci-30"), "{access}");
+    // Each has a revoked permission and two changes.
+    for user in ["User:veteran", "User:intruder"] {
+        assert_eq!(access.matches(user).count(), 3, "{access}");
+    }
+    let events = unfolded(&section(&page, 2));
+    assert!(events.contains("log.retention.ms") && !events.contains("num.io.threads"), "{events}");
+}
+
+#[test]
+fn high_risks_are_neither_folded_nor_cut() {
+    let mut records = vec![
+        builder::feature("metadata.version", 29),
+        builder::topic("ledger", Uuid([1; 16])),
+        builder::acl(acl_id(0), ("ledger", 3), ("User:writer", "*"), 4, 3),
+        builder::acl(acl_id(1), ("ledger", 3), ("User:writer", "*"), 3, 3),
+    ];
+    records.extend((2..250).map(|id| acl(id, &format!("User:a{id}"))));
+    records.extend((2..250).map(acl_removal));
+    records.extend((250..500).map(|id| acl(id, &format!("User:a{id}"))));
+    records.extend([acl_removal(0), builder::acl(acl_id(500), ("*", 3), ("User:z", "*"), 3, 3)]);
+
+    let access = unfolded(&section(&hourly_report(&records, &["--from", "4"]), 5));
+    assert_eq!(captures("high risk: ([a-z-]+)", &access), ["locked-out", "acl-opened-widely"]);
+    for user in ["User:writer", "User:z"] {
+        assert!(access.contains(&format!(r#"<span class="name">{user}<"#)), "{access}");
+    }
+
+    // What happens after the period does not count.
+    let earlier = hourly_report(&records, &["--from", "4", "--to", "600"]);
+    assert!(!earlier.contains("high risk"));
+}
+
+#[test]
+fn many_grants_do_not_hide_a_revocation() {
+    let mut records = vec![builder::feature("metadata.version", 29), acl(0, "User:former")];
+    records.extend((1..40).map(|id| acl(id, &format!("User:a{id}"))));
+    records.push(acl_removal(0));
+
+    let access = unfolded(&section(&hourly_report(&records, &["--from", "2"]), 5));
+    assert!(
+        access.contains("ACL removed: User:former") && !access.contains("User:a39"),
+        "{access}"
+    );
+}
+
+#[test]
+fn long_name_is_one_piece_of_text() {
+    let user = "User:svc-payments-ledger-reconciler-eu-west-1-production";
+    let page = hourly_report(&[builder::feature("metadata.version", 29), acl(0, user)], &[]);
+    assert!(page.contains(&format!(r#"<span class="name">{user}</span>"#)));
 }
