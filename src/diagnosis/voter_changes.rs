@@ -7,11 +7,11 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{join_all_with_noun, join_with_noun};
 use crate::image::{BrokerList, Image};
-use crate::kafka::admin_commands::AdminCommand;
+use crate::kafka::admin_commands::{AdminCommand, Endpoints};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::STATIC_VOTERS_KEY;
-use crate::model::nodes::admin_endpoints;
+use crate::model::nodes::{admin_endpoints, admin_endpoints_without};
 use crate::predict::upgrade::{ClusterFeatures, RegisteredNode, RetirementKind};
 use std::collections::BTreeSet;
 
@@ -107,7 +107,8 @@ impl VoterChanges<'_> {
 
         if is_broker {
             let unregister = AdminCommand::UnregisterBroker(NodeId(id));
-            steps.push(self.with_command(format!("unregister broker {id}"), &unregister));
+            let command = unregister.command(&self.endpoints_without(id));
+            steps.push(Fix::new(format!("unregister broker {id}")).command(command));
         }
         steps
     }
@@ -136,7 +137,7 @@ impl VoterChanges<'_> {
         // It had to be stopped before it was decommissioned, and a start would have undone that.
         let is_marked = self.cluster.controllers.get(&id).is_some_and(|it| it.decommissioned);
         let stop_first = if is_stopped || is_marked { None } else { Some(self.describe_stop(id)) };
-        let command = command.command(&admin_endpoints(self.image));
+        let command = command.command(&self.endpoints_without(id));
         FixAction::Retire { verb, node: format!("controller {id}"), stop_first, command }.into()
     }
 
@@ -260,6 +261,14 @@ impl VoterChanges<'_> {
         let records = self.image.records();
         let mut partitions = self.image.topics().iter().flat_map(|topic| topic.partitions());
         partitions.any(|it| records.is_broker_in_list(it, BrokerList::Replicas, broker))
+    }
+
+    /// For a command that is run after node `id`, and any voter that left before it, has stopped.
+    fn endpoints_without(self, id: i32) -> Endpoints {
+        let mut stopped: Vec<i32> = self.image.quorum().voter_ids().iter().map(|it| it.0).collect();
+        stopped.retain(|voter| self.cluster.is_former_voter(*voter));
+        stopped.push(id);
+        admin_endpoints_without(self.image, &stopped)
     }
 
     fn with_command(self, action: String, command: &AdminCommand) -> Fix {

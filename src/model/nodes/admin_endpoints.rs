@@ -7,7 +7,12 @@ use crate::source::RecordRef;
 
 /// The first listener of a broker, preferably one that is up, and of each voter.
 pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
-    let brokers = image.cluster().brokers().values();
+    admin_endpoints_without(image, &[])
+}
+
+/// Like [`admin_endpoints`], for a command that is run after these brokers have been stopped.
+pub(crate) fn admin_endpoints_without(image: &Image, stopped: &[i32]) -> Endpoints {
+    let brokers = image.cluster().brokers().values().filter(|it| !stopped.contains(&it.id));
     let active = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
     let broker =
         active.chain(brokers).find_map(|broker| registered_address(image, broker.registration));

@@ -8,7 +8,9 @@ pub(crate) mod feature_update;
 mod node_history;
 mod releases;
 
-pub(crate) use admin_endpoints::{admin_endpoints, only_broker_address, voter_address};
+pub(crate) use admin_endpoints::{
+    admin_endpoints, admin_endpoints_without, only_broker_address, voter_address,
+};
 pub use broker_phase::BrokerPhase;
 pub(crate) use config_route::ConfigRoute;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};

@@ -25,7 +25,7 @@ use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
-use crate::model::nodes::admin_endpoints;
+use crate::model::nodes::admin_endpoints_without;
 use crate::predict::upgrade::{
     Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
     FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note,
@@ -364,7 +364,8 @@ pub(crate) fn preflight(
     files: &[ServerProperties],
 ) -> Preflight {
     let image = state.image();
-    let endpoints = &admin_endpoints(image);
+    let retired_ids: Vec<i32> = request.retirements.iter().map(|(_, id)| *id).collect();
+    let endpoints = &admin_endpoints_without(image, &retired_ids);
     let mut cluster = ClusterFeatures::from_image(image, overrides);
     let request = request.clone().adjust_for_features_tool(cluster.active_controller.release);
     let request = &request.adjust_for_rollback(&cluster);

@@ -200,6 +200,25 @@ fn a_retired_combined_node_is_unregistered_and_not_upgraded() {
 }
 
 #[test]
+fn no_command_is_sent_to_a_node_that_was_stopped() {
+    let files = case("combined-voter");
+    let servers = |id: &str| -> Vec<String> {
+        let answer = run_json(&["preflight", &files.path(""), "4.3", "--decommission", id]);
+        let commands =
+            items(&answer["steps"]).iter().filter_map(|it| it["command"]["argv"].as_array());
+        let pairs = commands.flat_map(|argv| argv.windows(2));
+        pairs
+            .filter(|pair| pair[0] == "--bootstrap-server")
+            .map(|pair| pair[1].to_string())
+            .collect()
+    };
+
+    assert!(servers("4").iter().all(|server| server.contains("node-1.")), "{:?}", servers("4"));
+    let without_first = servers("1");
+    assert!(!without_first.is_empty() && without_first.iter().all(|it| it.contains("node-2.")));
+}
+
+#[test]
 fn a_brokers_voter_list_does_not_decide_an_upgrade() {
     let files = case("broker-file");
     let log = files.path("node-3003");
