@@ -324,7 +324,10 @@ impl MomentSpec {
                         format!("just before {}: {cause}", HumanTime(first.start.time))
                     }
                     ProblemOnset::BeforeLog(first) => {
-                        format!("the problem is older than the log: {}", first.title())
+                        format!(
+                            "the problem is older than the first state that the files show: {}",
+                            first.title()
+                        )
                     }
                 };
                 let offset = history.last_healthy_offset(&log);

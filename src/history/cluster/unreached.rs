@@ -3,9 +3,11 @@
 //! history.
 
 use crate::base::ids::Offset;
+use crate::diff::SelectionTerm;
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind,
 };
+use crate::image::State;
 use crate::log::Log;
 use std::collections::HashSet;
 use std::ops::Range;
@@ -23,6 +25,8 @@ impl ClusterHistory {
             return;
         }
 
+        let options = &with_topic_ids(options, log);
+
         // After a gap, the replay of the whole log has most events already, and knows more names.
         let known: HashSet<_> = self.expanded_events().into_iter().map(identify).collect();
         for (segments, offsets) in runs.into_iter().rev() {
@@ -38,6 +42,26 @@ impl ClusterHistory {
         self.events.sort_by_key(|event| event.start.offset);
         self.intervals.sort_by_key(|it| (it.start.offset, !it.began_before_log));
     }
+}
+
+/// Segments without a snapshot know a topic only by its ID, so one that is selected by name must be
+/// selected by that too.
+fn with_topic_ids(options: &HistoryOptions, log: &Log) -> HistoryOptions {
+    let mut options = options.clone();
+    if options.selection.only.is_empty() {
+        return options;
+    }
+
+    let snapshot_end = log.first_applied_offset().plus(-1);
+    let snapshot = State::read(Arc::new(log.with_cutoff(Some(snapshot_end))));
+    for term in options.selection.only.clone() {
+        if let SelectionTerm::Objects(selector) = term
+            && let Some(by_id) = selector.by_topic_id(snapshot.image())
+        {
+            options.selection.only.push(SelectionTerm::Objects(by_id));
+        }
+    }
+    options
 }
 
 /// The same for one record in any replay. An outdated state can hide a broker's event, and leave

@@ -410,6 +410,18 @@ impl Selector {
         }
     }
 
+    /// The same topic or partition, named by the ID that the topic has in `image`.
+    pub(crate) fn by_topic_id(&self, image: &Image) -> Option<Self> {
+        let id_of = |name: &NamePattern| {
+            Some(NamePattern::parse(&image.topics().by_name(name)?.id().to_string()))
+        };
+        match self {
+            Self::Named(Kind::Topic, name) => Some(Self::Named(Kind::Topic, id_of(name)?)),
+            Self::Partition(name, number) => Some(Self::Partition(id_of(name)?, *number)),
+            _ => None,
+        }
+    }
+
     /// Whether `image` has what it names. A config that has outlived its broker does not count.
     pub(crate) fn exists_in(&self, image: &Image) -> bool {
         // A static voter need not have a registration.

@@ -235,27 +235,34 @@ fn build_page(
 }
 
 /// How an object was when the period began, and its events since then. `options` select it.
-pub(super) fn add_story(
-    object: &Selector,
-    options: &HistoryOptions,
-    log: &Arc<Log>,
-    page: &mut Page,
-) {
+pub(super) fn story_page(object: &Selector, options: &HistoryOptions, log: &Arc<Log>) -> Page {
     let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
     let first_batch = first_batch_of_period(log, options.bounds);
     pass.read_batches(0..first_batch);
-    // A history that begins before a reset does not begin with a state of this log.
-    if log.former().is_none_or(|former| options.bounds.before_reset(&former.reset).is_none()) {
-        add_state_at_start(object, pass.replay().image(), options, page);
-    }
+    let state_at_start = describe_state_at_start(object, pass.replay().image(), options);
 
     pass.read_batches(first_batch..log.batch_count());
     let history = pass.finish_with_observer().1.finish();
-    add_problems_at_start(&history.problems_at_start(options.bounds), false, page);
+    let gaps = history.coverage.gaps(options.bounds);
+    let mut page = gaps_page(&gaps);
+
+    // No state is known before a reset, or for the records that are older than the snapshot.
+    let begins_before_reset =
+        log.former().is_some_and(|former| options.bounds.before_reset(&former.reset).is_some());
+    let begins_before_snapshot =
+        Coverage::with_former_logs(log).gaps(options.bounds).first() != gaps.first();
+    if !begins_before_reset && !begins_before_snapshot && !state_at_start.is_empty() {
+        page.blank_line();
+        page.line("At the start", Tone::Heading);
+        page.rows(state_at_start);
+    }
+
+    add_problems_at_start(&history.problems_at_start(options.bounds), false, &mut page);
     let mut days = DayHeadings::default();
     for event in &history.events {
-        add_event(event, 0, false, &mut days, page);
+        add_event(event, 0, false, &mut days, &mut page);
     }
+    page
 }
 
 /// The index of the first batch that has a record of the period. A snapshot is before any period.
@@ -272,7 +279,7 @@ fn first_batch_of_period(log: &Log, bounds: HistoryBounds) -> usize {
     log.split_batches_at_offset(last_before).0
 }
 
-fn add_state_at_start(object: &Selector, image: &Image, options: &HistoryOptions, page: &mut Page) {
+fn describe_state_at_start(object: &Selector, image: &Image, options: &HistoryOptions) -> Vec<Row> {
     const MAX_ROWS: usize = 20;
     // A topic stands for its partitions, and a broker for its hundreds of static configs.
     let is_shown = |kind| match kind {
@@ -282,17 +289,12 @@ fn add_state_at_start(object: &Selector, image: &Image, options: &HistoryOptions
     };
     let (lines, omitted_count) =
         describe_state(image, &options.selection, &is_shown, MAX_ROWS, options.reveals_secrets);
-    if lines.is_empty() {
-        return;
-    }
 
     let mut rows: Vec<Row> = lines.into_iter().map(|line| Row::prose("-", line)).collect();
     if omitted_count > 0 {
         rows.push(Row::prose("-", format!("and {} more", Thousands(omitted_count))));
     }
-    page.blank_line();
-    page.line("At the start", Tone::Heading);
-    page.rows(rows);
+    rows
 }
 
 /// What was already wrong with an object when a period began. Finding out takes a replay.

@@ -84,9 +84,7 @@ pub(super) fn run(
     if args.lists_records() {
         printer.end(&mut out)?;
     } else {
-        let mut page = gaps_page(&gaps);
-        super::cluster::add_story(object, options, &log, &mut page);
-        printer.end_story(page, &mut out)?;
+        printer.end_story(super::cluster::story_page(object, options, &log), &mut out)?;
     }
     out.flush()?;
     drop(out);
