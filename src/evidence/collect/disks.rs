@@ -3,6 +3,7 @@
 
 use super::configs::beside;
 use super::{Collector, MAX_NODES};
+use crate::base::ids::NodeId;
 use crate::base::sort::sort_by_key;
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
@@ -64,6 +65,7 @@ impl Collector<'_> {
             }
 
             let owner = find_owner_by_identity(nodes, &dir, |path| self.is_named_by_config(path))
+                .map(|owner| self.find_host_of_surplus_disk(nodes, &dir, owner).unwrap_or(owner))
                 .or_else(|| self.find_owner_by_place(nodes, &dir))
                 .filter(|&owner| !self.takes_place_of(&dir, &nodes[owner]));
             if let Some(owner) = owner {
@@ -75,6 +77,37 @@ impl Collector<'_> {
                 nodes.extend(self.load_node(None, vec![dir]));
             }
         }
+    }
+
+    /// The other node that is configured with a disk, if the node whose ID it has lacks none. It is
+    /// then a clone or has a wrong ID, and must not make the replicas of that node duplicates.
+    fn find_host_of_surplus_disk(
+        &self,
+        nodes: &[Node],
+        dir: &LogDir,
+        owner: usize,
+    ) -> Option<usize> {
+        let owner = &nodes[owner];
+        if owner.path().parent() == dir.path.parent() || !self.is_named_by_config(&dir.path) {
+            return None;
+        }
+
+        let host_id = self.config_near(&dir.path)?.node_id().map(NodeId);
+        if host_id == owner.id() || !self.has_all_its_disks(owner) {
+            return None;
+        }
+        nodes.iter().position(|it| it.id() == host_id && it.path().parent() == dir.path.parent())
+    }
+
+    /// Whether each directory in the `server.properties` of a node is there, and has its ID.
+    fn has_all_its_disks(&self, node: &Node) -> bool {
+        let Some(config) = self.config_near(node.path()) else { return false };
+        config.metadata_and_log_dirs().into_iter().all(|named| {
+            let path = beside(node.path(), named);
+            let file =
+                MetaProperties::load(&self.storage_for(&path), &path.join("meta.properties"));
+            file.is_ok_and(|file| file.is_some_and(|it| it.node_id == node.id()))
+        })
     }
 
     /// Whether the `server.properties` beside a formatted directory has the metadata log in it.

@@ -8,8 +8,8 @@ use super::partition_dir::PartitionDir;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Offset, Uuid};
 use crate::log::{
-    BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, LogOptions, MetaProperties, ReadDepth,
-    SideFileError, file_name,
+    BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, LogOptions, MAC_ATTRIBUTES_DIR, MetaProperties,
+    ReadDepth, SideFileError, file_name,
 };
 use crate::source::{DirEntry, EntryKind, FilePermissions, Links, Storage, Volume};
 use rayon::prelude::*;
@@ -205,6 +205,9 @@ impl LogDir {
             }
             match DirName::parse(&name) {
                 DirName::Metadata => self.metadata_dir = Some(entry.path.clone()),
+                // The Finder adds it to each zip.
+                DirName::Unexpected
+                    if name == MAC_ATTRIBUTES_DIR && self.storage.archive().is_some() => {}
                 // A symlink may point to a file, so report only real directories.
                 DirName::Unexpected if entry.kind == EntryKind::Dir => {
                     self.unexpected_dirs.push(name.into());

@@ -44,7 +44,7 @@ pub(crate) const BUNDLED_PARTITIONS_FILE: &str = "summaries.jsonl";
 pub(crate) const SINGLE_FILES_SUFFIX: &str = ".single-files";
 
 /// Where the Finder puts a stub for each file that it zips.
-const MAC_ATTRIBUTES_DIR: &str = "__MACOSX";
+pub(crate) const MAC_ATTRIBUTES_DIR: &str = "__MACOSX";
 
 const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
 

@@ -229,3 +229,45 @@ fn zookeeper_broker_needs_no_topic_ids() {
 
     assert_eq!(status("audit", temp.path()), 0);
 }
+
+#[test]
+fn story_of_a_topic_has_the_records_before_the_snapshot() {
+    let moment = Moment::new("busy/healed");
+    let story = |folder, names: &[&str]| {
+        kraftlens(["history", arg(&moment.loose(folder, names)), "topic:sessions"]).out
+    };
+
+    // The second segment has the start of the outage, but not the name of the topic.
+    let with_earlier_segment = story("earlier", &[SECOND, THIRD, FOURTH, SNAPSHOT]);
+    assert!(with_earlier_segment.contains("broker 6"), "{with_earlier_segment}");
+    assert!(!with_earlier_segment.contains("At the start"), "{with_earlier_segment}");
+    assert!(story("snapshot", &[SNAPSHOT]).contains("At the start"));
+}
+
+#[test]
+fn clone_on_another_broker_makes_no_duplicates_of_the_original() {
+    let moment = Moment::new("busy/stopped");
+    let disk = moment.path.join("broker-4/data");
+    fs::remove_dir_all(&disk).unwrap();
+    copy_dir(&moment.path.join("broker-5/data"), &disk);
+
+    let cluster = only_cluster(&["audit", arg(&moment.path)]);
+    assert!(codes(&cluster).contains(&"identity-mismatch"));
+    assert!(!codes(&cluster).contains(&"duplicate-directory"));
+    assert!(!cluster["plan"].to_string().contains("broker-5/data/"), "{}", cluster["plan"]);
+}
+
+#[test]
+fn folder_that_the_finder_adds_to_a_zip_is_not_on_the_node() {
+    let moment = Moment::new("busy/stopped");
+    let node = moment.path.join("broker-5");
+    fs::create_dir(node.join("data/__MACOSX")).unwrap();
+    fs::write(node.join("data/__MACOSX/._meta.properties"), [0, 5, 0x16, 7]).unwrap();
+    let zip = moment.temp.path().join("Archive.zip");
+    super::archives::write_zip(&node, &zip, false);
+
+    for (path, is_reported) in [(&node, true), (&zip, false)] {
+        let cluster = only_cluster(&["verify", arg(path)]);
+        assert_eq!(codes(&cluster).contains(&"unexpected-directory"), is_reported);
+    }
+}
