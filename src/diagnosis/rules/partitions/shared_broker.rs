@@ -21,6 +21,12 @@ pub(super) fn name_shared_broker(context: &Context<'_>, violations: &mut Violati
     }
     let Some(shared) = find_shared(context, violations.rule) else { return };
 
+    if context.log().segments().is_empty() {
+        violations.add_fix(
+            "audit the whole metadata directory first. This is normal for a moment after a \
+             restart, and a snapshot does not show how long it has lasted",
+        );
+    }
     match (shared.lagging.as_slice(), shared.leader) {
         (&[follower], leader) => name_follower(follower, leader, violations),
         (_, Some(leader)) => name_leader(context, leader, &shared, violations),
