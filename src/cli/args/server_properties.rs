@@ -2,7 +2,8 @@
 
 use super::global::GlobalArgs;
 use crate::base::error::{Error, Result};
-use crate::evidence::collect;
+use crate::diagnosis::explain::ServerLog;
+use crate::evidence::{collect, has_node_configs};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::log::{
@@ -29,11 +30,13 @@ pub(crate) fn parse_voters(text: &str) -> std::result::Result<Voters, String> {
 /// config.
 fn read_server_properties(path: &Path) -> Result<ServerProperties> {
     let properties = ServerProperties::read_from_disk(path)?;
-    let is_broker_config = |key| definition(ConfigResourceType::BROKER, key).is_some();
-    if properties.entries().any(|(key, _)| is_broker_config(key)) {
+    let message = if !has_node_configs(&properties) {
+        "it has no Kafka node configs; expected a server.properties"
+    } else if is_server_log(path) {
+        "it is a server log; expected a server.properties"
+    } else {
         return Ok(properties);
-    }
-    let message = "it has no Kafka node configs; expected a server.properties";
+    };
     let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
     Err(Error::io(error, path))
 }
@@ -61,8 +64,23 @@ pub(crate) fn read_if_config(path: &Path) -> Result<Option<ServerProperties>> {
         let is_id = matches!(key, "node.id" | "broker.id");
         known_count += usize::from(!is_id && definition(ConfigResourceType::BROKER, key).is_some());
     }
-    let is_config = known_count * 2 > file.entries().count() || (is_named && known_count > 0);
+    let looks_like_config =
+        known_count * 2 > file.entries().count() || (is_named && known_count > 0);
+
+    // A template that failed leaves an empty file, and no check may pass that.
+    let is_config =
+        path.ends_with("server.properties") || (looks_like_config && !is_server_log(path));
     Ok(is_config.then_some(file))
+}
+
+/// Kafka logs all of its configs on startup, in lines that parse as properties.
+fn is_server_log(path: &Path) -> bool {
+    // A pipe can be read only once.
+    if may_be_config(path) || !Storage::Disk.is_file(path) {
+        return false;
+    }
+    let Ok(bytes) = ServerProperties::read_bytes(&Storage::Disk, path) else { return false };
+    ServerLog::read(&bytes[..]).is_ok_and(|log| log.has_log_entries)
 }
 
 /// Segments, snapshots and archives have zero bytes. Parsing one as text would only waste time.
@@ -321,7 +339,7 @@ impl GlobalArgs {
     ) -> Vec<ServerProperties> {
         let mut files = self.server_properties.clone();
         for file in found {
-            if files.iter().all(|known| known.node_id() != file.node_id()) {
+            if self.server_properties.iter().all(|known| known.node_id() != file.node_id()) {
                 files.push(file);
             }
         }

@@ -81,7 +81,7 @@ codes! {
     ExtremeValue = "extreme-value" High, "clients or brokers are unlikely to work with this value";
     QuotaTooLow = "quota-too-low" High, "clients are throttled almost to a standstill";
     NodesCutOff = "nodes-cut-off" High,
-        "the user that the nodes connect as can no longer log in, or lacks CLUSTER_ACTION";
+        "the nodes can no longer reach each other, log in, or use CLUSTER_ACTION";
     ClientsCutOff = "clients-cut-off" High,
         "clients lose a listener, a SASL mechanism, a protocol or their credentials";
     LockedOut = "locked-out" High,

@@ -82,6 +82,13 @@ impl Listeners {
         Self { all: all.collect(), between_brokers: None }
     }
 
+    /// Whether it has one of the other listeners, with the same name and port.
+    pub(super) fn serves_any_of(&self, others: &Self) -> bool {
+        self.all.iter().any(|listener| {
+            others.all.iter().any(|it| it.name == listener.name && it.port == listener.port)
+        })
+    }
+
     pub(super) fn assess_against(&self, before: &Self, found: &mut RiskList) {
         if self.all.is_empty() || before.all.is_empty() {
             return;

@@ -7,10 +7,14 @@ use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::diff::cross_cluster::find_counterpart;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
-use crate::kafka::configs::{ALLOW_EVERYONE_KEY, DangerousConfig, SUPER_USERS_KEY};
+use crate::kafka::configs::{
+    ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, DangerousConfig, SUPER_USERS_KEY,
+};
 use crate::kafka::secrets::is_masked_or_from_provider;
-use crate::log::ServerProperties;
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::model::Id;
 use crate::model::nodes::possible_releases;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::PoisonError;
 
@@ -38,9 +42,36 @@ impl RiskAssessor<'_> {
             "sasl.enabled.mechanisms" => self.assess_former_mechanisms(&values, found),
             name if Listeners::KEYS.contains(&name) => {
                 let before = Listeners::configured(&self.configs_before, self.former_node(node));
-                Listeners::configured(&self.configs_after, node).assess_against(&before, found);
+                let after = Listeners::configured(&self.configs_after, node);
+                after.assess_against(&before, found);
+
+                let registered = Listeners::registered(self.after, &Id::Controller(node));
+                if before.serves_any_of(&registered) && !after.serves_any_of(&registered) {
+                    let effect = "the other nodes know this controller by its former listener";
+                    found.add_with_effect(R::NodesCutOff, Some(effect.to_owned()));
+                }
             }
+            STATIC_VOTERS_KEY | BOOTSTRAP_SERVERS_KEY => self.assess_quorum_ports(&values, found),
             _ => {}
+        }
+    }
+
+    /// Another host may be an alias, so only the ports can show that a list leads to no controller.
+    fn assess_quorum_ports(&self, values: &ValueChange<'_>, found: &mut RiskList) {
+        fn port_of(address: &str) -> Option<u16> {
+            address.rsplit_once(':')?.1.parse().ok()
+        }
+        let mut ports = BTreeSet::new();
+        for controller in self.after.cluster().controllers().values() {
+            let addresses = self.after.records().listener_addresses(controller.registration);
+            ports.extend(addresses.into_iter().map(|(_, port)| port));
+        }
+
+        let old: BTreeSet<u16> = values.old_items().into_iter().filter_map(port_of).collect();
+        let new: BTreeSet<u16> = values.new_items().into_iter().filter_map(port_of).collect();
+        if !old.is_disjoint(&ports) && !new.is_empty() && new.is_disjoint(&ports) {
+            let effect = "no controller is registered with any of these ports";
+            found.add_with_effect(R::NodesCutOff, Some(effect.to_owned()));
         }
     }
 

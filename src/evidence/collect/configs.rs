@@ -8,6 +8,8 @@ use crate::evidence::NodeProfile;
 use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::definition;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, METADATA_DIR, ServerProperties, discover};
 use crate::source::{Storage, default_to_current_dir};
@@ -68,6 +70,14 @@ impl Collector<'_> {
 
         let dir = &node.log_dirs.first()?.path;
         let Some(config) = self.config_near(dir) else { return self.config_above(node) };
+        // The one in `config` may just be Kafka's example.
+        let is_example = config.path.ends_with("config/server.properties");
+        if !has_node_configs(&config) {
+            // It is no excerpt, but what a template leaves when it fails.
+            let belongs = !is_example && self.has_all_sibling_disks(node);
+            return belongs.then(|| config.into_complete());
+        }
+
         let configured = config.metadata_and_log_dirs();
         let has_same_id = config.node_id() == node.id().map(|id| id.0);
         let may_be_named = node.log_dirs.iter().any(|disk| self.is_named_by_config(&disk.path))
@@ -82,9 +92,7 @@ impl Collector<'_> {
         let belongs = if may_be_named {
             has_same_id || is_at_its_path || self.has_all_sibling_disks(node)
         } else {
-            // The directory was renamed, or the file has a typo. The one in `config` may just be
-            // Kafka's example.
-            let is_example = config.path.ends_with("config/server.properties");
+            // The directory was renamed, or the file has a typo.
             has_same_id
                 && configured
                     .iter()
@@ -276,6 +284,11 @@ impl Collector<'_> {
         }
         load_blank_node(self.storage_for(dir), dir, config.clone(), self.options)
     }
+}
+
+/// Whether a file sets anything that a Kafka node reads.
+pub(crate) fn has_node_configs(file: &ServerProperties) -> bool {
+    file.entries().any(|(key, _)| definition(ConfigResourceType::BROKER, key).is_some())
 }
 
 fn load_blank_node(

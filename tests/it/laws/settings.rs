@@ -61,6 +61,7 @@ fn each_mistake_is_reported_with_its_setting() {
         (&["node.id=${ID}"], doubt, "variable"),
         (&["node.id", "\u{feff}node.id=1"], refusal, "byte order mark"),
         (&["super.users=User:ANONYMOUS,User:admin"], refusal, "semicolon"),
+        (&["super.users=\"User:ANONYMOUS\""], refusal, "quotes"),
         (&["authorizer.class.name=kafka.security.authorizer.AclAuthorizer"], refusal, "authorizer"),
     ];
     for (changes, alarm, fact) in sweep::one_in(4, rows) {
@@ -172,4 +173,81 @@ fn empty_directory_is_bundled_if_its_configuration_is_given() {
     assert_eq!(plan.err, "");
     assert_eq!(plan.status, 0, "{}", plan.out);
     assert_eq!(assess_path(dir.path()).cluster.nodes.len(), 3);
+}
+
+#[test]
+fn empty_file_passes_no_check() {
+    let dir = cluster_with(1, &[]);
+    let file = dir.path().join("node-1/server.properties");
+    assert_eq!(kraftlens(["verify", arg(dir.path())]).status, 0);
+
+    fs::write(&file, "# rendering failed\n").unwrap();
+    assert_eq!(alarms(&assess_path(dir.path())).first(), Some(&(Error, "server-properties")));
+    assert_eq!(kraftlens(["audit", arg(&file)]).status, 1);
+}
+
+#[test]
+fn configs_in_a_server_log_are_no_server_properties() {
+    let dir = cluster_with(1, &[]);
+    let elsewhere = tempfile::tempdir().unwrap();
+    let path = elsewhere.path().join("attachment");
+    let configs = "\tnode.id = 1\n\tlog.retention.ms = null\n\tnum.io.threads = 8\n";
+
+    fs::write(&path, configs).unwrap();
+    assert_eq!(kraftlens(["audit", arg(dir.path()), arg(&path)]).status, 1);
+
+    fs::write(&path, format!("[2026-01-01 10:00:00,000] INFO KafkaConfig values:\n{configs}"))
+        .unwrap();
+    assert_eq!(kraftlens(["audit", arg(dir.path()), arg(&path)]).status, 0);
+    let named = ["audit", arg(dir.path()), "--server-properties", arg(&path)];
+    assert_eq!(kraftlens(named).status, 2);
+}
+
+#[test]
+fn gate_does_not_pass_a_file_that_cuts_its_node_off() {
+    let unchanged = cluster_with(1, &[]);
+    for (change, status) in [
+        ("controller.quorum.voters=1@a:7001,2@b:7002,3@c:7003", 1),
+        ("controller.quorum.voters=1@a:9301,2@b:9302,3@c:9303", 0),
+        ("listeners=PLAINTEXT://:9101,SASL_PLAINTEXT://:9201,CONTROLLER://:7001", 1),
+        ("listeners=PLAINTEXT://:9101,SASL_PLAINTEXT://:9201,CONTROLLER://:9301", 0),
+        // Without its ID, the file cannot be compared.
+        ("node.id", 2),
+        ("node.id=9", 2),
+    ] {
+        let changed = cluster_with(1, &[change]);
+        let output =
+            kraftlens(["diff", arg(unchanged.path()), arg(changed.path()), "--fail-on", "high"]);
+        assert_eq!(output.status, status, "{change}: {}{}", output.out, output.err);
+    }
+
+    let twin = cluster_with(3, &["node.id=2"]);
+    let gate = ["diff", arg(unchanged.path()), arg(twin.path()), "--fail-on", "high"];
+    assert_ne!(kraftlens(gate).status, 0);
+}
+
+#[test]
+fn given_file_is_compared_with_the_one_that_it_replaces() {
+    let dir = cluster_with(1, &[]);
+    let changed = cluster_with(1, &["log.retention.ms=1000"]);
+    for (source, status) in [(&changed, 1), (&dir, 0)] {
+        let file = source.path().join("node-1/server.properties");
+        let args = ["diff", arg(dir.path()), arg(dir.path()), "--server-properties", arg(&file)];
+        assert_eq!(kraftlens(args).status, status);
+    }
+}
+
+#[test]
+fn addresses_that_resemble_no_controller_get_a_warning() {
+    for (servers, expected) in [("old.example:7001", Some(Warning)), ("alias.example:9301", None)] {
+        let mut cluster = Cluster::saved("dynamic", "stopped");
+        let config = &mut cluster.node_mut("broker-4").config;
+        *config += &format!("\ncontroller.quorum.bootstrap.servers={servers}\n");
+        let temp = tempfile::tempdir().unwrap();
+        cluster.write(temp.path());
+
+        let answer = assess_path(temp.path());
+        let alarm = alarms(&answer).into_iter().find(|(_, code)| *code == "server-properties");
+        assert_eq!(alarm.map(|(severity, _)| severity), expected, "{}", describe(&answer));
+    }
 }

@@ -239,7 +239,7 @@ impl<'a> DiffInputs<'a> {
 
         // One copy has the same files for both of its states.
         let has_earlier_files =
-            first != second || !from.server_properties_in_series(first).is_empty();
+            args.paths.len() > 1 || !from.server_properties_in_series(first).is_empty();
         let before = DiffInput::new(first, before, !has_earlier_files, from);
         let after = DiffInput::new(second, after, true, of_second.with_moment(period.to));
         before.require_records()?;
@@ -282,6 +282,30 @@ impl<'a> DiffInputs<'a> {
                 }
             }
         }
+    }
+
+    /// A note if the second state has the file of a node under another `node.id`, or none. Files
+    /// are paired by that ID, so nothing in this one was compared.
+    pub(super) fn describe_file_without_node(&self) -> Option<String> {
+        if self.compares_by_name {
+            return None;
+        }
+        let files = &self.after.server_properties;
+        let cluster = self.after.state.image().cluster();
+        let is_registered =
+            |id: &i32| cluster.brokers().contains_key(id) || cluster.controllers().contains_key(id);
+        let count_files = |id: i32| files.iter().filter(|it| it.node_id() == Some(id)).count();
+
+        let mut former_ids = self.before.server_properties.iter().filter_map(|it| it.node_id());
+        let node = former_ids.find(|id| is_registered(id) && count_files(*id) == 0)?;
+        let stray = files.iter().find(|file| {
+            file.node_id().is_none_or(|id| !is_registered(&id) || count_files(id) > 1)
+        })?;
+        Some(format!(
+            "the server.properties of node {node} was not compared, because no file has its \
+             node.id any more; check the node.id in {}",
+            stray.path.display()
+        ))
     }
 
     /// A note for each state that has `server.properties` files which the other lacks.

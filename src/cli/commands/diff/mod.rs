@@ -119,8 +119,11 @@ pub(crate) fn run(
         ..selection
     };
     if depends_on_files(&selection) {
-        for note in inputs.describe_unpaired_files() {
-            global.queue_note(note);
+        match inputs.describe_file_without_node() {
+            Some(note) => global.queue_note(note),
+            None => {
+                inputs.describe_unpaired_files().into_iter().for_each(|it| global.queue_note(it))
+            }
         }
     }
     global.print_queued_messages(console);
@@ -166,9 +169,12 @@ pub(crate) fn run(
     let hidden_risks = comparison.risks_hidden_by_masking();
     let is_gate_blind =
         args.fail_on.iter().any(|gate| hidden_risks.iter().any(|risk| gate.is_about(*risk)));
-    outcome.has_failed = inputs.is_damaged()
-        || is_doubtful
-        || ((is_gate_blind || !inputs.is_complete()) && !outcome.is_negative_verdict);
+    let misses_file = args.fail_on != [FailOn::Never]
+        && depends_on_files(&selection)
+        && inputs.describe_file_without_node().is_some();
+    let may_miss_changes = is_gate_blind || misses_file || !inputs.is_complete();
+    outcome.has_failed =
+        inputs.is_damaged() || is_doubtful || (may_miss_changes && !outcome.is_negative_verdict);
 
     if !outcome.is_negative_verdict && !outcome.has_failed {
         outcome.has_failed =

@@ -58,6 +58,9 @@ fn find_wrong_separator(key: &str, kind: Type, value: &str) -> Option<(String, S
              super users"
         );
         Some((fault, format!("separate the entries of {key} with semicolons")))
+    } else if key == SUPER_USERS_KEY && value.trim().starts_with(['"', '\'']) {
+        let fault = format!("Kafka takes the quotes in {key} as a part of the users' names");
+        Some((fault, format!("remove the quotes around the value of {key}")))
     } else if kind == Type::List && value.contains(';') {
         let fault = format!("Kafka splits {key} at commas, so a semicolon is a part of an entry");
         Some((fault, format!("separate the entries of {key} with commas")))
