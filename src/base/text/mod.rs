@@ -45,7 +45,8 @@ pub(crate) use time::{
     BareTime, DAY_MS, HumanTime, JavaTime, JsonTime, WallTime, ZonedRfc3339, parse_time,
 };
 pub(crate) use width::{
-    PadLeft, PadRight, display_width, truncate_end, truncate_middle, truncate_start,
+    PadLeft, PadRight, display_width, truncate_distinctly, truncate_end, truncate_middle,
+    truncate_start,
 };
 
 use std::path::{Path, PathBuf};

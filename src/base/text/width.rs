@@ -1,6 +1,7 @@
 //! Terminal column widths. Escape text before measuring it: control characters have no defined
 //! width.
 
+use std::collections::HashSet;
 use std::fmt::{self, Write as _};
 use unicode_width::UnicodeWidthStr as _;
 
@@ -74,12 +75,56 @@ pub(crate) fn truncate_start(text: &str, columns: usize) -> String {
 /// The text if it fits into some columns, else its start, `…` and its end. Long names tend to
 /// differ at both.
 pub(crate) fn truncate_middle(text: &str, columns: usize) -> String {
+    truncate_after(text, columns.saturating_sub(1) / 2, columns)
+}
+
+/// The same with `head` columns before the `…`, which must be fewer than `columns`.
+fn truncate_after(text: &str, head: usize, columns: usize) -> String {
     if columns == 0 || bytes_that_fit(text.chars(), columns) == text.len() {
         return truncate_end(text, columns);
     }
-    let start = &text[..bytes_that_fit(text.chars(), (columns - 1) / 2)];
+    let start = &text[..bytes_that_fit(text.chars(), head)];
     let end_bytes = bytes_that_fit(text.chars().rev(), columns - 1 - display_width(start));
     format!("{start}…{}", &text[text.len() - end_bytes..])
+}
+
+/// Like [`truncate_middle`], for names that are shown together. If different names would then look
+/// the same, they lose another part: the one that leaves the most of them distinct.
+pub(crate) fn truncate_distinctly(names: &[&str], columns: usize) -> Vec<String> {
+    let distinct_names = count_distinct(names);
+    let mut best: Vec<String> = names.iter().map(|name| truncate_middle(name, columns)).collect();
+
+    // Moving the cut in steps shows more than a single character of a difference.
+    let mut heads: Vec<usize> = (0..columns).rev().step_by(4).collect();
+    heads.sort_by_key(|head| head.abs_diff(columns / 2));
+    for head in heads {
+        if count_distinct(&best) == distinct_names {
+            return best;
+        }
+        let cut: Vec<_> = names.iter().map(|name| truncate_after(name, head, columns)).collect();
+        if count_distinct(&cut) > count_distinct(&best) {
+            best = cut;
+        }
+    }
+
+    // What still looks the same differs too far from both ends.
+    let mut result = best.clone();
+    for (index, name) in names.iter().enumerate() {
+        let twins = names.iter().zip(&best).filter(|(it, cut)| *it != name && **cut == best[index]);
+        if let Some(shared) = twins.map(|(twin, _)| shared_prefix_bytes(name, twin)).min() {
+            let context = bytes_that_fit(name[..shared].chars().rev(), columns / 3);
+            result[index] = truncate_end(&format!("…{}", &name[shared - context..]), columns);
+        }
+    }
+    result
+}
+
+fn count_distinct(texts: &[impl AsRef<str>]) -> usize {
+    texts.iter().map(AsRef::as_ref).collect::<HashSet<&str>>().len()
+}
+
+fn shared_prefix_bytes(a: &str, b: &str) -> usize {
+    a.chars().zip(b.chars()).take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum()
 }
 
 #[cfg(test)]
@@ -94,6 +139,30 @@ mod tests {
         assert_eq!(PadRight("日本", 6).to_string(), "日本  ");
         assert_eq!(PadLeft("12", 4).to_string(), "  12");
         assert_eq!(PadLeft("12345", 4).to_string(), "12345");
+    }
+
+    #[test]
+    fn names_lose_the_part_that_they_share() {
+        let cut = |names: [&str; 2]| truncate_distinctly(&names, 13);
+        assert_eq!(
+            cut(["prod.eu.ledger.posted.v1", "prod.eu.orders.posted.v1"]),
+            ["prod.eu.ledg…", "prod.eu.orde…"]
+        );
+        assert_eq!(
+            cut([
+                "prod.europe.west.ledger.posted.avro.v1",
+                "prod.europe.west.orders.posted.avro.v1"
+            ]),
+            ["…est.ledger.…", "…est.orders.…"]
+        );
+
+        // These need no other cut than the usual one.
+        assert_eq!(
+            cut(["prod.eu.ledger.v1", "prod.eu.ledger.v2"]),
+            ["prod.e…ger.v1", "prod.e…ger.v2"]
+        );
+        assert_eq!(cut(["prod.eu.ledger.v1"; 2]), ["prod.e…ger.v1"; 2]);
+        assert_eq!(truncate_distinctly(&["日本", "日本語"], 0), ["", ""]);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Draws all tables. A long name loses its middle; other columns are cut or dropped from the right.
+//! Draws all tables. Names get their width first; other columns are cut or dropped from the right.
 //!
 //! ```text
 //!    name     partitions▼  offline  out of sync ›
@@ -6,7 +6,7 @@
 //!    payments           3        0            0
 //! ```
 
-use crate::base::text::{display_width, truncate_end, truncate_middle};
+use crate::base::text::{display_width, truncate_distinctly, truncate_end};
 use crate::tui::theme::{self, PaneFocus, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
@@ -21,8 +21,6 @@ const SYMBOL_WIDTH: usize = 3;
 const SOFT_MAX_TEXT_WIDTH: usize = 28;
 /// A text column is dropped rather than cut to less than this.
 const MIN_TEXT_WIDTH: usize = 10;
-/// The most that names take of the width while other columns wait for room.
-const MAX_NAME_PERCENT: usize = 40;
 /// A name up to this long is never cut to make room.
 const MIN_NAME_WIDTH: usize = 20;
 const MAX_WRAPPED_LINES: usize = 4;
@@ -34,10 +32,10 @@ enum ColumnKind {
     Text,
     /// It continues on the next lines. Only for the last column.
     Wrapped,
-    /// It loses its middle.
+    /// It is the last to be cut, and then keeps what tells it from its neighbors.
     Name,
     /// It takes all the room that it needs, since keys differ anywhere, except for the least that the
-    /// values beside it need. Beyond that it loses its middle.
+    /// values beside it need. Beyond that it is cut like a name.
     Key,
     /// Columns of this kind share what the others leave. A cell loses the end of its first span.
     Value,
@@ -59,6 +57,8 @@ pub(crate) struct Column {
     kind: ColumnKind,
     /// The widest cell so far. Columns never shrink while one scrolls.
     max_cell_width: usize,
+    /// The same without outliers. A name gets this much before the other columns have theirs.
+    usual_width: usize,
 }
 
 impl Column {
@@ -69,6 +69,7 @@ impl Column {
             has_status_color: false,
             kind: ColumnKind::Text,
             max_cell_width: display_width(title),
+            usual_width: 0,
         }
     }
 
@@ -120,12 +121,38 @@ impl Column {
         self.kind == ColumnKind::Number
     }
 
+    fn widen_to_fit(&mut self, mut cell_widths: Vec<usize>) {
+        cell_widths.sort_unstable();
+        let Some(widest) = cell_widths.pop() else { return };
+        self.max_cell_width = self.max_cell_width.max(widest);
+
+        // One name that is far longer than all others must not cost every row its columns.
+        let limit = cell_widths.pop().map_or(widest, |next| 2 * next.max(MIN_NAME_WIDTH));
+        self.usual_width = self.usual_width.max(widest.min(limit));
+    }
+
+    /// The width that it asks for while other columns wait for room.
+    fn modest_width(&self) -> usize {
+        match self.kind {
+            ColumnKind::Text | ColumnKind::Value | ColumnKind::Wrapped => {
+                self.max_cell_width.min(SOFT_MAX_TEXT_WIDTH)
+            }
+            _ => self.max_cell_width,
+        }
+    }
+
+    /// The width below which it is dropped.
+    fn min_width(&self) -> usize {
+        if self.kind == ColumnKind::Text {
+            return self.max_cell_width.min(MIN_TEXT_WIDTH).max(display_width(&self.title));
+        }
+        self.modest_width()
+    }
+
     /// The lines of a cell, at most `width` wide.
     fn cell_lines(&self, cell: &Line<'static>, width: usize) -> Vec<Line<'static>> {
         if self.kind == ColumnKind::Wrapped && cell.width() > width {
             wrap(cell, width)
-        } else if let (ColumnKind::Name | ColumnKind::Key, [span]) = (self.kind, &*cell.spans) {
-            vec![Span::styled(truncate_middle(&span.content, width), span.style).into()]
         } else if let (ColumnKind::Value, [value, sign]) = (self.kind, &*cell.spans) {
             let text = truncate_end(&value.content, width.saturating_sub(sign.width()));
             vec![Span::styled(text, value.style) + sign.clone()]
@@ -174,10 +201,10 @@ impl Grid {
 
     /// Widens the columns for some rows.
     pub(crate) fn widen_to_fit<'r>(&mut self, rows: impl IntoIterator<Item = &'r GridRow>) {
-        for row in rows.into_iter().filter(|row| !row.is_hint) {
-            for (column, cell) in self.columns.iter_mut().zip(&row.cells) {
-                column.max_cell_width = column.max_cell_width.max(cell.width());
-            }
+        let rows: Vec<&GridRow> = rows.into_iter().filter(|row| !row.is_hint).collect();
+        for (index, column) in self.columns.iter_mut().enumerate() {
+            let cells = rows.iter().filter_map(|row| row.cells.get(index));
+            column.widen_to_fit(cells.map(Line::width).collect());
         }
     }
 
@@ -194,9 +221,10 @@ impl Grid {
 
     /// Forgets the widths of the rows seen so far.
     pub(crate) fn reset_widths(&mut self) {
-        self.columns
-            .iter_mut()
-            .for_each(|column| column.max_cell_width = display_width(&column.title));
+        for column in &mut self.columns {
+            column.max_cell_width = display_width(&column.title);
+            column.usual_width = 0;
+        }
     }
 
     /// Scrolls horizontally. It goes right only if that can show more in a pane of this width.
@@ -229,22 +257,46 @@ impl Grid {
         format!("{}{arrow}", column.title)
     }
 
-    /// The width that each long name gets before the other columns have theirs.
+    /// The most that a name gets before the other columns have their width.
     fn name_width(&self, width: usize) -> usize {
-        let mut long_name_count = 0;
-        let mut left_by_others = width.saturating_sub(SYMBOL_WIDTH + 1);
-        for column in &self.columns {
-            if column.kind == ColumnKind::Name && column.max_cell_width > MIN_NAME_WIDTH {
-                long_name_count += 1;
-            } else if matches!(column.kind, ColumnKind::Key | ColumnKind::Whole) {
-                left_by_others = left_by_others.saturating_sub(column.max_cell_width + COLUMN_GAP);
-            } else {
-                let needed = column.max_cell_width.min(MIN_NAME_WIDTH) + COLUMN_GAP;
-                left_by_others = left_by_others.saturating_sub(needed);
+        let names = self.columns.iter().filter(|column| column.kind == ColumnKind::Name);
+        let mut widths: Vec<usize> = names.map(|column| column.usual_width).collect();
+        widths.sort_unstable();
+
+        let gaps = widths.len().saturating_sub(1) * COLUMN_GAP;
+        let mut room = width.saturating_sub(SYMBOL_WIDTH + 1 + gaps + self.width_kept_from_names());
+        // What a short name does not need goes to the longer ones.
+        for (index, wanted) in widths.iter().enumerate() {
+            let share = room / (widths.len() - index);
+            if *wanted > share {
+                return share.max(MIN_NAME_WIDTH);
+            }
+            room -= wanted;
+        }
+        usize::MAX
+    }
+
+    /// What the names leave to the other columns, gaps included.
+    fn width_kept_from_names(&self) -> usize {
+        // A row says nothing without its key or its sentence. The columns before them stay too.
+        let is_essential = |column: &Column| {
+            matches!(column.kind, ColumnKind::Name | ColumnKind::Key | ColumnKind::Wrapped)
+        };
+        let count = self.columns.iter().rposition(is_essential).map_or(0, |last| last + 1);
+        let (essential, optional) = self.columns.split_at(count);
+
+        let mut kept = 0;
+        for column in essential {
+            if column.kind != ColumnKind::Name && column.max_cell_width > 0 {
+                kept += column.modest_width() + COLUMN_GAP;
             }
         }
-        let share = (width.saturating_mul(MAX_NAME_PERCENT) / 100).min(left_by_others);
-        (share / long_name_count.max(1)).max(MIN_NAME_WIDTH)
+
+        // The others share one place, into which each of them can be scrolled.
+        let Some(first) = optional.first() else { return kept };
+        let widest = optional.iter().map(Column::min_width).fold(first.modest_width(), usize::max);
+        let sort_arrow = usize::from(self.sort_column_and_descending.is_some());
+        kept + widest + sort_arrow + COLUMN_GAP
     }
 
     /// The width of the keys, which leave each value column its minimum if they can.
@@ -282,7 +334,7 @@ impl Grid {
             let title = display_width(&self.title_with_sort_arrow(index, column));
             let wanted = match column.kind {
                 ColumnKind::Text => column.max_cell_width.min(SOFT_MAX_TEXT_WIDTH),
-                ColumnKind::Name => column.max_cell_width.min(name_width),
+                ColumnKind::Name => column.usual_width.min(name_width),
                 ColumnKind::Value => column.max_cell_width.min(value_width),
                 ColumnKind::Key => self.key_width(column, width),
                 ColumnKind::Wrapped => room,
@@ -302,8 +354,8 @@ impl Grid {
             }
         }
 
-        // What is left goes to the texts that were cut, and then to the names.
-        for kind in [ColumnKind::Text, ColumnKind::Value, ColumnKind::Name] {
+        // What is left goes to the names that were cut, and then to the texts.
+        for kind in [ColumnKind::Name, ColumnKind::Text, ColumnKind::Value] {
             for (_, column, width) in visible.iter_mut().filter(|(_, it, _)| it.kind == kind) {
                 let more = column.max_cell_width.saturating_sub(*width).min(remaining);
                 *width += more;
@@ -336,7 +388,14 @@ impl Grid {
             self.draw_header(&visible, canvas);
         }
 
-        for (index, row) in (list.top()..).zip(rows) {
+        let mut rows: Vec<GridRow> = rows.into_iter().take(canvas.height()).cloned().collect();
+        for &(index, column, width) in &visible {
+            if matches!(column.kind, ColumnKind::Name | ColumnKind::Key) {
+                cut_names(&mut rows, index, width);
+            }
+        }
+
+        for (index, row) in (list.top()..).zip(&rows) {
             if line >= canvas.height() {
                 break;
             }
@@ -414,6 +473,22 @@ impl Grid {
         {
             canvas.line_writer(line).write(&format!("   {text}"), theme::DIM);
         }
+    }
+}
+
+/// Cuts the names in a column together, so that they stay distinct.
+fn cut_names(rows: &mut [GridRow], column: usize, width: usize) {
+    let mut spans = Vec::new();
+    for row in rows.iter_mut().filter(|row| !row.is_hint) {
+        if let Some([span]) = row.cells.get_mut(column).map(|cell| cell.spans.as_mut_slice()) {
+            spans.push(span);
+        }
+    }
+
+    let names: Vec<&str> = spans.iter().map(|span| &*span.content).collect();
+    let names = truncate_distinctly(&names, width);
+    for (span, name) in spans.into_iter().zip(names) {
+        span.content = name.into();
     }
 }
 

@@ -9,7 +9,7 @@ mod names;
 mod suggestion;
 
 use crate::base::ids::Offset;
-use crate::base::text::{PadRight, display_width, escape, truncate_middle};
+use crate::base::text::{PadRight, display_width, escape, truncate_distinctly};
 use crate::image::State;
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::Inputs;
@@ -21,6 +21,8 @@ use std::sync::{Arc, Weak};
 use suggestion::Suggestion;
 
 const MAX_VISIBLE_RESULTS: usize = 8;
+/// What a name leaves for the borders, the gaps, and the start of its description.
+const WIDTH_BESIDE_NAME: usize = 20;
 
 /// What a line does if it is run as it was typed.
 #[derive(Clone, Copy, Debug)]
@@ -229,13 +231,17 @@ impl PromptSearch {
         let top = self.result_cursor.top();
         let visible = self.results.iter().skip(top).take(MAX_VISIBLE_RESULTS);
         let noun_width = visible.clone().map(|result| result.noun.len()).max().unwrap_or(0);
-        let name_widths = visible.clone().map(|result| display_width(&escape(&result.name)));
-        let name_width = name_widths.max().unwrap_or(0).min(width * 2 / 5);
+        let names: Vec<_> = visible.clone().map(|result| escape(&result.name)).collect();
+        let names: Vec<&str> = names.iter().map(|name| &**name).collect();
+        let widest = names.iter().map(|name| display_width(name)).max().unwrap_or(0);
+        let name_width = widest.min(width.saturating_sub(noun_width + WIDTH_BESIDE_NAME));
+        let names = truncate_distinctly(&names, name_width);
+        // A long name pushes only its own description aside.
+        let padded_width = name_width.min(width / 2);
 
         let mut lines = Vec::new();
-        for Suggestion { noun, name, about, .. } in visible {
-            let name = truncate_middle(&escape(name), name_width);
-            let name = format!("{noun:noun_width$}  {}", PadRight(&name, name_width));
+        for (Suggestion { noun, about, .. }, name) in visible.zip(names) {
+            let name = format!("{noun:noun_width$}  {}", PadRight(&name, padded_width));
             lines.push((name, escape(about).into_owned()));
         }
         if let Some(task) = &self.logged_names.task {

@@ -109,17 +109,17 @@ fn rows_keep_their_subject_at_80_columns() {
 
 /// The demo has a topic of Kafka Streams, and the principal of a certificate.
 #[test]
-fn long_names_lose_their_middle_and_cost_no_column() {
-    for (size, last_column) in [((80, 24), "under-replicated"), ((120, 40), "reassigning")] {
+fn a_single_long_name_loses_its_middle_and_leaves_the_others_their_columns() {
+    for (size, last_column) in [((80, 24), "offline"), ((120, 40), "reassigning")] {
         let mut model = open_overview(DEMO, size);
-        keys(&mut model, "3/search<Enter>");
-        line_with(&model, &["name", "offline", last_column]);
+        keys(&mut model, "3G");
+        line_with(&model, &["name", "partitions", last_column]);
         line_with(&model, &["! search-r", "…", "partition "]);
 
         keys(&mut model, "6/CN=<Enter>");
         line_with(&model, &["User:CN=", "…", "C=DE", "topics connect-*", "ALL"]);
         keys(&mut model, ":search");
-        line_with(&model, &["topic", "search-r", "…", "repartition", "6 partitions"]);
+        line_with(&model, &["topic", "search-r", "repartition", "6 partitions"]);
     }
 }
 

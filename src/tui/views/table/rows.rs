@@ -169,6 +169,8 @@ impl TableView {
         let found = row.and_then(|row| result.line_of_row(row));
         self.last_unfiltered_count = result.unfiltered_count;
         self.result = Some(result);
+        // A long name that the filter has removed must not keep the room of the other columns.
+        self.grid.reset_widths();
         self.list.resize(self.len(), 0);
         self.list.select(
             found.or(self.saved_selection.as_ref().map(|saved| saved.fallback_line)).unwrap_or(0),
