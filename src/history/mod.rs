@@ -22,6 +22,7 @@ mod object_event;
 pub mod shutdown;
 
 pub use crate::model::nodes::BrokerPhase;
+pub(crate) use cluster::importance::{EventRanking, Importance, is_short_lived_acl};
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use cluster::{Interval, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};

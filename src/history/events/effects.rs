@@ -74,6 +74,11 @@ impl fmt::Display for NamedPartition {
 }
 
 impl PartitionEffects {
+    /// Whether any partition got other replicas, or began to.
+    pub(crate) fn changes_replicas(&self) -> bool {
+        self.other_counts.keys().any(|effect| matches!(effect, Effect::Replicas(_)))
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.named.is_empty()
     }

@@ -2,9 +2,10 @@
 
 use super::context::Context;
 use crate::base::ids::Offset;
+use crate::base::text::{Thousands, counted};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind,
-    PointInTime,
+    ClusterEvent, ClusterEventKind, ClusterHistory, EventRanking, HistoryOptions, Importance,
+    Interval, IntervalKind, PointInTime,
 };
 use crate::log::BaseSnapshot;
 use crate::query::tree::Secrets;
@@ -12,6 +13,9 @@ use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+/// In a longer list, the less important events are folded.
+const MAX_UNFOLDED_EVENTS: usize = 50;
 
 #[derive(Debug, Default)]
 pub(crate) struct EventHistory {
@@ -33,7 +37,7 @@ pub(crate) struct EventHistory {
     pub(crate) has_ordinal_offsets: bool,
 }
 
-/// An event, or one of its effects. Texts are raw.
+/// An event, one of its effects, or a fold. Texts are raw.
 #[derive(Debug)]
 pub(crate) struct EventRow {
     pub(crate) depth: usize,
@@ -48,6 +52,8 @@ pub(crate) struct EventRow {
     pub(crate) event_title: Option<String>,
     /// As `kraftlens history` takes it: `broker:2`.
     pub(crate) object_selector: Option<String>,
+    /// Whether it only stands for the less important events between two others.
+    pub(crate) is_fold: bool,
 }
 
 /// An event of the timeline, or a phase of a restart.
@@ -97,7 +103,16 @@ impl EventHistory {
             history.expanded_events().iter().map(|event| event.start.time.0).collect();
         event_times_ms.sort_unstable();
         let mut rows = Vec::new();
-        history.events.iter().for_each(|event| append_event_rows(event, 0, &mut rows));
+        let ranking = EventRanking::new(history);
+        let mut ranked: Vec<_> =
+            history.events.iter().map(|event| (ranking.importance(event), event)).collect();
+        // The last event is what one sees while following a node, or stepping through time.
+        let last = ranked.pop();
+        append_folded_rows(&ranked, 0, &mut rows);
+        if let Some((_, event)) = last {
+            append_event_rows(event, 0, &mut rows);
+        }
+
         let lane_broker_ids = history.intervals.iter().filter_map(|interval| match interval.kind {
             IntervalKind::Broker { id, .. } => Some(id),
             _ => None,
@@ -128,6 +143,30 @@ impl EventHistory {
 
     pub(crate) fn top_level_events(&self) -> impl DoubleEndedIterator<Item = &EventRow> {
         self.rows.iter().filter(|row| row.depth == 0)
+    }
+
+    /// The indexes of the folds that hide the event at an offset.
+    pub(crate) fn folds_around(&self, offset: Offset) -> impl Iterator<Item = usize> {
+        (0..self.rows.len()).filter(move |index| {
+            let row = &self.rows[*index];
+            row.is_fold && row.start.offset < offset && offset <= row.end.offset
+        })
+    }
+
+    /// The events in the fold with this index. For any other row, that row itself.
+    pub(crate) fn without_folds(&self, mut index: usize) -> Vec<&EventRow> {
+        let end = self.rows[index].subtree_end;
+        let mut rows = Vec::new();
+        while index < end {
+            let row = &self.rows[index];
+            if row.is_fold {
+                index += 1;
+            } else {
+                rows.push(row);
+                index = row.subtree_end;
+            }
+        }
+        rows
     }
 }
 
@@ -164,6 +203,78 @@ fn append_steps(events: &[ClusterEvent], steps: &mut Vec<EventStep>) {
     }
 }
 
+type RankedEvent<'a> = (Importance, &'a ClusterEvent);
+
+/// Lists the most important events, and folds those between them.
+fn append_folded_rows(events: &[RankedEvent<'_>], depth: usize, rows: &mut Vec<EventRow>) {
+    let Some(least_listed) = least_listed_importance(events) else { return };
+    for run in events.chunk_by(|(a, _), (b, _)| *a > least_listed && *b > least_listed) {
+        if let [(_, event)] = run {
+            append_event_rows(event, depth, rows);
+            continue;
+        }
+
+        let index = rows.len();
+        rows.push(fold_row(run, depth));
+        append_folded_rows(run, depth + 1, rows);
+        rows[index].subtree_end = rows.len();
+    }
+}
+
+/// Events of one importance are all listed or all folded. The most important are always listed.
+fn least_listed_importance(events: &[RankedEvent<'_>]) -> Option<Importance> {
+    let mut counts: BTreeMap<Importance, usize> = BTreeMap::new();
+    for (importance, _) in events {
+        *counts.entry(*importance).or_default() += 1;
+    }
+
+    let mut least = None;
+    let mut listed = 0;
+    for (importance, count) in counts {
+        listed += count;
+        if least.is_some() && listed > MAX_UNFOLDED_EVENTS {
+            break;
+        }
+        least = Some(importance);
+    }
+    least
+}
+
+fn fold_row(events: &[RankedEvent<'_>], depth: usize) -> EventRow {
+    let start = events[0].1.start;
+    let title = describe_fold(events);
+    EventRow {
+        depth,
+        subtree_end: 0,
+        start,
+        end: events.iter().map(|(_, event)| event.end).fold(start, PointInTime::max),
+        status: Status::Plain,
+        folded_text: title.clone(),
+        event_title: Some(title),
+        object_selector: None,
+        is_fold: true,
+    }
+}
+
+/// `11 other changes and 312 routine events`, or `312 events of short-lived objects`.
+fn describe_fold(events: &[RankedEvent<'_>]) -> String {
+    let count = |wanted| events.iter().filter(|(importance, _)| *importance == wanted).count();
+    if count(Importance::ShortLived) == events.len() {
+        return format!("{} events of short-lived objects", Thousands(events.len() as u64));
+    }
+
+    let changes = count(Importance::Ordinary) as u64;
+    let routine = events.len() as u64 - changes;
+    let mut parts = Vec::new();
+    if changes > 0 {
+        parts.push(counted(Thousands(changes), "other change", "other changes"));
+    }
+    if routine > 0 {
+        parts.push(counted(Thousands(routine), "routine event", "routine events"));
+    }
+    parts.join(" and ")
+}
+
 fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
     let index = rows.len();
     let start = event.start;
@@ -178,6 +289,7 @@ fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow
         folded_text,
         event_title: None,
         object_selector: None,
+        is_fold: false,
     };
     let event_title = Some(event.title());
     let object_selector = event.selector_text();

@@ -10,6 +10,7 @@ use super::list_view::{ListRow, ListView, Listing, SortOrder};
 use super::{Target, View};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted};
+use crate::history::is_short_lived_acl;
 use crate::kafka::codes::AclResourceType;
 use crate::model::Id;
 use crate::model::access::{AccessHistory, Reason, Right};
@@ -29,27 +30,38 @@ use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
 use std::cmp::Reverse;
 
+/// A longer list hides the rights that came and went.
+const MAX_UNFOLDED_RIGHTS: usize = 50;
+
 /// All rights, or those of one user or on one topic.
 pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
     let mut columns = vec![Column::name("principal"), Column::name("resource")];
     columns.push(Column::text("access"));
     columns.extend(["since", "until"].map(Column::whole));
     columns.push(Column::text("granted by"));
-    ListView::open("Access", columns, &[Command::Sort], move |ctx, _, progress| {
+    let commands = &[Command::Sort, Command::ToggleShowAll];
+    ListView::open("Access", columns, commands, move |ctx, shows_all, progress| {
         let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
-        load(subject.as_ref(), history, ctx, progress)
+        load(subject.as_ref(), shows_all, history, ctx, progress)
     })
 }
 
 fn load(
     subject: Option<&Subject>,
+    shows_all: bool,
     history: &AccessHistory,
     ctx: &Context,
     progress: &TaskProgress,
 ) -> Option<Listing> {
     let filter = subject.map(Subject::access_filter).unwrap_or_default();
-    let rights = history.rights(&filter);
+    let mut rights = history.rights(&filter);
     let notes = access_notes(history, ctx.state.image(), &filter);
+
+    let summary = count_rights(&rights);
+    let total = rights.len();
+    if !shows_all && subject.is_none() && total > MAX_UNFOLDED_RIGHTS {
+        rights.retain(|right| !matches!(right.reason, Reason::Acl(acl) if is_short_lived_acl(acl)));
+    }
 
     let mut rows = Vec::new();
     for right in &rights {
@@ -62,10 +74,13 @@ fn load(
         summarize_rights(&history.authorizer, &[], &filter, None),
         notes.join(" ")
     );
-    let mut listing =
-        Listing::new(rows, empty).with_summary(count_rights(&rights)).with_command_line("access");
+    let mut listing = Listing::new(rows, empty).with_summary(summary).with_command_line("access");
     listing.command_line.extend(subject.map(Subject::to_string));
     listing.sort_orders = sort_orders(&rights);
+    if rights.len() < total {
+        let hidden = Thousands((total - rights.len()) as u64);
+        listing.legend = format!("{hidden} short-lived not shown · a shows all");
+    }
     Some(listing)
 }
 

@@ -1,5 +1,6 @@
 //! End-to-end tests of the browser: the built binary on a pseudo-terminal.
 
+mod busy_cluster;
 mod clipboard_and_color;
 mod overview;
 mod pager;

@@ -176,6 +176,19 @@ impl TimelineView {
         self.list.select((0..self.listed_and_unfolded.len()).rfind(is_match).unwrap_or(0));
     }
 
+    /// Selects the last event up to an offset, and opens the folds that hide it.
+    fn select_offset(&mut self, offset: Offset) {
+        // A filter has opened the folds with a match.
+        if let Some(history) = &self.history
+            && self.matcher.is_empty()
+        {
+            self.fold_toggled_rows.extend(history.folds_around(offset));
+            self.rebuild_listed_rows();
+        }
+        self.select_last_event_where(|row| row.start.offset <= offset);
+        self.cursor_ms_and_line = None;
+    }
+
     /// Moves the cursor to a column of the lanes, and selects the event that was then the latest.
     fn move_to_column(&mut self, column: isize) -> Option<()> {
         let (first, last) = self.history.as_ref()?.log_range?;
@@ -219,8 +232,8 @@ impl TimelineView {
         let text = Span::styled("  ".repeat(row.depth) + arrow, theme::DIM)
             + Span::raw(escape(text).into_owned());
         // At the moment being shown it has not happened yet.
-        let style =
-            if row.start.offset > ctx.log_position.offset { theme::DIM } else { theme::TEXT };
+        let is_ahead = row.start.offset > ctx.log_position.offset;
+        let style = if is_ahead || row.is_fold { theme::DIM } else { theme::TEXT };
         Some(GridRow {
             status: row.status,
             style,
@@ -446,8 +459,7 @@ impl View for TimelineView {
             self.rebuild_listed_rows();
         }
         if let Some(offset) = self.offset_to_select.take_if(|_| self.history.is_some()) {
-            self.select_last_event_where(|row| row.start.offset <= offset);
-            self.cursor_ms_and_line = None;
+            self.select_offset(offset);
         }
         self.width = width;
         self.cursor_ms_and_line =
@@ -546,9 +558,16 @@ impl View for TimelineView {
         Some(Box::new(move |_, file| {
             file.write_header(["time", "offset", "object", "event"])?;
 
+            let mut rows = Vec::new();
+            for &(index, is_unfolded) in &listed {
+                // The events of an open fold are listed themselves.
+                if !(is_unfolded && history.rows[index].is_fold) {
+                    rows.extend(history.without_folds(index));
+                }
+            }
+
             // The text of an event includes its effects.
-            let rows = listed.iter().filter_map(|(index, _)| history.rows.get(*index));
-            for event in rows.filter(|row| row.event_title.is_some()) {
+            for event in rows.into_iter().filter(|row| row.event_title.is_some()) {
                 let offset = Value::Int(event.start.offset.0);
                 file.write_row(&[
                     Value::Text(Rfc3339(event.start.time).to_string()),

@@ -1,0 +1,169 @@
+//! Ranks events, so that a long list can fold those that matter least.
+
+use crate::base::problem::Severity;
+use crate::base::text::DAY_MS;
+use crate::diff::{Action, RiskCode, rate_lone_acl};
+use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, PointInTime, TopicChange};
+use crate::kafka::codes::ConfigResourceType;
+use crate::model::Id;
+use crate::model::access::Acl;
+use std::collections::{BTreeSet, HashMap};
+
+/// What exists for longer may have been relied on, so its removal matters.
+const MAX_SHORT_LIFE_MS: i64 = DAY_MS;
+
+/// How much a reader would miss an event, the most first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Importance {
+    /// A failure, an event of a node, or a change that `diff` may rate as a high risk.
+    High,
+    /// Any other change that somebody made.
+    Ordinary,
+    /// Leaders or ISRs changed, and no client failed.
+    Routine,
+    /// It is about an object that came and went, as in a test run.
+    ShortLived,
+}
+
+/// Tells the [`Importance`] of the events of one history. It needs no state.
+#[derive(Debug)]
+pub(crate) struct EventRanking {
+    short_lived: BTreeSet<(Id, PointInTime)>,
+}
+
+impl EventRanking {
+    pub(crate) fn new(history: &ClusterHistory) -> Self {
+        Self { short_lived: find_short_lived(&history.expanded_events()) }
+    }
+
+    pub(crate) fn importance(&self, event: &ClusterEvent) -> Importance {
+        if event.severity() == Some(Severity::Error) {
+            return Importance::High;
+        }
+        if let Some((id, action)) = changed_object(event) {
+            if self.short_lived.contains(&(id.clone(), event.start)) {
+                return Importance::ShortLived;
+            }
+            return importance_of_change(&id, action, isolated_risk(event));
+        }
+
+        match &event.kind {
+            ClusterEventKind::Group => {
+                let members = event.children.iter().map(|member| self.importance(member));
+                members.min().unwrap_or(Importance::High)
+            }
+            ClusterEventKind::OtherPartitionChanges if event.effects.changes_replicas() => {
+                Importance::Ordinary
+            }
+            ClusterEventKind::OtherPartitionChanges => Importance::Routine,
+            _ => Importance::High,
+        }
+    }
+}
+
+fn importance_of_change(id: &Id, action: Action, risk: Option<RiskCode>) -> Importance {
+    match id {
+        _ if may_do_harm(risk) => Importance::High,
+        // Only the whole state would tell whether this locks a client out.
+        Id::Acl(_) | Id::Scram(..) if action == Action::Removed => Importance::High,
+        Id::Acl(_) | Id::Scram(..) | Id::Token(_) => Importance::Ordinary,
+        Id::Topic(_) | Id::Config(..) | Id::Quota(..) => Importance::Ordinary,
+        _ => Importance::High,
+    }
+}
+
+/// Whether a change with this isolated risk may be a high one, as a DENY that locks a client out.
+fn may_do_harm(risk: Option<RiskCode>) -> bool {
+    risk.is_some_and(|risk| risk.is_high() || risk == RiskCode::AclNarrowed)
+}
+
+/// Whether the events of an ACL, whose period has been read, are [`Importance::ShortLived`].
+pub(crate) fn is_short_lived_acl(acl: &Acl) -> bool {
+    let Some((since, until)) = acl.period.since.zip(acl.period.until) else { return false };
+    since.is_exact
+        && until.time.millis_since(since.time) <= MAX_SHORT_LIFE_MS
+        && !may_do_harm(rate_lone_acl(acl))
+}
+
+/// What an event did to a topic, or to an object such as a config or an ACL.
+fn changed_object(event: &ClusterEvent) -> Option<(Id, Action)> {
+    match &event.kind {
+        ClusterEventKind::Topic { change, id, .. } => {
+            let action = match change {
+                TopicChange::Created => Action::Added,
+                TopicChange::Deleted => Action::Removed,
+                TopicChange::Migrated | TopicChange::PartitionsAdded => Action::Changed,
+            };
+            Some((Id::Topic(*id), action))
+        }
+        // What is copied from ZooKeeper is older than its record.
+        ClusterEventKind::OtherObject(update) if update.is_migrated => {
+            Some((update.id.clone(), Action::Changed))
+        }
+        ClusterEventKind::OtherObject(update) => Some((update.id.clone(), update.action)),
+        _ => None,
+    }
+}
+
+fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
+    match &event.kind {
+        ClusterEventKind::Topic { change: TopicChange::Deleted, .. } => {
+            Some(RiskCode::TopicRemoved)
+        }
+        ClusterEventKind::OtherObject(update) => update.isolated_risk,
+        _ => None,
+    }
+}
+
+/// The changes to objects that were created, and soon removed again.
+fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
+    let mut short_lived = BTreeSet::new();
+    // The events of each object since it was created.
+    let mut lives: HashMap<Id, Vec<&ClusterEvent>> = HashMap::new();
+    let mut topics_by_name = HashMap::new();
+
+    for &event in events {
+        let Some((id, action)) = changed_object(event) else { continue };
+        if action == Action::Added {
+            lives.insert(id.clone(), Vec::new());
+        }
+        if let Some(life) = lives.get_mut(&id) {
+            life.push(event);
+        }
+
+        // The configs of a topic come and go with it.
+        if let ClusterEventKind::Topic { name, .. } = &event.kind {
+            topics_by_name.insert(name.clone(), id.clone());
+        }
+        if let Id::Config(resource, _) = &id
+            && resource.kind == ConfigResourceType::TOPIC.0
+            && let Some(topic) = topics_by_name.get(&resource.name)
+            && let Some(life) = lives.get_mut(topic)
+        {
+            life.push(event);
+        }
+
+        if action == Action::Removed
+            && let Some(life) = lives.remove(&id)
+            && is_short_and_harmless(&id, &life)
+        {
+            for event in life {
+                let Some((id, _)) = changed_object(event) else { continue };
+                short_lived.insert((id, event.start));
+            }
+        }
+    }
+    short_lived
+}
+
+fn is_short_and_harmless(id: &Id, life: &[&ClusterEvent]) -> bool {
+    let [creation, .., removal] = life else { return false };
+    let created = creation.not_before.unwrap_or(creation.start.time);
+    if removal.start.time.millis_since(created) > MAX_SHORT_LIFE_MS {
+        return false;
+    }
+
+    // A minute of access to all topics, or of a tiny retention, is enough to do harm. What is done
+    // to a short-lived topic harms only that topic.
+    matches!(id, Id::Topic(_)) || !life.iter().any(|event| may_do_harm(isolated_risk(event)))
+}
