@@ -232,7 +232,7 @@ impl ComparedStates {
         // With `all`, and so for a filter, no object hides in a group.
         let (lines, totals) = if shows_all {
             let mut lines = Vec::new();
-            let totals = comparison.run(&mut |change| {
+            let totals = comparison.run_worst_first(&mut |change| {
                 if lines.len() < MAX_LISTED_CHANGES {
                     lines.push(comparison.row(change, reveal));
                 }
