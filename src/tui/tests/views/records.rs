@@ -3,7 +3,8 @@
 use crate::query::tree::Secrets;
 use crate::tui::app::{Action, Focus, LoadingState, Model};
 use crate::tui::tests::{
-    DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection, settings,
+    DEMO, DYNAMIC, breadcrumbs, focus, keys, line_with, open_tree, sample, screen, selection,
+    settings, text,
 };
 use ratatui::style::{Color, Modifier};
 
@@ -19,7 +20,7 @@ fn records_support_moving_filtering_and_jumping() {
         ("j", "offset 233"),
         ("G", "offset 235"),
         ("a", "offset 234"),
-        ("g", "a record of a snapshot, at byte 61"),
+        ("g", "offset 0"),
         ("G", "offset 234"),
         // the filter matches text in any column
         ("/unreg", "offset 195"),
@@ -53,12 +54,36 @@ fn records_support_moving_filtering_and_jumping() {
     assert!(message.starts_with("kraftlens records sample-snapshots/"), "{message}");
 }
 
+/// The demo's log begins at 09:00, and its newest snapshot is from 17:00.
+#[test]
+fn a_snapshot_stands_where_it_was_taken() {
+    let mut model = open_tree(DEMO, (120, 40));
+    keys(&mut model, "8");
+    for moves in ["", "g"] {
+        keys(&mut model, moves);
+        assert!(!text(&model).contains('≤'), "{}", text(&model));
+    }
+
+    // It is read upward from the end, and downward from the start.
+    for start in ["G", "g"] {
+        keys(&mut model, &format!("{start}/audit-0<Enter>g"));
+        let (snapshot_row, _) = line_with(&model, &["≤", "audit-0"]);
+        assert!(line_with(&model, &["12:45:", "audit-0"]).0 < snapshot_row);
+        assert!(line_with(&model, &["16:57:02", "audit-0"]).0 < snapshot_row);
+        keys(&mut model, "<Esc>");
+    }
+
+    // A record that is asked for is shown.
+    keys(&mut model, ":topic:orders<Enter>r");
+    line_with(&model, &["≤", "orders"]);
+}
+
 #[test]
 fn the_condition_in_the_help_finds_records() {
     let mut model = open_tree(DYNAMIC, (200, 40));
     keys(&mut model, "8/leader = 3<Enter>");
     line_with(&model, &[" 34 ", "orders-0", "leader=3"]);
-    assert!(!crate::tui::tests::text(&model).contains("leader=2"));
+    assert!(!text(&model).contains("leader=2"));
 }
 
 /// The highlighted text of each screen row that has any.

@@ -22,7 +22,8 @@ use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use ratatui::text::Span;
 use reader::{
-    AllTopicNames, RecordFilter, RecordPosition, RecordRow, RowChunk, read_chunk, status_and_cells,
+    AllTopicNames, BatchOrder, RecordFilter, RecordPosition, RecordRow, RowChunk, read_chunk,
+    status_and_cells,
 };
 use std::collections::VecDeque;
 use std::io;
@@ -46,6 +47,8 @@ struct RecordsView {
     resume_above: Option<RecordPosition>,
     resume_below: Option<RecordPosition>,
     task: Option<Task<RowChunk>>,
+    /// Whether the segments begin before the snapshot.
+    has_later_snapshot: bool,
     /// Whether the view has just jumped.
     needs_scroll_after_jump: bool,
     list: ListCursor,
@@ -205,7 +208,13 @@ impl View for RecordsView {
     }
 
     fn summary(&self, _: &Context) -> Option<TitleSummary> {
-        let scope = if self.filter.shows_noops { "all" } else { "without NoOp records" };
+        let scope = if self.filter.shows_all {
+            "all"
+        } else if self.has_later_snapshot && self.filter.matcher.is_empty() {
+            "without NoOp records and the snapshot"
+        } else {
+            "without NoOp records"
+        };
         Some(TitleSummary::Text(match self.filter.matcher.text() {
             "" => scope.to_owned(),
             text => format!("with {}, {scope}", escape(text)),
@@ -231,13 +240,13 @@ impl View for RecordsView {
                 self.grid.scroll_columns(command == Command::Right, self.width)
             }
             Command::ToggleShowAll => {
-                self.filter.shows_noops = !self.filter.shows_noops;
+                self.filter.shows_all = !self.filter.shows_all;
                 if let Some(position) = self.selected_position() {
                     self.go_to(position);
                 }
             }
             Command::First if self.resume_above.is_some() => {
-                self.go_to(RecordPosition::batch_start(0))
+                self.go_to(BatchOrder::new(log(ctx)).start())
             }
             Command::Last if self.resume_below.is_some() => {
                 self.go_to(RecordPosition::batch_start(log(ctx).batch_count()));
@@ -353,11 +362,13 @@ impl View for RecordsView {
         let Target::Record(record_ref) = *target else { return };
         let log = log(ctx);
         let noop = log.batch_of_record(record_ref).zip(log.record(record_ref));
-        self.filter.shows_noops |=
+        self.filter.shows_all |=
             noop.is_some_and(|(batch, record)| reader::is_noop(&batch, &record));
         self.filter.matcher = Matcher::default();
         self.pre_filter_position = None;
         if let Some(position) = RecordPosition::find(log, record_ref) {
+            self.filter.shows_all |=
+                BatchOrder::new(log).is_in_later_snapshot(position.batch_index);
             self.go_to(position);
         }
     }
@@ -366,6 +377,7 @@ impl View for RecordsView {
         (self.pre_filter_position, self.topic_names, self.topic_names_task) = Default::default();
         let log = log(ctx);
         self.filter.secrets = ctx.secrets;
+        self.has_later_snapshot = BatchOrder::new(log).is_in_later_snapshot(0);
         self.last_seen_batch_count = log.batch_count();
         let here = Some(ctx.log_position.offset);
         let has_moved = std::mem::replace(&mut self.last_state_offset, here) != here;
@@ -390,7 +402,7 @@ impl View for RecordsView {
         Some(Box::new(move |ctx, file| {
             file.write_header(columns.iter().map(|column| &column.name))?;
 
-            let mut next = Some(RecordPosition::batch_start(0));
+            let mut next = Some(BatchOrder::new(log(ctx)).start());
             while let Some(from) = next {
                 let chunk = read_chunk(
                     &ctx.state,
@@ -421,7 +433,7 @@ impl View for RecordsView {
         if let (Some(first), Some(last)) = (offsets.first(), offsets.last()) {
             args.extend(["--from", first, "--to", last].map(str::to_owned));
         }
-        if self.filter.shows_noops {
+        if self.filter.shows_all {
             args.push("-v".to_owned());
         }
         args

@@ -17,6 +17,7 @@ use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::text_filter::Matcher;
+use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -114,6 +115,71 @@ impl RecordPosition {
     }
 }
 
+/// The batches in the order of time. A log lists its snapshot first, although its segments may
+/// begin much earlier.
+pub(super) struct BatchOrder {
+    /// The indexes of the segments' batches that are older than the snapshot.
+    older: Range<usize>,
+}
+
+impl BatchOrder {
+    pub(super) fn new(log: &Log) -> Self {
+        let first = log.segment_batch_indexes().start;
+        if first == 0 {
+            return Self { older: 0..0 };
+        }
+        let (end, _) = log.split_batches_at_offset(log.first_applied_offset().plus(-1));
+        Self { older: first..end }
+    }
+
+    /// Whether a batch belongs to a snapshot that stands in the middle of the log.
+    pub(super) fn is_in_later_snapshot(&self, index: usize) -> bool {
+        !self.older.is_empty() && index < self.older.start
+    }
+
+    pub(super) fn start(&self) -> RecordPosition {
+        RecordPosition::batch_start(self.index_at(0))
+    }
+
+    fn place_of(&self, index: usize) -> usize {
+        if index < self.older.start {
+            index + self.older.len()
+        } else if index < self.older.end {
+            index - self.older.start
+        } else {
+            index
+        }
+    }
+
+    fn index_at(&self, place: usize) -> usize {
+        if place < self.older.len() {
+            place + self.older.start
+        } else if place < self.older.end {
+            place - self.older.len()
+        } else {
+            place
+        }
+    }
+
+    fn after(&self, index: usize) -> RecordPosition {
+        RecordPosition::batch_start(self.index_at(self.place_of(index) + 1))
+    }
+
+    fn before(&self, index: usize) -> Option<usize> {
+        Some(self.index_at(self.place_of(index).checked_sub(1)?))
+    }
+
+    /// The part of a batch's run of NoOp records that is on its side of the snapshot.
+    fn run_around(&self, batch: &Batch<'_>) -> Range<usize> {
+        let run = batch.run_indexes();
+        if batch.index < self.older.end {
+            run.start..run.end.min(self.older.end)
+        } else {
+            run.start.max(self.older.end)..run.end
+        }
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RecordRow {
     pub(super) position: RecordPosition,
@@ -124,8 +190,8 @@ pub(super) struct RecordRow {
 /// Which records are shown.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RecordFilter {
-    /// Whether NoOp records are among them.
-    pub(super) shows_noops: bool,
+    /// Whether NoOp records are among them, and those of a snapshot in the middle of the log.
+    pub(super) shows_all: bool,
     pub(super) matcher: Matcher,
     pub(super) secrets: Secrets,
 }
@@ -157,6 +223,7 @@ pub(super) fn read_chunk(
     }
     let current = TopicNames::from_image(state.image());
     let names = names.get().map_or(&current, AllTopicNames::borrow_dependent);
+    let order = BatchOrder::new(log);
     let began = Instant::now();
     progress.set_total(log.batch_count());
     progress.advance(if forward {
@@ -174,7 +241,7 @@ pub(super) fn read_chunk(
         let batch_index = if forward || position.record_index > 0 {
             Some(position.batch_index)
         } else {
-            position.batch_index.checked_sub(1)
+            order.before(position.batch_index)
         };
         let Some((batch_index, batch)) =
             batch_index.and_then(|index| Some((index, log.batch(index)?)))
@@ -182,11 +249,14 @@ pub(super) fn read_chunk(
             resume_at = None;
             break;
         };
-        let run = batch.run_indexes();
-        if run.len() > 1 && !filter.shows_noops {
-            resume_at =
-                Some(RecordPosition::batch_start(if forward { run.end } else { run.start }));
-            progress.advance(run.len()).then_some(())?;
+        let skipped = filter.skipped_batches(&batch, &order);
+        if !skipped.is_empty() {
+            resume_at = Some(if forward {
+                order.after(skipped.end - 1)
+            } else {
+                RecordPosition::batch_start(skipped.start)
+            });
+            progress.advance(skipped.len()).then_some(())?;
             continue;
         }
 
@@ -216,7 +286,7 @@ pub(super) fn read_chunk(
             let is_full = rows.len() - before == remaining;
             match rows.last() {
                 Some(last) if is_full => Some(last.position.next()),
-                _ => Some(RecordPosition::batch_start(batch_index + 1)),
+                _ => Some(order.after(batch_index)),
             }
         } else {
             let found: Vec<RecordRow> = wanted.collect();
@@ -236,6 +306,19 @@ pub(super) fn read_chunk(
 }
 
 impl RecordFilter {
+    /// The batches around this one that need not be read. Empty if it may have a row.
+    fn skipped_batches(&self, batch: &Batch<'_>, order: &BatchOrder) -> Range<usize> {
+        if self.shows_all {
+            return 0..0;
+        }
+        // A whole state would bury the changes before it. Damage is always shown.
+        if order.is_in_later_snapshot(batch.index) && self.matcher.is_empty() && batch.is_trusted()
+        {
+            return batch.index..batch.index + 1;
+        }
+        if batch.run_indexes().len() > 1 { order.run_around(batch) } else { 0..0 }
+    }
+
     fn accepts<'l>(
         &self,
         log: &'l Log,
@@ -244,7 +327,7 @@ impl RecordFilter {
         record: &Record<'_>,
     ) -> bool {
         // Always show unusual records.
-        if !self.shows_noops && batch.is_trusted() && is_noop(batch, record) {
+        if !self.shows_all && batch.is_trusted() && is_noop(batch, record) {
             return false;
         }
         if self.matcher.is_empty() {
