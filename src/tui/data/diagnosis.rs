@@ -11,7 +11,7 @@ use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
 use crate::render::subject::{ProblemMarks, StopPredictions};
 use crate::render::{
-    Link, Page, Row, consequence_row, describe_not_checked, evidence_rows, fix_rows,
+    Link, Page, Row, Tone, consequence_row, describe_not_checked, evidence_rows, fix_rows,
     loss_on_start_rows, partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
@@ -220,6 +220,19 @@ fn found_on_row(cause: &Cause, cluster: &Cluster) -> Option<Row> {
     Some(Row::note(&format!("Found on {nodes}")))
 }
 
+/// Adds all steps, since those for one problem could lose messages without the others.
+fn add_plan(assessment: &Assessment, page: &mut Page) {
+    let causes = assessment.diagnosis.causes.iter();
+    let heading = match causes.filter(|cause| cause.needs_action()).count() {
+        1 => "Next steps:".to_owned(),
+        2 => "Next steps for both problems together:".to_owned(),
+        count => format!("Next steps for all {count} problems together:"),
+    };
+    page.blank_line();
+    page.line(heading, Tone::Heading);
+    page.rows(step_rows(assessment, InstructionOptions::brief(&|_| true)));
+}
+
 fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> ProblemSummary {
     let Assessment { cluster, plan, .. } = assessment;
     let problem = &cause.problem;
@@ -233,17 +246,14 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     evidence.extend(problem.consequences.iter().map(|it| consequence_row(it, problem).text));
     evidence.extend(evidence_rows(cause).into_iter().map(|row| row.text));
 
-    if plan.has_only_advice_steps() || !cause.needs_action() {
+    let needs_plan = cause.needs_action() && !plan.has_only_advice_steps();
+    if !needs_plan {
         rows.extend(fix_rows(assessment, index));
-    } else {
+    } else if assessment.only_cause_of_loss() == Some(index)
+        || assessment.diagnosis.is_only_cause_on_disk(cause)
+    {
         // A loss that other problems may have a part in is in the verdict.
-        if assessment.only_cause_of_loss() == Some(index)
-            || assessment.diagnosis.is_only_cause_on_disk(cause)
-        {
-            rows.extend(loss_on_start_rows(assessment));
-        }
-        // Without the steps for the other problems, the rest could lose messages.
-        rows.extend(step_rows(assessment, InstructionOptions::brief(&|_| true)));
+        rows.extend(loss_on_start_rows(assessment));
     }
     rows.extend(find_rule(problem.code).map(|rule| Row::note(rule.meaning)));
     let objects = problem.subjects.listed.iter().filter(|subject| !subject.tree_path.is_empty());
@@ -254,6 +264,9 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
         .map(|object| Row::new(&object.name, &object.description).with_link(&object.tree_path))
         .collect();
     details.rows(rows);
+    if needs_plan {
+        add_plan(assessment, &mut details);
+    }
     details.blank_line();
     details.rows(others);
     ProblemSummary {

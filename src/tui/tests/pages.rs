@@ -258,7 +258,12 @@ fn page_of_a_problem_has_the_steps_for_the_others_too() {
         super::open_tree("tests/cases/disks/partitions-differ-from-metadata/data", (200, 60));
     keys(&mut model, "1<Enter>");
     // The third step saves the directory of the last problem.
-    assert!(text(&model).contains(" 3. "), "{}", text(&model));
+    let (heading, _) = line_with(&model, &["problems together"]);
+    assert!(heading < line_with(&model, &[" 3. "]).0);
+
+    let mut model = super::open_tree("sample-snapshots/broken", (200, 60));
+    keys(&mut model, "1<Enter>");
+    line_with(&model, &["Next steps:"]);
 }
 
 #[test]
