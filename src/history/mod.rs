@@ -22,7 +22,9 @@ mod object_event;
 pub mod shutdown;
 
 pub use crate::model::nodes::BrokerPhase;
-pub(crate) use cluster::importance::{EventRanking, Importance, is_short_lived_acl};
+pub(crate) use cluster::importance::{
+    EventRanking, Importance, changed_object, find_short_lived, is_short_lived_acl, isolated_risk,
+};
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use cluster::{Interval, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};

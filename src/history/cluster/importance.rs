@@ -86,7 +86,7 @@ pub(crate) fn is_short_lived_acl(acl: &Acl) -> bool {
 }
 
 /// What an event did to a topic, or to an object such as a config or an ACL.
-fn changed_object(event: &ClusterEvent) -> Option<(Id, Action)> {
+pub(crate) fn changed_object(event: &ClusterEvent) -> Option<(Id, Action)> {
     match &event.kind {
         ClusterEventKind::Topic { change, id, .. } => {
             let action = match change {
@@ -105,7 +105,7 @@ fn changed_object(event: &ClusterEvent) -> Option<(Id, Action)> {
     }
 }
 
-fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
+pub(crate) fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
     match &event.kind {
         ClusterEventKind::Topic { change: TopicChange::Deleted, .. } => {
             Some(RiskCode::TopicRemoved)
@@ -116,7 +116,7 @@ fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
 }
 
 /// The changes to objects that were created, and soon removed again.
-fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
+pub(crate) fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
     let mut short_lived = BTreeSet::new();
     // The events of each object since it was created.
     let mut lives: HashMap<Id, Vec<&ClusterEvent>> = HashMap::new();

@@ -2,20 +2,16 @@
 
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
-use crate::base::text::DAY_MS;
-use crate::diff::{Action, Comparison, RiskCode, RiskLevel, Selection};
+use crate::diff::{Comparison, RiskCode, RiskLevel, Selection};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, PointInTime, TopicChange,
+    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, PointInTime, changed_object,
+    find_short_lived, isolated_risk,
 };
 use crate::image::State;
-use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
 use crate::model::Id;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
-
-/// What exists for longer may have been relied on, so its removal matters.
-const MAX_SHORT_LIFE_MS: i64 = DAY_MS;
 
 /// How much a reader would miss a row. The last are folded or left out first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,36 +110,6 @@ impl Ratings {
     }
 }
 
-/// What an event did to a topic, or to an object such as a config or an ACL.
-fn changed_object(event: &ClusterEvent) -> Option<(Id, Action)> {
-    match &event.kind {
-        ClusterEventKind::Topic { change, id, .. } => {
-            let action = match change {
-                TopicChange::Created => Action::Added,
-                TopicChange::Deleted => Action::Removed,
-                TopicChange::Migrated | TopicChange::PartitionsAdded => Action::Changed,
-            };
-            Some((Id::Topic(*id), action))
-        }
-        // What is copied from ZooKeeper is older than its record.
-        ClusterEventKind::OtherObject(update) if update.is_migrated => {
-            Some((update.id.clone(), Action::Changed))
-        }
-        ClusterEventKind::OtherObject(update) => Some((update.id.clone(), update.action)),
-        _ => None,
-    }
-}
-
-fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
-    match &event.kind {
-        ClusterEventKind::Topic { change: TopicChange::Deleted, .. } => {
-            Some(RiskCode::TopicRemoved)
-        }
-        ClusterEventKind::OtherObject(update) => update.isolated_risk,
-        _ => None,
-    }
-}
-
 /// Compares the state before the first change of an object with that after the last.
 fn find_net_risks(
     events: &[&ClusterEvent],
@@ -165,58 +131,4 @@ fn find_net_risks(
     Comparison::new(&before, after, &Selection::default())
         .with_server_properties(files)
         .worst_risks_without_partitions()
-}
-
-/// The changes to objects that were created, and soon removed again.
-fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
-    let mut short_lived = BTreeSet::new();
-    // The events of each object since it was created.
-    let mut lives: HashMap<Id, Vec<&ClusterEvent>> = HashMap::new();
-    let mut topics_by_name = HashMap::new();
-
-    for &event in events {
-        let Some((id, action)) = changed_object(event) else { continue };
-        if action == Action::Added {
-            lives.insert(id.clone(), Vec::new());
-        }
-        if let Some(life) = lives.get_mut(&id) {
-            life.push(event);
-        }
-
-        // The configs of a topic come and go with it.
-        if let ClusterEventKind::Topic { name, .. } = &event.kind {
-            topics_by_name.insert(name.clone(), id.clone());
-        }
-        if let Id::Config(resource, _) = &id
-            && resource.kind == ConfigResourceType::TOPIC.0
-            && let Some(topic) = topics_by_name.get(&resource.name)
-            && let Some(life) = lives.get_mut(topic)
-        {
-            life.push(event);
-        }
-
-        if action == Action::Removed
-            && let Some(life) = lives.remove(&id)
-            && is_short_and_harmless(&id, &life)
-        {
-            for event in life {
-                let Some((id, _)) = changed_object(event) else { continue };
-                short_lived.insert((id, event.start));
-            }
-        }
-    }
-    short_lived
-}
-
-fn is_short_and_harmless(id: &Id, life: &[&ClusterEvent]) -> bool {
-    let [creation, .., removal] = life else { return false };
-    let created = creation.not_before.unwrap_or(creation.start.time);
-    if removal.start.time.millis_since(created) > MAX_SHORT_LIFE_MS {
-        return false;
-    }
-
-    // A minute of access to all topics, or of a tiny retention, is enough to do harm. What is done
-    // to a short-lived topic harms only that topic.
-    let is_high_risk = |event: &&ClusterEvent| isolated_risk(event).is_some_and(RiskCode::is_high);
-    matches!(id, Id::Topic(_)) || !life.iter().any(is_high_risk)
 }
