@@ -62,8 +62,8 @@ pub(super) fn is_local_config(id: &Id) -> bool {
     is_node_specific(key) || ENDINGS.iter().any(|ending| key.ends_with(ending))
 }
 
-/// The file of another cluster to compare `file` with: one with the same roles, and if possible with
-/// the same node ID.
+/// The file of another cluster to compare `file` with: one with the same roles, and if possible
+/// with the same node ID.
 pub(super) fn find_counterpart<'a>(
     file: &ServerProperties,
     others: &'a [ServerProperties],

@@ -60,7 +60,8 @@ named! {
         IdChanged = "renumbered" => "unchanged except for its ID",
         /// A static config that its broker did not report in the first state. It may not be new.
         Reported = "reported" => "reported for the first time",
-        /// A static config that its broker does not report in the second state. It may still be set.
+        /// A static config that its broker does not report in the second state. It may still be
+        /// set.
         Unreported = "unreported" => "no longer reported",
     }
 }

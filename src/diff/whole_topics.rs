@@ -116,8 +116,8 @@ fn accounts_for(topic: TopicOutcome, part: &DifferenceOutcome) -> bool {
     }
 }
 
-/// Adds the fields `partitions`, `replicationFactor` and `configs.KEY` to the change of a created or deleted topic, and
-/// the risks of its configs.
+/// Adds the fields `partitions`, `replicationFactor` and `configs.KEY` to the change of a created
+/// or deleted topic, and the risks of its configs.
 pub(super) fn add_topic_contents(
     topic: &mut AssessedDifference,
     configs: Vec<AssessedDifference>,

@@ -1,4 +1,5 @@
-//! Creates and deletes whole topics. Whatever differs in a topic that both states have is left over.
+//! Creates and deletes whole topics. Whatever differs in a topic that both states have is left
+//! over.
 
 use super::RevertPhase::{CreateTopics, DeleteTopics};
 use super::{Difference, RevertCommand, RevertPlanner, describe_former_state};

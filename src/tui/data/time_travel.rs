@@ -125,8 +125,9 @@ impl TimeTravel {
         }
     }
 
-    /// Loads the state that all queued moves lead to, without waiting for its verdict. While another
-    /// state loads they stay queued, so a key that is held down shows one state after the other.
+    /// Loads the state that all queued moves lead to, without waiting for its verdict. While
+    /// another state loads they stay queued, so a key that is held down shows one state after the
+    /// other.
     pub(crate) fn start_queued_moves(
         &mut self,
         ctx: &Context,
@@ -231,7 +232,8 @@ impl TimeTravel {
     }
 }
 
-/// A followed state arrives with its verdict, so that the screen does not flicker. None if canceled.
+/// A followed state arrives with its verdict, so that the screen does not flicker. None if
+/// canceled.
 fn add_diagnosis(loaded: &mut LoadedState, ctx: &Context, progress: &TaskProgress) -> Option<()> {
     let next = ctx.at_moment(loaded.clone());
     loaded.diagnosis = Some(DiagnosisSummary::get_or_diagnose(&next, progress)?);

@@ -34,8 +34,8 @@ enum ColumnKind {
     Wrapped,
     /// It is the last to be cut, and then keeps what tells it from its neighbors.
     Name,
-    /// It takes all the room that it needs, since keys differ anywhere, except for the least that the
-    /// values beside it need. Beyond that it is cut like a name.
+    /// It takes all the room that it needs, since keys differ anywhere, except for the least that
+    /// the values beside it need. Beyond that it is cut like a name.
     Key,
     /// Columns of this kind share what the others leave. A cell loses the end of its first span.
     Value,

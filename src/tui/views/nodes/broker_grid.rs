@@ -204,7 +204,8 @@ pub(crate) fn open_if_many(ctx: &Context) -> Option<Box<dyn View>> {
 }
 
 impl BrokerGrid {
-    /// Breaks the racks into lines. Cells have their ids, or at least a space, as far as there is room.
+    /// Breaks the racks into lines. Cells have their ids, or at least a space, as far as there is
+    /// room.
     fn lay_out(&mut self) {
         let cells = &self.brokers.cells;
         let racks: Vec<_> = cells.chunk_by(|a, b| a.rack == b.rack).collect();
