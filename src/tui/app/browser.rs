@@ -798,14 +798,20 @@ impl Browser {
     pub(crate) fn command_line(&self, cli_args: &[String]) -> String {
         let ctx = &self.ctx;
         let detail = if self.focus == Focus::Detail { self.detail.as_ref() } else { None };
-        let mut arguments = match detail.and_then(|detail| detail.command_args(ctx)) {
+        let of_detail = detail.and_then(|detail| detail.command_args(ctx));
+        let lacks_filter = of_detail.is_none()
+            && !self.filter_text().is_empty()
+            && !self.active_view().has_filter_in_command_line();
+        let mut arguments = match of_detail {
             Some(arguments) => arguments,
             None if self.shows_main_screen(ScreenId::Overview) => vec!["info".to_owned()],
             None => self.active_view().command_line(ctx),
         };
         let command = arguments.first().cloned().unwrap_or_default();
         // Of several copies, most commands read only the one that is open.
+        let is_default_copy = ctx.input.paths.len() == 1 && ctx.current_copy_index() == Some(0);
         let reads_all = matches!(&*command, "info" | "audit" | "verify")
+            || (command == "cat" && is_default_copy)
             || ctx.input.copies_if_several.is_empty();
         let open_copy = [ctx.state.image().log().path().to_owned()];
         let paths = if reads_all && !ctx.input.paths.is_empty() {
@@ -834,7 +840,15 @@ impl Browser {
         if ctx.secrets == Secrets::Revealed {
             arguments.push("--reveal".to_owned());
         }
-        arguments.iter().fold("kraftlens".to_owned(), |line, arg| line + " " + &shell_quote(arg))
+
+        let mut line = "kraftlens".to_owned();
+        for argument in &arguments {
+            line += &format!(" {}", shell_quote(argument));
+        }
+        if lacks_filter {
+            line += "  # without the filter";
+        }
+        line
     }
 
     /// Collects background results, syncs the details with the selection, and fits the views to

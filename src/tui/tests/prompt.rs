@@ -258,6 +258,13 @@ fn command_line_matches_view() {
         let message = model.status_message.unwrap_or_default();
         assert_eq!(message, format!("kraftlens {command}"), "after {text}");
     }
+    for (text, is_carried_over) in [("3/orders<Enter>$", true), ("2/orders<Enter>$", false)] {
+        let mut model = open_tree(DYNAMIC, (120, 40));
+        keys(&mut model, text);
+        let message = model.status_message.unwrap_or_default();
+        assert_eq!(message.ends_with("# without the filter"), !is_carried_over, "{message}");
+    }
+
     // The rows of the snapshot come first, but are newer than the records below them.
     let mut model = open_tree(DEMO, (120, 40));
     keys(&mut model, "8/TopicRecord<Enter>$");

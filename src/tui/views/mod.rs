@@ -354,6 +354,11 @@ pub(super) trait View {
         Vec::new()
     }
 
+    /// Whether [`Self::command_line`] selects only the rows that the filter leaves.
+    fn has_filter_in_command_line(&self) -> bool {
+        false
+    }
+
     /// What `:w` saves: all rows that the filter leaves, in their order. None if it is no table.
     fn rows_to_save(&self) -> Option<RowSource> {
         None

@@ -52,7 +52,8 @@ fn tables_are_filtered_sorted_counted_and_drilled_into() {
         keys(&mut model, "$");
         let (verb, rest) = command.split_once(' ').unwrap_or((command, ""));
         let list = format!("kraftlens list {DYNAMIC} {verb} {rest}");
-        assert_eq!(model.status_message.as_deref(), Some(list.trim_end()), "after {text}");
+        let message = model.status_message.clone().unwrap_or_default();
+        assert_eq!(message.split("  # ").next(), Some(list.trim_end()), "after {text}");
     }
 }
 

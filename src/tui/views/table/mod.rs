@@ -455,6 +455,10 @@ impl View for TableView {
         Some(self.result.clone()?.into_row_source(self.column_fields.clone()))
     }
 
+    fn has_filter_in_command_line(&self) -> bool {
+        self.filter_input.as_condition(self.kind).is_some()
+    }
+
     fn command_line(&self, _: &Context) -> Vec<String> {
         let mut args = vec!["list".to_owned(), self.kind.plural().to_owned()];
         let conditions = self.scope.iter().map(|scope| scope.condition.clone());

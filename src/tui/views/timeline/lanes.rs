@@ -19,10 +19,10 @@ use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
 use crate::tui::widgets::canvas::Canvas;
 use foldhash::HashMap;
+use itertools::Itertools as _;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::widgets::{Sparkline, Widget as _};
-use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 /// The lines besides those of brokers: axis, leader, out of sync, offline, changes and cursor.
@@ -171,7 +171,8 @@ fn broker_lanes(
     max_lanes: usize,
     unknown: &[LaneCell],
 ) -> Vec<(String, Vec<LaneCell>)> {
-    let failed = visible.iter().filter_map(|(interval, _)| match interval.kind {
+    // The latest failures are the first to get a lane.
+    let failed = visible.iter().rev().filter_map(|(interval, _)| match interval.kind {
         IntervalKind::Broker { id, state: BrokerPhase::Down }
             if events.lane_broker_ids.len() > max_lanes =>
         {
@@ -179,9 +180,10 @@ fn broker_lanes(
         }
         _ => None,
     });
-    let failed: BTreeSet<i32> = failed.collect();
+    let mut failed: Vec<i32> = failed.unique().collect();
     let alone = if failed.len() < max_lanes { failed.len() } else { max_lanes / 2 };
-    let failed: Vec<i32> = failed.into_iter().take(alone).collect();
+    failed.truncate(alone);
+    failed.sort_unstable();
     let others: Vec<i32> =
         events.lane_broker_ids.iter().copied().filter(|id| !failed.contains(id)).collect();
     let shared_lanes = others.len().min(max_lanes - failed.len());
@@ -196,10 +198,9 @@ fn broker_lanes(
         .collect();
     let name = |ids: &[i32]| match ids {
         [id] => format!("broker {id}"),
-        _ if groups.len() == 1 => "brokers".to_owned(),
-        _ if ids.len() == others.len() => "other brokers".to_owned(),
-        [first, .., last] if *last < 100 => format!("brokers {first}-{last}"),
-        [first, .., last] => format!("{first}-{last}"),
+        _ if groups.len() == 1 => "worst broker".to_owned(),
+        _ if ids.len() == others.len() => "worst of others".to_owned(),
+        [first, .., last] => format!("worst of {first}-{last}"),
         [] => String::new(),
     };
     let mut lanes: Vec<_> = groups.iter().map(|ids| (name(ids), unknown.to_vec())).collect();
