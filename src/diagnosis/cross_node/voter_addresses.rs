@@ -12,8 +12,8 @@ use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 type ControllerAddress = (i32, String, u16);
 
 /// Finds nodes whose `server.properties` has the host of a controller with another port. Other
-/// hosts may be aliases or proxies, so they get at most a warning. Files in which `known` has found
-/// a mistake are skipped.
+/// hosts prove nothing: they may be aliases or proxies. Files in which `known` has found a mistake
+/// are skipped.
 // Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it
 // can start.
 pub(in crate::diagnosis) fn check_voter_addresses(
@@ -56,16 +56,6 @@ pub(in crate::diagnosis) fn check_ports(
     };
     let endpoints = controller_endpoints(image, files, file);
     let entries: Vec<_> = file.addresses(key).collect();
-    if leads_to_no_controller(&entries, &endpoints) {
-        let summary = format!("{key} has neither the host nor the port of any controller");
-        let kafka = "Unless a proxy answers there, this node would never reach the quorum.";
-        let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary)
-            .identified_by(key);
-        let fix = Fix::new(format!("check the addresses in {key}"));
-        let problem = problem.about_setting(key).severity(Severity::Warning);
-        return Some(problem.kafka_behavior(kafka).fix(fix));
-    }
-
     let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
         let is_meant = |(id, known_host, _): &&ControllerAddress| {
             known_host == host && voter.is_none_or(|voter| voter == id.to_string())
@@ -97,18 +87,6 @@ pub(in crate::diagnosis) fn check_ports(
         .identified_by((key, host, port, id, actual));
     let fix = Fix::new(format!("correct the ports in {key}, or in that controller's listeners"));
     Some(problem.about_setting(key).severity(severity).kafka_behavior(kafka).fix(fix))
-}
-
-fn leads_to_no_controller(
-    entries: &[(Option<&str>, &str, u16)],
-    endpoints: &[ControllerAddress],
-) -> bool {
-    let resembles_endpoint = |&(_, host, port): &(Option<&str>, &str, u16)| {
-        endpoints
-            .iter()
-            .any(|(_, known_host, known_port)| known_host == host || *known_port == port)
-    };
-    !entries.is_empty() && !endpoints.is_empty() && !entries.iter().any(resembles_endpoint)
 }
 
 /// Where the controllers listen: by their own files, or else by their registrations. Those may be

@@ -236,18 +236,3 @@ fn given_file_is_compared_with_the_one_that_it_replaces() {
         assert_eq!(kraftlens(args).status, status);
     }
 }
-
-#[test]
-fn addresses_that_resemble_no_controller_get_a_warning() {
-    for (servers, expected) in [("old.example:7001", Some(Warning)), ("alias.example:9301", None)] {
-        let mut cluster = Cluster::saved("dynamic", "stopped");
-        let config = &mut cluster.node_mut("broker-4").config;
-        *config += &format!("\ncontroller.quorum.bootstrap.servers={servers}\n");
-        let temp = tempfile::tempdir().unwrap();
-        cluster.write(temp.path());
-
-        let answer = assess_path(temp.path());
-        let alarm = alarms(&answer).into_iter().find(|(_, code)| *code == "server-properties");
-        assert_eq!(alarm.map(|(severity, _)| severity), expected, "{}", describe(&answer));
-    }
-}
