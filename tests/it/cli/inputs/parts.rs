@@ -234,12 +234,12 @@ fn zookeeper_broker_needs_no_topic_ids() {
 fn story_of_a_topic_has_the_records_before_the_snapshot() {
     let moment = Moment::new("busy/healed");
     let story = |folder, names: &[&str]| {
-        kraftlens(["history", arg(&moment.loose(folder, names)), "topic:ledger"]).out
+        kraftlens(["history", arg(&moment.loose(folder, names)), "topic:orders"]).out
     };
 
     // The second segment has the failure of broker 6, but not the name of the topic.
     let with_earlier_segment = story("earlier", &[SECOND, THIRD, FOURTH, SNAPSHOT]);
-    assert!(with_earlier_segment.contains("broker 6"), "{with_earlier_segment}");
+    assert!(with_earlier_segment.contains("broker 6 down"), "{with_earlier_segment}");
     assert!(!with_earlier_segment.contains("At the start"), "{with_earlier_segment}");
     assert!(story("snapshot", &[SNAPSHOT]).contains("At the start"));
 }
