@@ -310,6 +310,10 @@ impl<'a> DiffInputs<'a> {
 
     /// A note for each state that has `server.properties` files which the other lacks.
     pub(super) fn describe_unpaired_files(&self) -> Vec<String> {
+        if let Some(note) = self.describe_file_without_node() {
+            return vec![note];
+        }
+
         let mut notes = Vec::new();
         for (input, other) in [(&self.before, &self.after), (&self.after, &self.before)] {
             // Two clusters need not have the same node IDs.

@@ -119,11 +119,8 @@ pub(crate) fn run(
         ..selection
     };
     if depends_on_files(&selection) {
-        match inputs.describe_file_without_node() {
-            Some(note) => global.queue_note(note),
-            None => {
-                inputs.describe_unpaired_files().into_iter().for_each(|it| global.queue_note(it))
-            }
+        for note in inputs.describe_unpaired_files() {
+            global.queue_note(note);
         }
     }
     global.print_queued_messages(console);
@@ -149,12 +146,7 @@ pub(crate) fn run(
     let totals = print(args, &inputs, &comparison, global, console)?;
     console.out.flush()?;
 
-    let mut outcome = Outcome::new(before.defects());
-    outcome.defects.extend(after.defects().clone().without(before.defects()));
-    // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
-    outcome.defects.retain_stored(|d| {
-        global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning)
-    });
+    let mut outcome = outcome_of_reading(&inputs, global);
     outcome.is_negative_verdict = args.fail_on.iter().any(|gate| gate.is_met(&totals));
     // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look
     // like a creation.
@@ -215,6 +207,19 @@ pub(crate) fn run(
         ));
     }
     Ok(outcome)
+}
+
+/// An outcome with the defects of both states.
+fn outcome_of_reading(inputs: &DiffInputs<'_>, global: &GlobalArgs) -> Outcome {
+    let before = inputs.before.state.defects();
+    let mut outcome = Outcome::new(before);
+    outcome.defects.extend(inputs.after.state.defects().clone().without(before));
+
+    // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
+    outcome.defects.retain_stored(|d| {
+        global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning)
+    });
+    outcome
 }
 
 /// Whether a line of a `server.properties` can be selected, if only because a topic inherits it.
