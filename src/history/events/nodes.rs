@@ -120,7 +120,10 @@ impl HistoryRecorder {
     ) {
         let start = self.event_start(event);
         let mut downtime_event_index = None;
+        let mut unknown_since = None;
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
+            unknown_since =
+                self.first_unbridged_gap(self.intervals[tracked.interval_index].start, start);
             self.close_interval(tracked.interval_index, start);
             // A broker that is starting is still absent.
             if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
@@ -134,6 +137,14 @@ impl HistoryRecorder {
             downtime_event_index = event;
         }
         let interval_index = self.open_interval(IntervalKind::Broker { id, state }, start);
+
+        // Kafka may fence a broker again that had stopped during a gap.
+        if state == BrokerPhase::Down
+            && unknown_since.is_some()
+            && self.is_alone_in_batch(start.offset)
+        {
+            self.intervals[interval_index].not_before = unknown_since;
+        }
         self.nodes
             .brokers
             .insert(id, TrackedBroker { state, interval_index, downtime_event_index });

@@ -5,7 +5,7 @@ use super::HistoryRecorder;
 use super::event::{ClusterEventKind, ObjectUpdate, TopicChange};
 use super::node_changes::BrokerLife;
 use super::partitions::PartitionTransition;
-use crate::base::ids::{NodeId, Uuid};
+use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect};
 use crate::diff::{Action, ReplicaChange};
 use crate::history::EventSubject;
@@ -264,14 +264,13 @@ impl HistoryRecorder {
         // fencing comes with the changes to the broker's partitions.
         let may_be_repeated = old_phase.is_none()
             && record == BrokerRecord::Fences
-            && self.is_alone_in_batch(record_ref);
+            && self.is_alone_in_batch(self.log_point_of(record_ref).offset);
         if phase != old_phase && !may_be_repeated {
             self.enter_broker_phase(id, phase, Some(event));
         }
     }
 
-    fn is_alone_in_batch(&self, record_ref: RecordRef) -> bool {
-        let offset = self.log_point_of(record_ref).offset;
+    pub(super) fn is_alone_in_batch(&self, offset: Offset) -> bool {
         let batch = self.log().trusted_batch_at(offset);
         batch.is_some_and(|batch| batch.header.base_offset == batch.header.last_offset())
     }

@@ -4,6 +4,7 @@
 mod copies;
 
 use super::HistoryRecorder;
+use crate::base::ids::Timestamp;
 use crate::history::{Coverage, Elapsed, Interval, IntervalKind, PointInTime, Stretch};
 use crate::log::Log;
 
@@ -56,6 +57,18 @@ impl HistoryRecorder {
             }
         }
         self.intervals = parts;
+    }
+
+    /// When the first gap between two points begins, if no snapshot shows the state after it.
+    pub(super) fn first_unbridged_gap(
+        &self,
+        from: PointInTime,
+        to: PointInTime,
+    ) -> Option<Timestamp> {
+        let mut gaps = self.gaps_between(from, to);
+        let (before, _) =
+            gaps.find(|(_, after)| self.log().gap_ending_at(after.offset).is_none())?;
+        Some(before.time)
     }
 
     fn split_at_gaps(&self, mut rest: Interval, parts: &mut Vec<Interval>) {

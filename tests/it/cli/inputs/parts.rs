@@ -135,6 +135,12 @@ fn repeated_fencing_does_not_begin_an_outage() {
     let starts = Vec::from_iter(items(&history["intervals"]).iter().map(|it| &it["firstOffset"]));
     assert!(!starts.contains(&&Value::from(433)));
     assert!(starts.contains(&&Value::from(478)));
+
+    // After a gap, the replay still has the broker as up.
+    let earlier = segment.with_file_name(FIRST);
+    let with_gap = run_json(&["history", arg(&earlier), arg(&segment)]);
+    let mut outages = items(&with_gap["intervals"]).iter().filter(|it| it["firstOffset"] == 433);
+    assert!(outages.all(|outage| !outage["notBefore"].is_null()), "{with_gap}");
 }
 
 #[test]
