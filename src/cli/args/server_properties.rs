@@ -64,13 +64,8 @@ pub(crate) fn read_if_config(path: &Path) -> Result<Option<ServerProperties>> {
         let is_id = matches!(key, "node.id" | "broker.id");
         known_count += usize::from(!is_id && definition(ConfigResourceType::BROKER, key).is_some());
     }
-    let looks_like_config =
-        known_count * 2 > file.entries().count() || (is_named && known_count > 0);
-
-    // A template that failed leaves an empty file, and no check may pass that.
-    let is_config =
-        path.ends_with("server.properties") || (looks_like_config && !is_server_log(path));
-    Ok(is_config.then_some(file))
+    let is_config = known_count * 2 > file.entries().count() || (is_named && known_count > 0);
+    Ok((is_config && !is_server_log(path)).then_some(file))
 }
 
 /// Kafka logs all of its configs on startup, in lines that parse as properties.

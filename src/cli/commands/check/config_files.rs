@@ -29,7 +29,12 @@ pub(crate) fn read_all(
     let mut files = Vec::new();
     for path in present {
         let mut found = global.read_config_folder(path)?;
-        found.extend(read_if_config(path)?);
+        // A template that failed leaves an empty file, and no check may pass that.
+        if path.ends_with("server.properties") && Storage::Disk.is_file(path) {
+            found.push(ServerProperties::read_from_disk(path)?);
+        } else {
+            found.extend(read_if_config(path)?);
+        }
         if found.is_empty() {
             found = global.read_config_archive(path);
         }

@@ -428,7 +428,13 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
     }
 
     let is_unseparated = super_users.split([';', ',', ' ']).any(is_principal);
-    let (fault, fix) = if is_unseparated {
+    let is_quoted = super_users.split([';', '"', '\'']).any(is_principal);
+    let (fault, fix) = if is_quoted {
+        (
+            "Kafka takes the quotes in super.users as a part of the users' names".to_owned(),
+            "remove the quotes from super.users".to_owned(),
+        )
+    } else if is_unseparated {
         (
             format!("no semicolon separates {principal} from the rest of super.users"),
             "separate the entries of super.users with semicolons".to_owned(),
@@ -450,7 +456,7 @@ fn check_super_users(context: &Context<'_>, file: &ServerProperties) -> Option<M
              there is a leader"
         ),
         fix,
-        (&principal, is_unseparated),
+        (&principal, is_unseparated, is_quoted),
     ))
 }
 
