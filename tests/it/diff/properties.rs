@@ -42,6 +42,10 @@ fn facts_of(change: &Value) -> Vec<Fact> {
     if change["action"] == "changed" { fields.collect() } else { vec![fact("")] }
 }
 
+fn is_of_node(change: &Value) -> bool {
+    ["broker", "controller", "voter"].iter().any(|kind| change["kind"] == *kind)
+}
+
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that
 /// selects. With `--exact`, what counts as one change does not depend on the selection.
 #[test]
@@ -114,10 +118,19 @@ fn only_and_ignore_partition_changes_and_set_status() {
                         facts_of(change).into_iter().filter(keeps)
                     });
                     let (counted, found) = diff(&[flag, term]);
-                    let found: BTreeSet<Fact> = found.iter().flat_map(facts_of).collect();
+                    let mut found: BTreeSet<Fact> = found.iter().flat_map(facts_of).collect();
+                    let mut expected: BTreeSet<Fact> = expected.collect();
+                    // What these select of a node depends on its effect: see effects.rs.
+                    if flag == "--only" && (*term == "settings" || term.starts_with("topic")) {
+                        let nodes = all.iter().filter(|change| is_of_node(change));
+                        for fact in nodes.flat_map(facts_of) {
+                            found.remove(&fact);
+                            expected.remove(&fact);
+                        }
+                    }
                     assert_eq!(
                         (&found, counted),
-                        (&expected.collect(), total),
+                        (&expected, total),
                         "{path:?} {from} {flag} {term}"
                     );
                     statuses.insert((*term, flag, found.is_empty()));
@@ -215,7 +228,9 @@ fn a_topic_as_one_change_passes_no_more_gates() {
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lines_are_equal_exactly_when_diff_finds_no_change() {
-    let terms = |text: &str| text.split_whitespace().map(|term| term.parse().unwrap()).collect();
+    let terms = |text: &str| -> Vec<_> {
+        text.split_whitespace().map(|term| term.parse().unwrap()).collect()
+    };
     let selections = [
         ("", ""),
         ("settings", ""),
@@ -235,7 +250,12 @@ fn lines_are_equal_exactly_when_diff_finds_no_change() {
         for (index, selection) in selections.iter().enumerate() {
             let texts: Vec<String> = states.iter().map(|state| lines(state, selection)).collect();
             for (a, b) in (1..states.len()).flat_map(|n| [(n, n - 1), (n, n.saturating_sub(3))]) {
-                let (found, _) = changes(&Comparison::new(&states[a], &states[b], selection));
+                let (mut found, _) = changes(&Comparison::new(&states[a], &states[b], selection));
+                // Only a comparison adds nodes to `settings` and to topics, by their effect.
+                if [terms("settings"), terms("topic:*1* acls")].contains(&selection.only) {
+                    let nodes = [Kind::Broker, Kind::Controller, Kind::Voter];
+                    found.retain(|change| !nodes.contains(&change.difference.kind()));
+                }
                 let is_exempt =
                     differences(&states[a], &states[b], selection).iter().any(shows_only_in_lines);
                 if found.is_empty() && is_exempt {

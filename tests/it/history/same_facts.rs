@@ -66,11 +66,20 @@ fn every_object_of_the_demo_has_one_story() {
     }
 }
 
+/// There is no state inside a batch.
+fn offset_before_batch(offset: i64) -> String {
+    let at = offset.to_string();
+    let lines = kraftlens(["records", DEMO, "--from", &at, "--to", &at, "-o", "jsonl"]).out;
+    let mut rows = lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+    let batch = rows.find(|row| row["kind"] == "batch" && row["inSnapshot"] == false).unwrap();
+    (batch["baseOffset"].as_i64().unwrap() - 1).to_string()
+}
+
 /// `first` is the object's first event.
 fn check_change(object: &str, first: &Value, event: &Value, browser: &mut HeadlessApp) {
     let offset = event["offset"].as_i64().unwrap();
     let at = offset.to_string();
-    let before = (offset - 1).to_string();
+    let before = offset_before_batch(offset);
 
     let diff = run_json(&["diff", DEMO, "--from", &before, "--to", &at, "--exact"]);
     let change = items(&diff["changes"]).iter().find(|change| change["object"] == object);
@@ -104,7 +113,7 @@ fn check_change(object: &str, first: &Value, event: &Value, browser: &mut Headle
 /// `events` are all changes of partitions at one time.
 fn check_partition_changes(events: &[Value]) {
     let offsets = events.iter().map(|event| event["offset"].as_i64().unwrap());
-    let before = (offsets.clone().min().unwrap() - 1).to_string();
+    let before = offset_before_batch(offsets.clone().min().unwrap());
     let at = offsets.max().unwrap().to_string();
 
     let list = run_json(&["list", DEMO, "partitions", "--at", &at]);
@@ -203,7 +212,9 @@ fn an_outage_has_one_cause_and_one_severity() {
 
         let audit = only_cluster(&["audit", DEMO, "--at", at]);
         let problem = &audit["problems"][0];
-        assert_eq!(problem["severity"], "error", "{at}");
+        // A controlled shutdown is a warning until it has lasted too long.
+        let is_planned = at == "12:45:22";
+        assert_eq!(problem["severity"], if is_planned { "warning" } else { "error" }, "{at}");
         assert_eq!(problem["subjects"]["objects"][0]["object"], "broker:2");
         assert_eq!(problem["consequences"][0]["firstPartition"], "audit-0");
         // While it is starting again, the summary still says when it went down.
@@ -215,7 +226,7 @@ fn an_outage_has_one_cause_and_one_severity() {
         );
 
         let screen = browser.press(&format!(":{at}<Enter>")).wait_for_screen();
-        assert!(screen.contains("1 error"), "{screen}");
+        assert_eq!(screen.contains("1 error"), !is_planned, "{screen}");
     }
 
     // The restart of broker 1 takes nothing offline.

@@ -67,7 +67,10 @@ impl Site {
 
     /// Makes the changes to files that the plan of `audit` orders unconditionally.
     pub(super) fn follow_steps(&self, answer: &Answer) {
-        for step in answer.list("/plan/steps").filter(|step| step["onlyIf"].is_null()) {
+        // These files are the nodes' own.
+        let applies =
+            |step: &&Value| step["onlyIf"].is_null() || step["onlyIf"]["kind"] == "not-copies";
+        for step in answer.list("/plan/steps").filter(applies) {
             let edit = &step["action"]["edit"];
             let path = |value: &Value| self.root.join(text(value));
             match edit["kind"].as_str() {

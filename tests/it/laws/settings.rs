@@ -68,7 +68,13 @@ fn each_mistake_is_reported_with_its_setting() {
         let dir = cluster_with(1, changes);
         let answer = assess_path(dir.path());
         assert_eq!(alarms(&answer).first(), Some(&alarm), "{changes:?}");
-        assert!(answer.diagnosis.causes[0].problem.summary.contains(fact), "{}", describe(&answer));
+
+        // A change may be two mistakes, which are then listed under a common summary.
+        let problem = &answer.diagnosis.causes[0].problem;
+        let mut listed = problem.subjects.listed.iter();
+        let is_named =
+            problem.summary.contains(fact) || listed.any(|it| it.description.contains(fact));
+        assert!(is_named, "{}", describe(&answer));
     }
 }
 

@@ -203,8 +203,9 @@ fn recover_is_a_step_before_any_that_loses_and_its_command_works() {
         let answer = crate::cli::only_cluster(&["audit", arg(drill.root())]);
         let mut steps = items(&answer["plan"]["steps"]).iter();
         let mut preparations = vec!["stop", "backup", "find-copy"];
-        // Whatever removed the metadata would remove the repair too.
-        if name == "metadata-lost-started-once" {
+        // Whatever removed the metadata would remove the repair too, and a restart would lock out
+        // the brokers that still run.
+        if ["metadata-lost-started-once", "config-lockout"].contains(&name) {
             preparations.push("fix");
         }
         let first =

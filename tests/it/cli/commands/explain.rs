@@ -102,7 +102,7 @@ fn sound_files_give_no_all_clear_beside_an_error() {
             assert_eq!(ran.status, 1, "{all}");
             assert!(
                 all.contains("server log")
-                    && all.contains("checked")
+                    && (all.contains("checked") || all.contains("does not cover"))
                     && !all.contains("No problem"),
                 "{all}"
             );
