@@ -62,9 +62,11 @@ fn words_of_a_row_find_it_again() {
                 keys(&mut model, "<Enter>");
                 let filter = browser(&model).active_view().filter();
                 assert!(filter.is_none_or(|it| !it.is_empty()), "{word} in list {list}");
-                // An event that is found in a restart unfolds it, which shortens its text.
+                // An event that is found in a restart unfolds it, which shortens its text. Fewer
+                // rows may leave room for more columns.
                 let found = rows(&model);
-                let is_found = found.iter().any(|it| it == row || list == "2" && it.contains(word));
+                let is_found =
+                    found.iter().any(|it| it.starts_with(row) || list == "2" && it.contains(word));
                 assert!(is_found, "{word} of {row} in list {list}:\n{}", text(&model));
                 keys(&mut model, "<Esc>");
                 searches += 1;

@@ -84,8 +84,9 @@ fn marked_but_not_named(model: &mut Model) -> Vec<i32> {
         let layout = model.layout().unwrap();
         let screen = text(model);
         let details = screen.lines().skip(layout.detail.y.into()).collect::<Vec<_>>().join(" ");
+        // A list of voters reads `node 3 has 1, 2 and 4`.
         let pattern = format!(
-            r"(?i)(node|broker|controller|voter)(s|\.id)?[ =-]([0-9]+(, | and | or ))*{id}\b"
+            r"(?i)(node|broker|controller|voter|has)(s|\.id)?[ =-]([0-9]+(, | and | or ))*{id}\b"
         );
         if !regex::Regex::new(&pattern).unwrap().is_match(&details) {
             unnamed.push(id);
