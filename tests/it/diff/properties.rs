@@ -42,8 +42,12 @@ fn facts_of(change: &Value) -> Vec<Fact> {
     if change["action"] == "changed" { fields.collect() } else { vec![fact("")] }
 }
 
-fn is_of_node(change: &Value) -> bool {
-    ["broker", "controller", "voter"].iter().any(|kind| change["kind"] == *kind)
+/// `settings` may select any node, and a topic the removal of a broker with one of its replicas.
+fn may_imply_node(term: &str, change: &Value) -> bool {
+    if term.starts_with("topic") {
+        return change["kind"] == "broker" && change["action"] == "removed";
+    }
+    term == "settings" && ["broker", "controller", "voter"].iter().any(|it| change["kind"] == *it)
 }
 
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that
@@ -121,8 +125,8 @@ fn only_and_ignore_partition_changes_and_set_status() {
                     let mut found: BTreeSet<Fact> = found.iter().flat_map(facts_of).collect();
                     let mut expected: BTreeSet<Fact> = expected.collect();
                     // What these select of a node depends on its effect: see effects.rs.
-                    if flag == "--only" && (*term == "settings" || term.starts_with("topic")) {
-                        let nodes = all.iter().filter(|change| is_of_node(change));
+                    if flag == "--only" {
+                        let nodes = all.iter().filter(|change| may_imply_node(term, change));
                         for fact in nodes.flat_map(facts_of) {
                             found.remove(&fact);
                             expected.remove(&fact);
@@ -252,7 +256,11 @@ fn lines_are_equal_exactly_when_diff_finds_no_change() {
             for (a, b) in (1..states.len()).flat_map(|n| [(n, n - 1), (n, n.saturating_sub(3))]) {
                 let (mut found, _) = changes(&Comparison::new(&states[a], &states[b], selection));
                 // Only a comparison adds nodes to `settings` and to topics, by their effect.
-                if [terms("settings"), terms("topic:*1* acls")].contains(&selection.only) {
+                if selection.only == terms("topic:*1* acls") {
+                    found.retain(|AssessedDifference { difference, .. }| {
+                        (difference.kind(), difference.action) != (Kind::Broker, Action::Removed)
+                    });
+                } else if selection.only == terms("settings") {
                     let nodes = [Kind::Broker, Kind::Controller, Kind::Voter];
                     found.retain(|change| !nodes.contains(&change.difference.kind()));
                 }
