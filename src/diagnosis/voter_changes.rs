@@ -8,6 +8,7 @@ use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{join_all_with_noun, join_with_noun};
 use crate::image::{BrokerList, Image};
 use crate::kafka::admin_commands::{AdminCommand, Endpoints};
+use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::STATIC_VOTERS_KEY;
@@ -172,6 +173,15 @@ impl VoterChanges<'_> {
 
     fn remove_dynamic_voter(self, id: i32) -> Vec<Fix> {
         let mut steps = Vec::new();
+        // Checked with Kafka 4.4.0: a broker that lists only this voter keeps working at first, and
+        // is fenced when the next leader stops.
+        if !self.brokers_outside_quorum(id).is_empty() {
+            steps.push(Fix::new(format!(
+                "make sure that each broker was started with a voter other than {id} in \
+                 {BOOTSTRAP_SERVERS_KEY}"
+            )));
+        }
+
         let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
         for voter in voters.filter(|voter| voter.id == NodeId(id)) {
             let remove =
@@ -224,12 +234,17 @@ impl VoterChanges<'_> {
         }
     }
 
-    /// The restart of the brokers that are neither voters nor node `id`, if there are any.
-    fn restart_brokers(self, id: i32) -> Option<Fix> {
+    /// The brokers that are neither voters nor node `id`.
+    fn brokers_outside_quorum(self, id: i32) -> Vec<i32> {
         let voters = self.voters();
         let mut brokers: Vec<i32> = self.cluster.brokers.keys().copied().collect();
         brokers.retain(|broker| *broker != id && !voters.contains(broker));
+        brokers
+    }
 
+    /// The restart of the brokers outside the quorum, if there are any.
+    fn restart_brokers(self, id: i32) -> Option<Fix> {
+        let brokers = self.brokers_outside_quorum(id);
         let names = join_with_noun("broker", &brokers);
         match brokers.len() {
             0 => None,

@@ -224,16 +224,23 @@ fn steps_remove_voter_then_retire_it_then_upgrade() {
 
 #[test]
 fn retired_combined_node_is_also_unregistered_as_a_broker() {
-    let step_count = |is_broker: bool| {
+    let steps = |is_broker: bool| {
         let temp = tempfile::tempdir().unwrap();
         let mut records = vec![builder::feature("metadata.version", 33)];
         records.push(builder::voters(&[(1, 1, "a"), (2, 2, "b"), (3, 3, "c")]));
         records.extend([1, 2, 3].map(|id| builder::controller(id, 3, false)));
         records.push(builder::broker(if is_broker { 3 } else { 4 }, 3, 33, "a", &[]));
         builder::write(temp.path(), &records);
-        answer(temp.path(), &["--unregister", "3"])["steps"].as_array().unwrap().len()
+        answer(temp.path(), &["--unregister", "3"])["steps"].to_string()
     };
-    assert_eq!(step_count(true), step_count(false) + 1);
+    let combined = steps(true);
+    let separate = steps(false);
+
+    let subcommand = r#""unregister""#;
+    assert!(combined.contains(subcommand) && !separate.contains(subcommand));
+    // Only a broker that is not a voter needs this list to find the next leader.
+    let key = "controller.quorum.bootstrap.servers";
+    assert!(separate.contains(key) && !combined.contains(key));
 }
 
 /// All brokers of a stopped cluster are fenced, but are expected to return.

@@ -2,7 +2,7 @@
 """Carries out the steps of `preflight` for a retired controller, with real Kafka.
 
 retired_controller.py KRAFTLENS static|dynamic DIR
-retired_controller.py KRAFTLENS static-voter|static-combined|dynamic-combined DIR
+retired_controller.py KRAFTLENS static-voter|static-combined|dynamic-voter|dynamic-combined DIR
 
 A cluster runs in DIR, which must not exist. One of its controllers is on an old release, and is
 retired, so that three voters remain. Retention then deletes every record that shows it as a voter.

@@ -143,6 +143,10 @@ class Cluster:
         answer = self.tool("facts describe", must_succeed=False)
         return json.loads(answer["answer"]) if answer["accepted"] else None
 
+    def bootstrap_voters(self, node):
+        """The voters that a node lists in controller.quorum.bootstrap.servers."""
+        return self.voters
+
     def configure(self, node):
         """A file is written only before a start, so it always says what the node runs with."""
         roles = self.nodes[node]["roles"]
@@ -154,7 +158,8 @@ class Cluster:
             listeners.append(f"CONTROLLER://{controller_address(node)}")
 
         if self.is_dynamic:
-            quorum = "bootstrap.servers=" + ",".join(map(controller_address, self.voters))
+            servers = map(controller_address, self.bootstrap_voters(node))
+            quorum = "bootstrap.servers=" + ",".join(servers)
         else:
             quorum = "voters=" + ",".join(f"{it}@{controller_address(it)}" for it in self.voters)
 

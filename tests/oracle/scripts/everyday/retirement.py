@@ -14,6 +14,7 @@ COMBINED = dict.fromkeys((3, 4, 5, 6), "broker,controller")
 LAYOUTS = {
     "static-voter": (STATIC_SEED, SEPARATE),
     "static-combined": (STATIC_SEED, COMBINED),
+    "dynamic-voter": (DYNAMIC_SEED, SEPARATE),
     "dynamic-combined": (DYNAMIC_SEED, COMBINED),
 }
 # What a step without a command says, and the method that does it to the nodes that it names.
@@ -22,6 +23,7 @@ MANUAL_STEPS = {
     r"restart controller (\d+), so that another voter becomes the leader": "hand_over_leadership",
     r"remove controller (\d+) from controller.quorum.voters on every other node": "unlist",
     r"restart controllers (.*) one at a time, ending with the leader\. Keep .*": "restart_voters",
+    r"make sure that each broker was started with a voter other than (\d+) .*": "list_other_voters",
     r"stop (?:controller|node) (\d+) and disable automatic restarts": "take_down",
     r"restart brokers (.*) one at a time, .*": "restart_each",
 }
@@ -31,12 +33,17 @@ class Retirement(Drill):
     def __init__(self, binary, layout):
         super().__init__(binary, RELEASE, *LAYOUTS[layout])
         self.commits = 0
+        self.listed_by_brokers = self.voters
 
     def run(self):
         self.start_all()
         self.tool("topics --create --topic orders --partitions 4 --replication-factor 2")
         self.settle()
         retired = self.facts["leader"]
+        if self.is_dynamic:
+            # As in a cluster that has grown from this one controller.
+            self.restart_brokers_with([retired])
+
         for step in self.ask("preflight", "live", "--unregister", str(retired))["steps"]:
             print("-", step["summary"], flush=True)
             self.carry_out(step)
@@ -55,6 +62,9 @@ class Retirement(Drill):
             codes = [problem["code"] for problem in self.problems(path)]
             check(not codes, f"audit {path} reports {codes}")
 
+        # The retired leader told the brokers of its successor. They must find the next one too.
+        self.restart_each(self.facts["leader"])
+
     def carry_out(self, step):
         if step["command"]:
             self.run_command(step["command"]["argv"])
@@ -71,6 +81,16 @@ class Retirement(Drill):
         self.commits += 1
         line = f"configs --alter --user drill --add-config producer_byte_rate={self.commits}000000"
         wait_for("a majority", lambda: self.tool(line, must_succeed=False)["accepted"])
+
+    def bootstrap_voters(self, node):
+        return self.voters if node in self.voters else self.listed_by_brokers
+
+    def restart_brokers_with(self, voters):
+        self.listed_by_brokers = voters
+        self.restart_each(*(it for it in self.with_role("broker") if it not in self.voters))
+
+    def list_other_voters(self, node):
+        self.restart_brokers_with([it for it in self.voters if it != node])
 
     def unlist(self, node):
         self.voters.remove(node)
