@@ -238,8 +238,8 @@ pub mod problems {
 /// assert_eq!(plan.safety, Safety::Unknown);
 /// assert!(plan.missing_input.is_some());
 /// assert!(!plan.steps.is_empty());
-/// for step in &plan.steps {
-///     println!("{}", step.describe(cluster));
+/// for index in 0..plan.steps.len() {
+///     println!("{}", plan.describe_step(index, cluster));
 /// }
 /// ```
 #[cfg(feature = "unstable")]

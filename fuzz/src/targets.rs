@@ -141,8 +141,8 @@ fn assess(path: &Path, options: &LogOptions) {
         let answer = kraftlens::internal::plan::assess(cluster, &DiagnoseOptions::default(), &())
             .expect("nothing cancels it");
         black_box((answer.headline(), answer.next_step()));
-        for step in &answer.plan.steps {
-            black_box(step.describe(&answer.cluster));
+        for index in 0..answer.plan.steps.len() {
+            black_box(answer.plan.describe_step(index, &answer.cluster));
         }
     }
 }

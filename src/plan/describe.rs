@@ -43,17 +43,19 @@ pub(super) fn format_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String 
     }
 }
 
-impl Step {
-    /// An instruction with its condition, without a capital or a full stop. Names are not escaped
-    /// for a terminal.
-    pub fn describe(&self, cluster: &Cluster) -> String {
-        let action = self.action.describe(cluster);
-        match self.condition(cluster) {
+impl Plan {
+    /// The step at `index` as an instruction with its condition, without a capital or a full stop.
+    /// Names are not escaped for a terminal. Panics if there is no such step.
+    pub fn describe_step(&self, index: usize, cluster: &Cluster) -> String {
+        let action = self.steps[index].action.describe(cluster);
+        match self.condition(index, cluster) {
             Some(condition) => with_condition(&condition.describe(), &action),
             None => action,
         }
     }
+}
 
+impl Step {
     pub(super) fn describe_condition(&self) -> Option<String> {
         self.only_if.as_ref().map(Condition::describe)
     }

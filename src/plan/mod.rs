@@ -60,7 +60,7 @@ pub struct Plan {
 pub struct Step {
     /// What to do.
     pub action: Action,
-    /// The step's own condition. [`Step::condition`] also considers whether the files are copies.
+    /// The step's own condition. [`Plan::condition`] also considers whether the files are copies.
     pub only_if: Option<Condition>,
 }
 
@@ -475,25 +475,26 @@ impl Assessment {
     /// What to do first, in a sentence. `None` if there is nothing to do.
     pub fn next_step(&self) -> Option<String> {
         let is_optional =
-            |step: &&Step| matches!(step.action, Action::Fix { .. }) && step.asks_operator();
+            |step: &Step| matches!(step.action, Action::Fix { .. }) && step.asks_operator();
         if let Some(summary) = self.plan_summary() {
             return Some(summary);
         }
 
         // It is shown below the headline, so it must not read as the advice for that problem.
-        let step = self.plan.steps.iter().find(|step| !is_optional(step))?;
-        let is_for_another = match step.action {
+        let index = self.plan.steps.iter().position(|step| !is_optional(step))?;
+        let is_for_another = match self.plan.steps[index].action {
             Action::Fix { cause_index, .. } => cause_index > 0,
             _ => self.diagnosis.actionable_causes().count() > 1,
         };
         if is_for_another {
             return Some("`kraftlens audit` lists the steps for each problem.".to_owned());
         }
-        Some(self.describe_next_step(step))
+        Some(self.describe_next_step(index))
     }
 
-    fn describe_next_step(&self, step: &Step) -> String {
-        let mut text = step.describe(&self.cluster);
+    fn describe_next_step(&self, index: usize) -> String {
+        let step = &self.plan.steps[index];
+        let mut text = self.plan.describe_step(index, &self.cluster);
         let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
         if is_stopped && self.plan.steps.len() == 1 && matches!(step.action, Action::Start { .. }) {
             // The brokers whose files were not given went down with the others.

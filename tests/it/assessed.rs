@@ -159,8 +159,8 @@ pub(crate) fn describe(answer: &Assessment) -> String {
             cause.problem.severity, cause.problem.code, cause.problem.summary
         )
     });
-    let steps =
-        answer.plan.steps.iter().map(|step| format!("\n  - {}", step.describe(&answer.cluster)));
+    let steps = (0..answer.plan.steps.len())
+        .map(|index| format!("\n  - {}", answer.plan.describe_step(index, &answer.cluster)));
     causes
         .chain([format!("\n  {:?} {:?}", answer.plan.safety, answer.plan.loss.offsets)])
         .chain(steps)

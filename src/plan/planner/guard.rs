@@ -7,26 +7,45 @@
 
 use crate::base::problem::{Fix, FixAction};
 use crate::evidence::{Cluster, NodeIndex};
-use crate::plan::{Action, Assessment, Condition, Step};
+use crate::plan::{Action, Assessment, Condition, Plan};
 
-impl Step {
-    /// Whether the step requires [`Condition::NotCopies`] in addition to its own condition. It does
-    /// if it stops or changes a node whose files may be a copy.
-    pub fn needs_original_files(&self, cluster: &Cluster) -> bool {
-        self.action.affected_nodes().is_some_and(|nodes| may_be_copies(cluster, nodes))
+impl Plan {
+    /// Whether the step at `index` requires [`Condition::NotCopies`] in addition to its own
+    /// condition. It does if it stops or changes a node whose files may be a copy, or if it is part
+    /// of a startup after such a step. Panics if `index` is out of range.
+    pub fn needs_original_files(&self, index: usize, cluster: &Cluster) -> bool {
+        let action = &self.steps[index].action;
+        if action.is_part_of_startup() {
+            // Whoever skips a repair must not go on to start the nodes.
+            return self.steps[..index].iter().any(|step| step.action.may_affect_copy(cluster));
+        }
+        action.may_affect_copy(cluster)
     }
 
-    /// The step's own condition, or else [`Condition::NotCopies`] if it requires that. Returns
-    /// `None` if the step is unconditional.
-    pub fn condition(&self, cluster: &Cluster) -> Option<Condition> {
-        if self.only_if.is_none() && self.needs_original_files(cluster) {
+    /// The condition of the step at `index`: its own, or else [`Condition::NotCopies`] if it
+    /// requires that. Returns `None` if it has neither, and panics if there is no such step.
+    pub fn condition(&self, index: usize, cluster: &Cluster) -> Option<Condition> {
+        let only_if = &self.steps[index].only_if;
+        if only_if.is_none() && self.needs_original_files(index, cluster) {
             return Some(Condition::NotCopies);
         }
-        self.only_if.clone()
+        only_if.clone()
     }
 }
 
 impl Action {
+    fn is_part_of_startup(&self) -> bool {
+        match self {
+            Self::Start { .. } | Self::WaitForLeader { .. } => true,
+            Self::Fix { fix, .. } => matches!(fix.action, FixAction::Start { .. }),
+            _ => false,
+        }
+    }
+
+    fn may_affect_copy(&self, cluster: &Cluster) -> bool {
+        self.affected_nodes().is_some_and(|nodes| may_be_copies(cluster, nodes))
+    }
+
     /// The nodes that the action stops, or whose files it changes. The list is empty if that may be
     /// any node. Returns `None` if the action does neither.
     fn affected_nodes(&self) -> Option<&[NodeIndex]> {
@@ -78,7 +97,7 @@ fn may_be_copies(cluster: &Cluster, nodes: &[NodeIndex]) -> bool {
 impl Assessment {
     /// Whether any step needs the original files.
     pub(crate) fn has_guarded_step(&self) -> bool {
-        self.plan.steps.iter().any(|step| step.needs_original_files(&self.cluster))
+        self.plan.steps.iter().any(|step| step.action.may_affect_copy(&self.cluster))
     }
 
     /// Whether a fix from [`Self::fixes_for_cause`] needs the original files. This also covers the

@@ -12,7 +12,7 @@ use crate::evidence::RunState;
 use crate::evidence::inventory::Presence;
 use crate::evidence::series::Receipt;
 use crate::evidence::{Assumed, Cluster, CopyIdentity, Fork, IdCollision, LogLineage, NodeIndex};
-use crate::plan::{Action, Assessment, Condition, Safety, Step};
+use crate::plan::{Action, Assessment, Condition, Plan, Safety};
 use crate::predict::{Loss, MissingInput, StartupEvent};
 use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition, Verdict};
 use crate::render::formats::caveats::{Caveats, Envelope};
@@ -222,12 +222,13 @@ struct ActionEntry<'a> {
 }
 
 impl<'a> StepEntry<'a> {
-    fn new(step: &'a Step, cluster: &Cluster) -> Self {
-        let only_if = step.condition(cluster);
+    fn new(plan: &'a Plan, index: usize, cluster: &Cluster) -> Self {
+        let step = &plan.steps[index];
+        let only_if = plan.condition(index, cluster);
         Self {
-            summary: step.describe(cluster),
+            summary: plan.describe_step(index, cluster),
             only_if: only_if.map(|it| ConditionEntry { summary: it.describe(), condition: it }),
-            needs_original_files: step.needs_original_files(cluster),
+            needs_original_files: plan.needs_original_files(index, cluster),
             action: ActionEntry { action: &step.action, nodes: step.action.node_ids(cluster) },
             command: step.action.command(),
         }
@@ -289,7 +290,8 @@ impl<'a> ClusterEntry<'a> {
     fn new(report: &'a CheckReport<'_>, assessment: &'a Assessment, caveats: Caveats<'a>) -> Self {
         let Assessment { cluster, diagnosis, plan } = assessment;
         let causes = report.selected_causes(assessment).map(|(_, cause)| cause);
-        let steps = plan.steps.iter().map(|step| StepEntry::new(step, cluster)).collect();
+        let steps =
+            (0..plan.steps.len()).map(|index| StepEntry::new(plan, index, cluster)).collect();
         Self {
             id: cluster.id(),
             envelope: Envelope::new(cluster.best_node().state(), caveats),

@@ -277,3 +277,18 @@ fn folder_that_the_finder_adds_to_a_zip_is_not_on_the_node() {
         assert_eq!(codes(&cluster).contains(&"unexpected-directory"), is_reported);
     }
 }
+
+#[test]
+fn start_has_the_condition_of_the_repair_before_it() {
+    let damaged = case("quorum/empty-disk-beside-a-lagging-one");
+    let cluster = only_cluster(&["audit", arg(&damaged)]);
+    for kind in ["stop", "start", "wait-for-leader"] {
+        assert_eq!(steps(&cluster, kind)[0]["onlyIf"]["kind"], "not-copies", "{kind}");
+    }
+
+    // Nothing has to be done before this broker is started.
+    let cluster = only_cluster(&["audit", arg(&samples().join("demo"))]);
+    let start = &cluster["plan"]["steps"][0];
+    assert_eq!(start["action"]["fix"], "start");
+    assert_eq!(start["onlyIf"], Value::Null);
+}
