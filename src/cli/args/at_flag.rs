@@ -41,14 +41,25 @@ pub(crate) enum MomentSpec {
     End,
 }
 
+/// Parses `--at` or `--to`.
 pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
+    to_moment(text, TimeSpec::parse_inclusive(text).ok())
+}
+
+/// Parses `--from`.
+pub(crate) fn parse_start(text: &str) -> Result<MomentSpec, String> {
+    to_moment(text, text.parse().ok())
+}
+
+/// `time` is what the text means if it is a time.
+fn to_moment(text: &str, time: Option<TimeSpec>) -> Result<MomentSpec, String> {
     match text {
         "last-healthy" => Ok(MomentSpec::LastHealthy),
         "end" => Ok(MomentSpec::End),
-        _ => match (text.parse(), text.parse()) {
+        _ => match (text.parse(), time) {
             (Ok(offset), _) => Ok(MomentSpec::Absolute(Moment::Offset(Offset(offset)))),
-            (_, Ok(TimeSpec::Exact(time))) => Ok(MomentSpec::Absolute(Moment::Time(time))),
-            (_, Ok(time)) => Ok(MomentSpec::Relative(time)),
+            (_, Some(TimeSpec::Exact(time))) => Ok(MomentSpec::Absolute(Moment::Time(time))),
+            (_, Some(time)) => Ok(MomentSpec::Relative(time)),
             _ => Err(
                 "expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy"
                     .to_owned(),
@@ -64,7 +75,7 @@ pub(crate) struct FromToArgs {
     #[arg(
         long,
         value_name = "OFFSET|TIME",
-        value_parser = parse_moment,
+        value_parser = parse_start,
         allow_hyphen_values = true
     )]
     pub(crate) from: Option<MomentSpec>,

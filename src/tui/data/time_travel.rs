@@ -545,7 +545,9 @@ fn resolve_moment(
         _ => match text.replace(',', "").parse() {
             Ok(offset) if !text.starts_with(['+', '-']) => Moment::Offset(Offset(offset)),
             _ => {
-                let spec = text.parse::<TimeSpec>().map_err(|error| error.to_string())?;
+                let spec =
+                    if clamps_to_start { text.parse() } else { TimeSpec::parse_inclusive(text) };
+                let spec = spec.map_err(|error| error.to_string())?;
                 let mut time = spec.resolve(from.time.unwrap_or(end), end);
                 // As for `--at`, a time of day means the day before only if the log has that.
                 if spec.has_moved_to_other_day(time, from.time.unwrap_or(end))
@@ -554,11 +556,11 @@ fn resolve_moment(
                 {
                     time = spec.first_after(end).unwrap_or(time);
                 }
-                // Times are shown to the second, so the time of an event must include that event.
-                let is_exact_second =
-                    time.0 % 1000 == 0 && text.matches(':').count() == 2 && !clamps_to_start;
-                let last = Timestamp(time.0.saturating_add(999)).min(end.max(time));
-                Moment::Time(if is_exact_second { last } else { time })
+                // The second of the last record is not past the end of the log.
+                if time.0 / 1000 == end.0 / 1000 {
+                    time = time.min(end);
+                }
+                Moment::Time(time)
             }
         },
     };

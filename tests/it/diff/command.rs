@@ -63,7 +63,7 @@ fn exit_status_follows_diff_convention() {
         (vec![&path, &path, "--only", "config:TOPIC"], 2, "config:TOPIC:*"),
         (vec![&path, &path, "--only", ""], 2, "empty"),
         (vec![&path, &path, "--ignore", "/image/topcs"], 2, "/image/topcs"),
-        (vec![&path, "--from", "06:04:51", "--to", "06:04:51"], 0, ""),
+        (vec![&path, "--from", "06:04:51", "--to", "06:04:51.000"], 0, ""),
         (vec![&path, "no/such/path"], 2, "no/such/path"),
     ] {
         let mut all = vec!["diff"];

@@ -48,9 +48,9 @@ fn a_controlled_shutdown_hides_no_outage() {
     let files = unpack("restarts");
     let stopped = files.path("stopped");
     for (at, code, expected) in [
-        ("02:55:13", "under-replicated-partition", 0),
-        ("02:55:14", "under-min-isr", 1),
-        ("02:55:14", "offline-partition", 0),
+        ("02:55:13.000", "under-replicated-partition", 0),
+        ("02:55:14.000", "under-min-isr", 1),
+        ("02:55:14.000", "offline-partition", 0),
         ("02:55:16", "offline-partition", 1),
         ("end", "offline-partition", 0),
     ] {
@@ -127,4 +127,19 @@ fn a_later_acl_shows_an_authorizer_back_to_the_last_restart() {
         let ran = kraftlens([&["access", &files.path("end")][..], &question].concat());
         assert_eq!(ran.status, status, "{at}: {}", ran.out);
     }
+}
+
+/// Broker 6 was fenced during the second 02:54:05.
+#[test]
+fn the_printed_time_of_an_event_includes_that_event() {
+    let files = unpack("restarts");
+    let path = files.path("stopped");
+    for (at, fenced) in [("2026-12-29 02:54:05 UTC", 1), ("2026-12-29T02:54:05Z", 0)] {
+        let brokers = run_json(&["list", &path, "brokers", "--at", at, "--where", "fenced"]);
+        assert_eq!(items(&brokers["rows"]).len(), fenced, "{at}");
+    }
+
+    let second = ["--from", "02:54:05", "--to", "02:54:05"];
+    let diff = run_json(&[&["diff", &path, "--only", "broker:6"], &second[..]].concat());
+    assert!(!items(&diff["changes"]).is_empty());
 }

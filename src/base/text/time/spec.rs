@@ -47,6 +47,25 @@ impl std::str::FromStr for TimeSpec {
 }
 
 impl TimeSpec {
+    /// Parses the time of a state, or the end of a period. Times are printed to the second, and the
+    /// time of an event must include that event, so `14:00:05` means the end of that second. RFC
+    /// 3339 is for scripts, and stays exact.
+    pub(crate) fn parse_inclusive(text: &str) -> Result<Self, ParseTimeSpecError> {
+        let mut spec = text.parse()?;
+        if !text.split_whitespace().any(is_clock_with_seconds) {
+            return Ok(spec);
+        }
+
+        match &mut spec {
+            Self::Exact(Timestamp(ms))
+            | Self::MsFromLastMidnight(ms)
+            | Self::TimeOfDayMs(ms)
+            | Self::DayWithoutYear { time_of_day_ms: ms, .. } => *ms = end_of_second(*ms),
+            Self::RelativeMs(_) => {}
+        }
+        Ok(spec)
+    }
+
     fn parse_without_zone_label(text: &str) -> Result<Self, ParseTimeSpecError> {
         if let Some(time) = parse_time(text) {
             return Ok(Self::Exact(time));
@@ -83,7 +102,11 @@ impl TimeSpec {
             Self::MsFromLastMidnight(span) => after_midnight(log_end, span),
             Self::TimeOfDayMs(time) => {
                 let today = after_midnight(reference_time, time);
-                if today > log_end { after_midnight(reference_time, time - DAY_MS) } else { today }
+                if today.0 > end_of_second(log_end.0) {
+                    after_midnight(reference_time, time - DAY_MS)
+                } else {
+                    today
+                }
             }
             Self::DayWithoutYear { month, day, time_of_day_ms } => {
                 // A period may end a few days after the log does.
@@ -107,6 +130,15 @@ impl TimeSpec {
         matches!(self, Self::TimeOfDayMs(_))
             && after_midnight(time, 0) != after_midnight(log_end, 0)
     }
+}
+
+/// `14:00:05`, without a fraction or a zone.
+fn is_clock_with_seconds(word: &str) -> bool {
+    word.matches(':').count() == 2 && word.chars().all(|c| c == ':' || c.is_ascii_digit())
+}
+
+fn end_of_second(ms: i64) -> i64 {
+    ms.saturating_add(SECOND_MS - 1 - ms.rem_euclid(SECOND_MS))
 }
 
 /// `01-05`.
@@ -179,6 +211,24 @@ pub(crate) fn parse_duration_ms(text: &str) -> Result<i64, ParseTimeSpecError> {
 mod tests {
     use super::*;
     use crate::base::text::Rfc3339;
+
+    #[test]
+    fn printed_time_includes_its_whole_second() {
+        let last = parse_time("2026-03-02T12:30:00.250Z").unwrap();
+        for (text, expected) in [
+            ("2026-03-02 09:00:05 UTC", "2026-03-02T09:00:05.999Z"),
+            ("yesterday 09:00:05", "2026-03-01T09:00:05.999Z"),
+            // The second of the last record is not past the end of the log.
+            ("12:30:00", "2026-03-02T12:30:00.999Z"),
+            ("12:30:01", "2026-03-01T12:30:01.999Z"),
+            ("09:00", "2026-03-02T09:00:00Z"),
+            ("09:00:05.000", "2026-03-02T09:00:05Z"),
+            ("2026-03-02T09:00:05Z", "2026-03-02T09:00:05Z"),
+        ] {
+            let time = TimeSpec::parse_inclusive(text).unwrap().resolve(last, last);
+            assert_eq!(Rfc3339(time).to_string(), expected, "{text}");
+        }
+    }
 
     #[test]
     fn relative_and_partial_times_resolve() {

@@ -9,7 +9,7 @@ mod text;
 
 use crate::base::problem::{Code, Severity};
 use crate::base::text::{Thousands, counted};
-use crate::cli::args::at_flag::{MomentSpec, parse_moment};
+use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
@@ -51,7 +51,7 @@ pub(crate) struct DiffArgs {
     paths: Vec<PathBuf>,
 
     /// Offset or time of the first state, or last-healthy
-    #[arg(long, value_name = "WHEN", value_parser = parse_moment, allow_hyphen_values = true)]
+    #[arg(long, value_name = "WHEN", value_parser = parse_start, allow_hyphen_values = true)]
     from: Option<MomentSpec>,
 
     /// Offset or time of the second state [default: end]

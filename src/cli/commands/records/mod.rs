@@ -6,7 +6,7 @@ pub(super) mod growth;
 use crate::base::ids::Offset;
 use crate::base::text::{Escaped, join_and};
 use crate::cli::args::at_flag::{
-    MomentSpec, check_from_not_after_to, parse_moment, resolve_period,
+    MomentSpec, check_from_not_after_to, parse_moment, parse_start, resolve_period,
 };
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::object_name::absence_error;
@@ -63,7 +63,7 @@ pub(crate) struct RecordsArgs {
     #[arg(
         long,
         value_name = "OFFSET|TIME",
-        value_parser = parse_moment,
+        value_parser = parse_start,
         allow_hyphen_values = true
     )]
     from: Option<MomentSpec>,
