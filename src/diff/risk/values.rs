@@ -115,6 +115,10 @@ impl<'a> ValueChange<'a> {
             // It deletes nothing until remote storage is disabled.
             D::RemoteDeletion => None,
             D::UncleanElection => self.is_switched_on().then_some(R::UncleanElectionEnabled),
+            D::MinIsr => match self.lowered_to()? {
+                ..=1.0 => Some(R::MinIsrLowered),
+                _ => Some(R::MinIsrRelaxed),
+            },
             D::LogDirs => self.loses_item().then_some(R::DataDirectoryDropped),
             D::Authorization => Some(self.rate_authorization()),
             D::Security => Some(self.rate_security()),
@@ -195,14 +199,16 @@ impl<'a> ValueChange<'a> {
         (self.name == "controller.quorum.voters" && is_too_small).then_some(R::QuorumTooSmall)
     }
 
-    fn rate_other(&self) -> Option<RiskCode> {
-        let lowered_to = match self.numbers() {
+    /// The new number, if it is less than the old one.
+    fn lowered_to(&self) -> Option<f64> {
+        match self.numbers() {
             [Some(old), Some(new)] if new < old => Some(new),
             _ => None,
-        };
-        match (self.name, lowered_to) {
-            ("min.insync.replicas", Some(..=1.0)) => Some(R::MinIsrLowered),
-            ("min.insync.replicas", Some(_)) => Some(R::MinIsrRelaxed),
+        }
+    }
+
+    fn rate_other(&self) -> Option<RiskCode> {
+        match (self.name, self.lowered_to()) {
             ("max.message.bytes", Some(_)) => Some(R::MessageSizeLowered),
             (name, Some(..=1.0)) if name.ends_with(".replication.factor") => Some(R::SingleReplica),
             ("default.replication.factor", Some(_)) => Some(R::DefaultReplicationLowered),

@@ -1,4 +1,4 @@
-//! The configs whose change can delete messages, open access or cut off a node.
+//! The configs whose change can delete messages, stop writes, open access or cut off a node.
 //!
 //! The risks of `diff` and the warnings in advice both ask here.
 
@@ -17,6 +17,8 @@ pub(crate) enum DangerousConfig {
     /// Whether remote segments are kept once tiering is disabled.
     RemoteDeletion,
     UncleanElection,
+    /// How many replicas must have a write with acks=all.
+    MinIsr,
     /// How long the coordinators keep the offsets of a group.
     OffsetRetention,
     /// Where a node looks for its data.
@@ -60,6 +62,7 @@ impl DangerousConfig {
             | Self::RemoteStorage
             | Self::RemoteDeletion => "if you accept that this could delete messages",
             Self::UncleanElection => "if you accept that an unclean election could lose messages",
+            Self::MinIsr => "if you accept that writes with acks=all could fail or be less durable",
             Self::OffsetRetention => "if you accept that this could delete consumer offsets",
             Self::LogDirs => "if you accept that the node could start without its data",
             Self::Authorization => {
@@ -88,6 +91,7 @@ impl DangerousConfig {
             "remote.storage.enable" => Some(Self::RemoteStorage),
             "remote.log.delete.on.disable" => Some(Self::RemoteDeletion),
             "unclean.leader.election.enable" => Some(Self::UncleanElection),
+            "min.insync.replicas" => Some(Self::MinIsr),
             _ => None,
         }
     }
@@ -146,6 +150,7 @@ mod tests {
             (Resource::BROKER, "listener.name.x.ssl.keystore.location", Some(Security)),
             (Resource::BROKER, "listener.name.x.max.connections", Some(ConnectionLimit)),
             (Resource::BROKER, "config.providers.env.class", Some(Plugins)),
+            (Resource::BROKER, "min.insync.replicas", Some(MinIsr)),
             // Only their names look dangerous.
             (Resource::BROKER, "log.retention.check.interval.ms", None),
             (Resource::BROKER, "listener.name.x.num.network.threads", None),
