@@ -9,7 +9,7 @@ pub(crate) const RULE: Rule = rule!("foreign-log-directory", Severity::Error, Ch
         "Either the disk is attached to the wrong machine, or node.id is wrong. As long as the \
          other broker has this directory.id, the controllers reject this broker's registration and \
          it fails to start.",
-    advice: "Move the disk back to the broker that registered it, or correct node.id.",
+    advice: "Give the node its own disk. Return this one to its broker, unless it is a clone.",
     kafka_references: "ClusterControlManager.registerBroker, KIP-858",
     properties: [OfLogDir],
 });
@@ -36,7 +36,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                  directories"
             ));
             violations.add_fix(format!(
-                "move the disk back to broker {id}, or set node.id={id} on this machine"
+                "give node {node} its own disk, and return this one to broker {id} unless it is a \
+                 clone"
             ));
         }
     }
