@@ -347,11 +347,12 @@ pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_
             )
         }
         None => {
+            let depends_on_order =
+                outage.count_electable_on_return(affected, complete.len()) < complete.len();
+            let allows_unclean = outage.cluster.unclean_policy.is_enabled(affected.topic);
             let until = match complete.as_slice() {
                 [] => "offline: no replica is known to have all messages".to_owned(),
-                others
-                    if outage.count_electable_on_return(affected, others.len()) < others.len() =>
-                {
+                others if depends_on_order => {
                     format!(
                         "offline until broker {} is back, whichever stopped last",
                         join_or(others)
@@ -360,6 +361,9 @@ pub(crate) fn partition_row(outage: &Outage<'_>, affected: &AffectedPartition<'_
                 others => format!("offline until broker {} is back", join_or(others)),
             };
             match outcome.candidates.out_of_sync_active.as_slice() {
+                [] if depends_on_order && allows_unclean => {
+                    format!("{until}; messages could be lost if another is back first")
+                }
                 [] if !complete.is_empty() && !outcome.unclean_on_return.is_empty() => format!(
                     "{until}; messages would be lost if broker {} is back first",
                     join_or(&outcome.unclean_on_return)

@@ -1,7 +1,8 @@
 //! Real clusters that work, and must not be told to stop. See `tests/operations`.
 
 use super::ordinary_day::{Unpacked, commands, fixes, problem};
-use crate::cli::{codes, items, kraftlens, only_cluster, run_json};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
+use crate::support::{project, unpack};
 use serde_json::{Value, json};
 use std::fs;
 
@@ -169,6 +170,18 @@ fn a_broker_that_could_win_an_unclean_election_is_started_last() {
 
     let page = kraftlens(["whatif", &files.path("one-left"), "4"]).out;
     let warns = |name| page.lines().any(|line| line.contains(name) && line.contains("broker 6"));
+    assert!(warns("alerts-0") && !warns("events-0"), "{page}");
+}
+
+/// At that time, both partitions were in sync. Only `alerts` allows unclean elections.
+#[test]
+fn losing_all_replicas_at_once_can_end_in_an_unclean_election() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/chaos/incident-moments.tar.zst");
+    let node = unpack(&archive, "busy/calm/controller-1", temp.path());
+
+    let page = kraftlens(["whatif", arg(&node), "4,5,6"]).out;
+    let warns = |name| page.lines().any(|line| line.contains(name) && line.contains("lost"));
     assert!(warns("alerts-0") && !warns("events-0"), "{page}");
 }
 
