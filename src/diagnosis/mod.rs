@@ -170,7 +170,7 @@ pub fn diagnose(
     causes.extend(to_causes(CopiedWhileRunning::find(cluster), cluster));
     causes.extend(to_causes(OldLastRecord::find(cluster, options.max_age), cluster));
     severity_ranking::sort_by_harm(&mut causes, &outcome);
-    let verdict = start_verdict::confirm(verdict, &outcome, &causes);
+    let verdict = start_verdict::confirm(verdict, cluster, &outcome, &causes);
 
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
     let impact = worst.map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));

@@ -2,6 +2,7 @@
 
 use super::DiagnoseOptions;
 use super::config_files::JAAS_FILE_NOT_CHECKED;
+use super::cross_node::voter_addresses::find_nodes_with_unknown_addresses;
 use super::rule_runner::Audit;
 use crate::base::problem::{Code, Defect};
 use crate::base::text::{ByteSize, Thousands, capitalize, join_all, join_and, join_with_noun};
@@ -134,6 +135,7 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
 
     phrases.extend(unseen_segments(cluster));
     phrases.extend(unseen_nodes_and_log_dirs(cluster, audit, outcome));
+    phrases.extend(describe_unknown_addresses(cluster));
     phrases.extend(unseen_link_targets(cluster));
     phrases.extend(unseen_partition_files(cluster));
     if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none())
@@ -149,6 +151,17 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
         }
     }
     phrases
+}
+
+fn describe_unknown_addresses(cluster: &Cluster) -> Option<String> {
+    let nodes = find_nodes_with_unknown_addresses(cluster);
+    if nodes.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "whether {} can reach the quorum (server.properties has no known address of a voter)",
+        cluster.node_names(&nodes)
+    ))
 }
 
 /// The rest of a log whose segments were given one by one.

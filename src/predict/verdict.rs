@@ -125,6 +125,9 @@ pub enum Unknown {
     PartOfCluster(MissingInput),
     /// The simulation lost nothing more, but the files have problems whose effects it leaves out.
     Problems,
+    /// Nothing would be lost, but a node looks for the quorum only at addresses that no voter is
+    /// known to have.
+    ControllerAddress,
 }
 
 /// What has to be given too, before a start of the cluster can be called safe.
@@ -180,7 +183,12 @@ impl Verdict {
 
     /// Whether the simulation lost nothing, although that is not enough to call a start safe.
     pub(crate) fn is_unconfirmed(&self) -> bool {
-        matches!(self, Self::Unknown(Unknown::PartOfCluster(_) | Unknown::Problems))
+        matches!(
+            self,
+            Self::Unknown(
+                Unknown::PartOfCluster(_) | Unknown::Problems | Unknown::ControllerAddress
+            )
+        )
     }
 
     /// Whether the cluster has to be repaired before any planned change: it cannot elect a leader,
@@ -232,6 +240,7 @@ impl Unknown {
                 ("absent-partition-data", "that depends on partition data that you did not pass")
             }
             Self::Problems => ("problems", "the files have problems"),
+            Self::ControllerAddress => ("controller-address", "a node may not reach the quorum"),
             Self::AlreadyRunning => {
                 ("already-running", "a broker with an incomplete replica is already running")
             }

@@ -3,6 +3,7 @@
 use super::{Cause, Scope};
 use crate::base::problem::{Code, Severity};
 use crate::diagnosis::Diagnosis;
+use crate::diagnosis::cross_node::voter_addresses::find_nodes_with_unknown_addresses;
 use crate::diagnosis::findings::Finding;
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::evidence::{Cluster, NodeIndex};
@@ -38,6 +39,7 @@ pub(in crate::diagnosis) fn judge(
 /// cluster is here, and `verify` has nothing against it.
 pub(in crate::diagnosis) fn confirm(
     verdict: Verdict,
+    cluster: &Cluster,
     outcome: &Outcome,
     causes: &[Cause],
 ) -> Verdict {
@@ -49,6 +51,10 @@ pub(in crate::diagnosis) fn confirm(
     }
     if causes.iter().any(casts_doubt_on_start) {
         return Verdict::Unknown(Unknown::Problems);
+    }
+    // This comes last, so that someone who uses a proxy can accept this one reason.
+    if !find_nodes_with_unknown_addresses(cluster).is_empty() {
+        return Verdict::Unknown(Unknown::ControllerAddress);
     }
     Verdict::Safe
 }

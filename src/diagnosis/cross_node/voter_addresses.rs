@@ -1,9 +1,11 @@
-//! Compares the ports at which each node looks for the controllers with those on which they listen.
+//! Compares the addresses at which each node looks for the controllers with those of their
+//! listeners.
 
 use crate::base::error::Location;
+use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::diagnosis::{Cause, Scope};
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Image;
 use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
@@ -42,18 +44,76 @@ pub(in crate::diagnosis) fn check_voter_addresses(
     causes
 }
 
+/// Finds the nodes outside the quorum whose `server.properties` has no known address of any voter.
+/// The files cannot tell an alias or a proxy from a typo or a retired controller.
+// Checked with Kafka 4.4.0: a broker that lists only a removed voter cannot find a new leader.
+pub(in crate::diagnosis) fn find_nodes_with_unknown_addresses(cluster: &Cluster) -> Vec<NodeIndex> {
+    let image = cluster.best_node().state().image();
+    let files: Vec<_> = cluster.nodes.iter().filter_map(|node| node.config.as_ref()).collect();
+    let voters = cluster.voters().ids;
+    let known = voter_addresses(image, &files, &voters);
+    // Without the address of each voter, an unknown one is to be expected.
+    let has_address = |voter: &NodeId| known.iter().any(|(id, ..)| *id == voter.0);
+    if voters.is_empty() || !voters.iter().all(has_address) {
+        return Vec::new();
+    }
+
+    let is_known = |(_, host, port): (Option<&str>, &str, u16)| {
+        known.iter().any(|(_, name, number)| name.eq_ignore_ascii_case(host) && *number == port)
+    };
+    let mut nodes = Vec::new();
+    for index in cluster.one_copy_per_node() {
+        let node = &cluster.nodes[index];
+        let Some(file) = &node.config else { continue };
+        // The leader contacts the other voters by itself.
+        if node.id().is_some_and(|id| voters.contains(&id)) {
+            continue;
+        }
+        let key = quorum_key(image, file);
+        if file.get(key).is_some() && !file.addresses(key).any(is_known) {
+            nodes.push(index);
+        }
+    }
+    nodes
+}
+
+/// Every address that the log or a voter's own file has for one of `voters`.
+fn voter_addresses(
+    image: &Image,
+    files: &[&ServerProperties],
+    voters: &[NodeId],
+) -> Vec<ControllerAddress> {
+    let mut addresses = configured_endpoints(files);
+    addresses.extend(registered_endpoints(image));
+    for voter in image.quorum().voters().into_iter().flat_map(|set| &set.voters) {
+        for endpoint in &voter.endpoints {
+            addresses.push((voter.id.0, endpoint.host.to_string(), endpoint.port));
+        }
+    }
+    addresses.retain(|(id, ..)| voters.contains(&NodeId(*id)));
+    addresses
+}
+
+fn is_dynamic(image: &Image, file: &ServerProperties) -> bool {
+    image.quorum().voters().is_some() || file.get(STATIC_VOTERS_KEY).is_none()
+}
+
+/// The key with the addresses at which a node looks for the quorum.
+fn quorum_key(image: &Image, file: &ServerProperties) -> &'static str {
+    if is_dynamic(image, file) && file.get(BOOTSTRAP_SERVERS_KEY).is_some() {
+        BOOTSTRAP_SERVERS_KEY
+    } else {
+        STATIC_VOTERS_KEY
+    }
+}
+
 /// Compares `file` with `files`, which are those of all nodes.
 pub(in crate::diagnosis) fn check_ports(
     image: &Image,
     files: &[&ServerProperties],
     file: &ServerProperties,
 ) -> Option<Problem> {
-    let is_dynamic = image.quorum().voters().is_some() || file.get(STATIC_VOTERS_KEY).is_none();
-    let key = if is_dynamic && file.get(BOOTSTRAP_SERVERS_KEY).is_some() {
-        BOOTSTRAP_SERVERS_KEY
-    } else {
-        STATIC_VOTERS_KEY
-    };
+    let key = quorum_key(image, file);
     let endpoints = controller_endpoints(image, files, file);
     let entries: Vec<_> = file.addresses(key).collect();
     let mut wrong = entries.iter().filter_map(|&(voter, host, port)| {
@@ -73,7 +133,7 @@ pub(in crate::diagnosis) fn check_ports(
     let summary = format!("{key} has {host}:{port}, but controller {id} listens on port {actual}");
     let (severity, kafka) = if wrong.count() + 1 == entries.len() {
         (Severity::Error, "This node would never reach the quorum, and would eventually shut down.")
-    } else if is_dynamic {
+    } else if is_dynamic(image, file) {
         // Any one address leads to the others.
         return None;
     } else {
@@ -97,6 +157,18 @@ fn controller_endpoints(
     files: &[&ServerProperties],
     checked_file: &ServerProperties,
 ) -> Vec<ControllerAddress> {
+    let mut endpoints = configured_endpoints(files);
+    if checked_file.is_controller() {
+        return endpoints;
+    }
+
+    let mut registered = registered_endpoints(image);
+    registered.retain(|(id, ..)| endpoints.iter().all(|(configured, ..)| configured != id));
+    endpoints.extend(registered);
+    endpoints
+}
+
+fn configured_endpoints(files: &[&ServerProperties]) -> Vec<ControllerAddress> {
     let files = files.iter().copied().filter(|file| file.is_controller());
     let mut endpoints: Vec<ControllerAddress> = Vec::new();
     for (file, id) in files.filter_map(|file| Some((file, file.node_id()?))) {
@@ -118,15 +190,14 @@ fn controller_endpoints(
                 .map(|(_, host, port)| (id, host.to_owned(), port)),
         );
     }
-    if checked_file.is_controller() {
-        return endpoints;
-    }
+    endpoints
+}
 
+fn registered_endpoints(image: &Image) -> Vec<ControllerAddress> {
+    let mut endpoints = Vec::new();
     for controller in image.cluster().controllers().values() {
-        if endpoints.iter().all(|(id, ..)| *id != controller.id) {
-            let registered = image.records().listener_addresses(controller.registration);
-            endpoints
-                .extend(registered.into_iter().map(|(host, port)| (controller.id, host, port)));
+        for (host, port) in image.records().listener_addresses(controller.registration) {
+            endpoints.push((controller.id, host, port));
         }
     }
     endpoints

@@ -242,3 +242,25 @@ fn given_file_is_compared_with_the_one_that_it_replaces() {
         assert_eq!(kraftlens(args).status, status);
     }
 }
+
+#[test]
+fn start_is_safe_only_if_each_broker_lists_a_known_address_of_a_voter() {
+    let unknown = Verdict::Unknown(Unknown::ControllerAddress);
+    for (node, servers, expected) in [
+        ("broker-4", "old.example:7001", &unknown),
+        ("broker-4", "alias.example:9301", &unknown),
+        ("broker-4", "old.example:7001,Controller-2.example:9302", &Verdict::Safe),
+        ("controller-1", "old.example:7001", &Verdict::Safe),
+    ] {
+        let mut cluster = Cluster::saved("dynamic", "stopped");
+        let config = &mut cluster.node_mut(node).config;
+        *config += &format!("\ncontroller.quorum.bootstrap.servers={servers}\n");
+        let temp = tempfile::tempdir().unwrap();
+        cluster.write(temp.path());
+
+        let answer = assess_path(temp.path());
+        assert_eq!(&answer.diagnosis.verdict, expected, "{node} {servers}");
+        // A proxy may answer there.
+        assert!(alarms(&answer).is_empty(), "{}", describe(&answer));
+    }
+}
