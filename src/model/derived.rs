@@ -2,6 +2,7 @@
 
 use super::{Id, Kind, Lifetimes, Object, ObjectData, Replica};
 use crate::base::lazy::get_or_init_parallel;
+use crate::base::sort::sorted_by_key;
 use crate::base::text::humanize_config_value;
 use crate::image::{ConfigResource, State};
 use crate::kafka::codes::ConfigResourceType;
@@ -30,7 +31,8 @@ pub struct DerivedState<'a> {
     reveals_secrets: bool,
     broker_configs: OnceLock<BrokerConfigs<'a>>,
     node_history: OnceLock<NodeHistory>,
-    controller_lifecycles: OnceLock<HashMap<i32, ControllerLifecycle>>,
+    /// Sorted by ID.
+    controller_lifecycles: OnceLock<Vec<ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add
     /// nothing.
     fully_replayed_state: Option<OnceLock<State>>,
@@ -302,9 +304,9 @@ impl<'a> DerivedState<'a> {
                 self.server_properties,
             )
         };
-        self.controller_lifecycles
-            .get_or_init(|| all().into_iter().map(|one| (one.id, one)).collect())
-            .get(&id)
+        let sorted = self.controller_lifecycles.get_or_init(|| sorted_by_key(all(), |it| it.id));
+        let index = sorted.binary_search_by_key(&id, |it| it.id).ok()?;
+        sorted.get(index)
     }
 }
 

@@ -123,8 +123,8 @@ impl ControllerLifecycle {
                 (Some(false), false) => ControllerState::NotAVoter,
                 (None, false) => ControllerState::Unregistered,
             };
-            let mut events: Vec<_> =
-                history.controller_events.get(&id).into_iter().flatten().copied().collect();
+            let mut events =
+                Vec::from(history.controller_events.get(&id).cloned().unwrap_or_default());
             // A snapshot has the voters before the registrations, which is not the order in which
             // they happened.
             events.sort_by_key(|(event, since)| {
