@@ -1,4 +1,4 @@
-//! The public API gives what Kafka read from the same files (`tests/golden`). This is a separate
+//! The public API gives what Kafka read from the same files (`tests/data/golden`). This is a separate
 //! binary so that it also builds without the default feature, where there is no `internal`.
 
 #![allow(clippy::unwrap_used, reason = "a panic is how a test fails")]
@@ -31,7 +31,7 @@ fn read(name: &str) -> State {
 }
 
 fn golden(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/golden").join(name);
     fs::read_to_string(path).unwrap()
 }
 
@@ -231,7 +231,7 @@ fn config_in_a_damaged_batch_is_redacted_entirely() {
 
 #[test]
 fn records_that_kafka_rejects_are_errors() {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/dump-log/undecodable");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/dump-log/undecodable");
     let dump = fs::read(dir.join("dump.txt")).unwrap();
     let dump = String::from_utf8_lossy(&dump);
     // Kafka guesses at versions 9 and 2^31 of TopicRecord, and ignores a tagged field's wrong size.

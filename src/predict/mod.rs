@@ -1,7 +1,7 @@
 //! Predicts what Kafka would do with the evidence: whether a node would start, who could be
 //! elected, and what would be lost.
 //!
-//! Predictions contain no advice, and are tested against real nodes (`tests/cases/starts.jsonl`).
+//! Predictions contain no advice, and are tested against real nodes (`tests/data/cases/starts.jsonl`).
 
 mod data_ahead;
 mod data_loss;

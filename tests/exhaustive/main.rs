@@ -40,12 +40,12 @@ const FILES: &[(&str, &str)] = &[
     ),
     // The middle one of three segments.
     (
-        "tests/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0",
+        "tests/data/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0",
         "00000000000000000008.log",
     ),
     // With the static configs of a broker.
     (
-        "tests/cases/configs/static-default-and-override/__cluster_metadata-0",
+        "tests/data/cases/configs/static-default-and-override/__cluster_metadata-0",
         "00000000000000000000.log",
     ),
 ];

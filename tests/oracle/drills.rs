@@ -1,4 +1,4 @@
-//! Two of the drills in `tests/drills` are repeated on three real nodes: `backup-only` and
+//! Two of the drills in `tests/data/drills` are repeated on three real nodes: `backup-only` and
 //! `metadata-lost`.
 
 use crate::harness;

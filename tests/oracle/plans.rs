@@ -1,4 +1,4 @@
-//! Repeats a few rows of `tests/cases/quorums.jsonl`: real controllers start on disks that a plan
+//! Repeats a few rows of `tests/data/cases/quorums.jsonl`: real controllers start on disks that a plan
 //! has repaired.
 
 use crate::support::faulty_quorum::{

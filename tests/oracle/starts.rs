@@ -1,4 +1,4 @@
-//! Starts Kafka on a few directories of `tests/cases/damaged.jsonl`, and compares the outcome with
+//! Starts Kafka on a few directories of `tests/data/cases/damaged.jsonl`, and compares the outcome with
 //! the recorded one.
 
 use crate::harness;

@@ -277,10 +277,10 @@ pub(crate) fn apply(edit: &FileEdit) {
     }
 }
 
-/// The rows of `tests/cases/quorums.jsonl`: plans that were carried out on Kafka 4.4.0.
+/// The rows of `tests/data/cases/quorums.jsonl`: plans that were carried out on Kafka 4.4.0.
 pub(crate) fn real_outcomes() -> Vec<(Scenario, serde_json::Value)> {
-    let text =
-        fs::read_to_string(crate::support::project().join("tests/cases/quorums.jsonl")).unwrap();
+    let text = fs::read_to_string(crate::support::project().join("tests/data/cases/quorums.jsonl"))
+        .unwrap();
     let rows = text.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
     rows.map(|row| {
         (Scenario::all().into_iter().find(|one| one.name() == row["scenario"]).unwrap(), row)

@@ -29,19 +29,19 @@ pub(crate) fn samples() -> PathBuf {
     project().join("sample-snapshots")
 }
 
-/// A path below `tests/cases`: `segments/zero-tail/a`.
+/// A path below `tests/data/cases`: `segments/zero-tail/a`.
 pub(crate) fn case(name: &str) -> PathBuf {
-    project().join("tests/cases").join(name)
+    project().join("tests/data/cases").join(name)
 }
 
-/// The directories of all cases: `tests/cases/SUBJECT/SYMPTOM`.
+/// The directories of all cases: `tests/data/cases/SUBJECT/SYMPTOM`.
 pub(crate) fn all_cases() -> Vec<PathBuf> {
     subdirs(&case("")).iter().flat_map(|subject| subdirs(subject)).collect()
 }
 
 /// The directory of Kafka's expected output, which mirrors [`samples`].
 pub(crate) fn goldens() -> PathBuf {
-    project().join("tests/golden")
+    project().join("tests/data/golden")
 }
 
 /// A sample and Kafka's output for it.

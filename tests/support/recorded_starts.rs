@@ -18,12 +18,12 @@ pub(crate) struct RecordedStart {
 
 pub(crate) fn starts() -> Vec<RecordedStart> {
     let rows = |name: &str| -> Vec<Value> {
-        let text = fs::read_to_string(project().join("tests/cases").join(name)).unwrap();
+        let text = fs::read_to_string(project().join("tests/data/cases").join(name)).unwrap();
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     };
     let path_of = |name: &str| match name.strip_prefix("samples/") {
         Some(below) => project().join("sample-snapshots").join(below),
-        None => project().join("tests").join(name),
+        None => project().join("tests/data").join(name),
     };
     let intact = rows("starts.jsonl").into_iter().map(|kafka| {
         let name = kafka["path"].as_str().unwrap().to_owned();

@@ -356,7 +356,7 @@ impl MomentSpec {
 #[test]
 fn canceled_search_fails() {
     use crate::image::Progress as _;
-    let path = Path::new("tests/cases/brokers/cluster-stopped/one-broker-down");
+    let path = Path::new("tests/data/cases/brokers/cluster-stopped/one-broker-down");
     let global = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).global;
     assert!(MomentSpec::LastHealthy.resolve(path, &global).is_ok());
     global.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);

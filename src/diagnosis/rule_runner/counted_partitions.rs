@@ -62,7 +62,7 @@ fn each_list_has_as_many_partitions_as_were_counted() {
     let options = AuditOptions { lists_counted_partitions: true, ..AuditOptions::default() };
 
     let mut kinds = BTreeSet::new();
-    for cases in ["tests/cases/brokers", "tests/cases/partitions"] {
+    for cases in ["tests/data/cases/brokers", "tests/data/cases/partitions"] {
         let found = discover(&crate::source::Storage::Disk, cases.as_ref()).unwrap();
         for dir in found.metadata_dirs {
             let Ok(log) = Log::open(&dir, &LogOptions::default()) else { continue };

@@ -14,7 +14,7 @@ use std::sync::Arc;
 /// Directories with segments or snapshots.
 fn directories() -> BTreeSet<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut open = vec![root.join("sample-snapshots"), root.join("tests/cases")];
+    let mut open = vec![root.join("sample-snapshots"), root.join("tests/data/cases")];
     let mut found = BTreeSet::new();
     while let Some(directory) = open.pop() {
         for entry in std::fs::read_dir(&directory).unwrap() {

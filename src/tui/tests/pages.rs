@@ -255,7 +255,7 @@ fn copies_that_contradict_each_other_are_a_problem() {
 #[test]
 fn page_of_a_problem_has_the_steps_for_the_others_too() {
     let mut model =
-        super::open_tree("tests/cases/disks/partitions-differ-from-metadata/data", (200, 60));
+        super::open_tree("tests/data/cases/disks/partitions-differ-from-metadata/data", (200, 60));
     keys(&mut model, "1<Enter>");
     // The third step saves the directory of the last problem.
     let (heading, _) = line_with(&model, &["problems together"]);

@@ -9,10 +9,10 @@ use serde_json::{Value, json};
 use std::fs;
 use tempfile::TempDir;
 
-/// Real clients tried each request. See tests/answers/README.md.
+/// Real clients tried each request. See tests/data/answers/README.md.
 fn check_real_requests(seed: &str) {
     let temp = tempfile::tempdir().unwrap();
-    let cluster = unpack(&project().join("tests/answers/access.tar.zst"), seed, temp.path());
+    let cluster = unpack(&project().join("tests/data/answers/access.tar.zst"), seed, temp.path());
     let tried: Value =
         serde_json::from_slice(&fs::read(cluster.join("may.json")).unwrap()).unwrap();
     assert_eq!(items(&tried).len(), 12);

@@ -1,4 +1,4 @@
-//! Tests on the inputs in tests/cases. Expected values come from how an input was made and from
+//! Tests on the inputs in tests/data/cases. Expected values come from how an input was made and from
 //! what Kafka does with it, never from what this program prints.
 
 mod advice;
@@ -42,7 +42,7 @@ impl Case {
         Self::open(&format!("{dir}/{LOG}"))
     }
 
-    /// Opens a path relative to tests/cases.
+    /// Opens a path relative to tests/data/cases.
     fn open(path: &str) -> Self {
         let log = Log::open(&input(path), &LogOptions::default());
         let log = Arc::new(log.unwrap_or_else(|error| panic!("{path}: {error}")));

@@ -81,7 +81,7 @@ fn assert_reviewed(name: &str, text: &str) {
 #[test]
 fn drills_read_as_reviewed() {
     let temp = tempfile::tempdir().unwrap();
-    let drills = unpack(&project().join("tests/drills/clusters.tar.zst"), "", temp.path());
+    let drills = unpack(&project().join("tests/data/drills/clusters.tar.zst"), "", temp.path());
     for drill in subdirs(&drills) {
         let name = drill.file_name().unwrap().to_str().unwrap().replace('.', "_");
         assert_reviewed(&format!("drill_{name}"), &audit(&drill, &[]));
@@ -96,7 +96,7 @@ fn codes_about_quorums_and_log_directories_read_as_reviewed() {
 
     for (code, archive, name) in PACKED {
         let temp = tempfile::tempdir().unwrap();
-        let dir = unpack(&project().join("tests").join(archive), name, temp.path());
+        let dir = unpack(&project().join("tests/data").join(archive), name, temp.path());
         assert_reviewed(code, &audit_showing(code, &dir));
     }
 }
@@ -105,7 +105,7 @@ fn codes_about_quorums_and_log_directories_read_as_reviewed() {
 fn mistakes_in_several_configs_name_each_node_and_line() {
     let temp = tempfile::tempdir().unwrap();
     let dir =
-        unpack(&project().join("tests/drills/clusters.tar.zst"), "topic-deleted", temp.path());
+        unpack(&project().join("tests/data/drills/clusters.tar.zst"), "topic-deleted", temp.path());
     let edit = |node: &str, change: fn(String) -> String| {
         let file = dir.join(node).join("server.properties");
         let text = std::fs::read_to_string(&file).unwrap();
@@ -129,7 +129,7 @@ fn saved_disasters_fit_the_schema() {
     for archive in ["drills/clusters", "chaos/misleading", "running/moments"] {
         let into = temp.path().join(archive);
         std::fs::create_dir_all(&into).unwrap();
-        let archive = project().join(format!("tests/{archive}.tar.zst"));
+        let archive = project().join(format!("tests/data/{archive}.tar.zst"));
         dirs.extend(subdirs(&unpack(&archive, "", &into)));
     }
     for dir in dirs {

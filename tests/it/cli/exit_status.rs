@@ -85,7 +85,7 @@ fn exit_status_and_stderr() {
         (ls(&text), 2, &["README.md: a text file", "\nhelp: "]),
         (ls(&empty), 2, &["no metadata", "\nhelp: "]),
         (
-            ls(&project().join("tests/cases/quorum/static-voters-dropped-from-config")),
+            ls(&project().join("tests/data/cases/quorum/static-voters-dropped-from-config")),
             2,
             &[
                 "2 different clusters",
@@ -208,7 +208,7 @@ fn closed_pipe_is_not_an_error() {
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn verdict_survives_closed_pipe_and_quiet() {
     let dynamic = "sample-snapshots/kafka-4.3.1-dynamic/controller-3001";
-    let outage = "tests/cases/brokers/cluster-stopped/one-broker-down";
+    let outage = "tests/data/cases/brokers/cluster-stopped/one-broker-down";
     for (args, status) in [
         (&["diff", dynamic, "--from", "6500", "-v"][..], 1),
         (&["diff", dynamic, "--from", "6500", "-o", "json"], 1),
@@ -353,11 +353,11 @@ fn info_headline_shows_first_problem() {
         ("migration/waits-to-begin", "migration-pending"),
         ("brokers/flapping-registration", "flapping-node"),
     ] {
-        let ran = kraftlens(["info", &format!("tests/cases/{case}")]);
+        let ran = kraftlens(["info", &format!("tests/data/cases/{case}")]);
         let head = ran.out.split("\n\n").next().unwrap();
         let head = head.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(ran.status, 0, "{}", ran.err);
-        let cluster = only_cluster(&["info", &format!("tests/cases/{case}")]);
+        let cluster = only_cluster(&["info", &format!("tests/data/cases/{case}")]);
         let first = problems(&cluster)[0];
         assert_eq!(first["code"], code);
         assert!(shows(&head, &first["summary"]), "{head}");
@@ -422,7 +422,7 @@ fn near_misses_get_suggestions() {
 /// The expected values of the case, including a config that was set after the newest snapshot.
 #[test]
 fn effective_configs_are_listed() {
-    let case = "tests/cases/configs/static-default-and-override";
+    let case = "tests/data/cases/configs/static-default-and-override";
     let list_args = ["list", "effective-configs", case, "--where", "name = num.io.threads"];
     let columns = ["--columns", "broker,value,source,originOffset,afterSnapshot"];
     let ran = kraftlens(list_args.iter().chain(&columns));

@@ -238,7 +238,7 @@ fn answers_fit_their_schemas() {
     let growth = Schema::read("growth.json");
     let mut dirs = sweep::one_in(8, small_trees().into_iter().map(|tree| tree.sample));
     dirs.push(samples().join("every-record"));
-    dirs.push(project().join("tests/cases/snapshots/controllers-missing/level-16"));
+    dirs.push(project().join("tests/data/cases/snapshots/controllers-missing/level-16"));
     for dir in &dirs {
         let path = arg(dir);
         for (schema, args) in [
@@ -271,7 +271,7 @@ fn diagnoses_of_all_cases_fit_their_schema() {
     for (path, command) in paths.into_iter().zip(["audit", "info", "verify"].iter().cycle()) {
         assert_valid_check(command, &path);
     }
-    let compared = super::run_json(&["verify", "tests/cases/segments/log-starts-above-zero"]);
+    let compared = super::run_json(&["verify", "tests/data/cases/segments/log-starts-above-zero"]);
     assert_eq!(schema.check(&compared), Ok(()));
 }
 
@@ -326,7 +326,7 @@ fn check_steps(cluster: &Value) {
 
 #[test]
 fn an_unclean_election_has_a_condition() {
-    let cluster = super::only_cluster(&["audit", "tests/cases/partitions/offline"]);
+    let cluster = super::only_cluster(&["audit", "tests/data/cases/partitions/offline"]);
     let mut steps = items(&cluster["plan"]["steps"]).iter();
     let orders_1 = [json!("orders"), json!("--partition"), json!("1")];
     let is_for_orders_1 = |argv: &Value| argv.as_array().is_some_and(|it| it.ends_with(&orders_1));
@@ -402,8 +402,8 @@ fn broken_conventions_are_detected() {
 fn preflights_fit_their_schema() {
     let schema = Schema::read("preflight.json");
     let mut dirs = sweep::one_in(8, small_trees().into_iter().map(|tree| tree.sample));
-    dirs.push(project().join("tests/cases/upgrades/blocked-by-old-controllers"));
-    dirs.push(project().join("tests/cases/brokers/gone-but-registered"));
+    dirs.push(project().join("tests/data/cases/upgrades/blocked-by-old-controllers"));
+    dirs.push(project().join("tests/data/cases/brokers/gone-but-registered"));
     for dir in &dirs {
         for tokens in [
             &["4.4"][..],
@@ -482,7 +482,7 @@ fn lines_of_records_fit_their_schema() {
     let schema = Schema::read("records.json");
     let mut lines = BTreeMap::new();
     let mut shapes = BTreeMap::new();
-    for dir in [samples(), project().join("tests/dump-log")] {
+    for dir in [samples(), project().join("tests/data/dump-log")] {
         let files = walk(&dir).into_iter().filter(|file| {
             let name = file.to_str().unwrap();
             !crate::support::is_large(file)
@@ -509,7 +509,7 @@ fn lines_of_records_fit_their_schema() {
             }
         }
     }
-    // Every kind of line occurred. Faults and problems come from the odd logs in tests/dump-log.
+    // Every kind of line occurred. Faults and problems come from the odd logs in tests/data/dump-log.
     assert_eq!(lines.len(), 4);
     assert!(lines["record"] > 2500 && lines["fault"] > 2, "{lines:?}");
 }

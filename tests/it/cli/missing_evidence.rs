@@ -1,6 +1,6 @@
 //! Missing evidence is no good evidence: neither for `start.verdict`, nor for the exit status.
 //!
-//! tests/chaos/README.md says what Kafka did with each cluster of `misleading.tar.zst`.
+//! tests/data/chaos/README.md says what Kafka did with each cluster of `misleading.tar.zst`.
 
 use super::{arg, codes, items, kraftlens, only_cluster, problems, run_json, start_order, steps};
 use crate::recover::Drill;
@@ -14,7 +14,7 @@ const METADATA: &str = "__cluster_metadata-0";
 
 fn misleading(name: &str) -> (TempDir, PathBuf) {
     let temp = tempfile::tempdir().unwrap();
-    let dir = unpack(&project().join("tests/chaos/misleading.tar.zst"), name, temp.path());
+    let dir = unpack(&project().join("tests/data/chaos/misleading.tar.zst"), name, temp.path());
     (temp, dir)
 }
 

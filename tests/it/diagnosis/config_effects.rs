@@ -9,7 +9,7 @@ use std::path::Path;
 use tempfile::TempDir;
 
 fn path(name: &str) -> String {
-    arg(&project().join("tests/configs").join(name)).to_owned()
+    arg(&project().join("tests/data/configs").join(name)).to_owned()
 }
 
 /// Writes the sound file of a role for node `id`, followed by `lines`.

@@ -1,4 +1,4 @@
-//! The expected diagnosis of each directory in tests/cases. Near misses must raise no alarm.
+//! The expected diagnosis of each directory in tests/data/cases. Near misses must raise no alarm.
 
 use crate::assessed::{
     alarms, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits, evidence,

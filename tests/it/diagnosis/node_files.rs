@@ -31,7 +31,7 @@ fn codes_also_in_bundle(path: &Path) -> Vec<String> {
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn settings_are_refused_exactly_if_kafka_refuses_them() {
     let drill = Drill::new("topic-deleted");
-    let table = fs::read_to_string(project().join("tests/drills/settings.tsv")).unwrap();
+    let table = fs::read_to_string(project().join("tests/data/drills/settings.tsv")).unwrap();
     for row in sweep::one_in(10, table.lines()) {
         let [node, verdict, lines] = row.split('\t').collect::<Vec<_>>().try_into().unwrap();
         let dir = drill.path(node);

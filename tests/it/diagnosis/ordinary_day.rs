@@ -1,4 +1,4 @@
-//! Operations in progress, and the questions of an ordinary day. See `tests/operations`.
+//! Operations in progress, and the questions of an ordinary day. See `tests/data/operations`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
 use crate::support::builder::{self, controller, feature, voters};
@@ -17,7 +17,7 @@ pub(super) struct Unpacked {
 impl Unpacked {
     pub(super) fn new(archive: &str, name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
-        let dir = unpack(&project().join("tests/operations").join(archive), name, temp.path());
+        let dir = unpack(&project().join("tests/data/operations").join(archive), name, temp.path());
         Self { dir, _temp: temp }
     }
 

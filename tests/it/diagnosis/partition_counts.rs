@@ -37,7 +37,7 @@ fn count_suggested(path: &Path) -> Vec<usize> {
 #[test]
 fn failed_directory_counts_all_of_its_partitions() {
     let temp = tempfile::tempdir().unwrap();
-    let archive = project().join("tests/chaos/incident-moments.tar.zst");
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
     let node = unpack(&archive, "full/broker-full/controller-1", temp.path());
 
     let expected = ("under-replicated".to_owned(), count_listed(&node, "underReplicated"));

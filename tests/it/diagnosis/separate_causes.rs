@@ -11,9 +11,9 @@ use std::path::{Path, PathBuf};
 
 const METADATA: &str = "data/__cluster_metadata-0";
 
-/// A healthy cluster of `tests/chaos`.
+/// A healthy cluster of `tests/data/chaos`.
 fn healthy(name: &str, into: &Path) -> PathBuf {
-    unpack(&project().join("tests/chaos/healthy-clusters.tar.zst"), name, into)
+    unpack(&project().join("tests/data/chaos/healthy-clusters.tar.zst"), name, into)
 }
 
 fn nodes_kept_down(answer: &Assessment) -> Vec<i32> {

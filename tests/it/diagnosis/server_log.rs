@@ -1,4 +1,4 @@
-//! The reader of server logs and its catalog, on what a real Kafka printed (tests/messages).
+//! The reader of server logs and its catalog, on what a real Kafka printed (tests/data/messages).
 
 use crate::cli::generated_docs::check_generated;
 use crate::cli::{arg, kraftlens};
@@ -17,7 +17,7 @@ fn recordings() -> Vec<(String, String)> {
     let mut all = Vec::new();
     for group in ["settings", "disks", "requests", "cluster"] {
         let text =
-            fs::read_to_string(project().join(format!("tests/messages/{group}.txt"))).unwrap();
+            fs::read_to_string(project().join(format!("tests/data/messages/{group}.txt"))).unwrap();
         for part in text.split("=== ").skip(1) {
             let (expected, output) = part.split_once('\n').unwrap();
             all.push((expected.to_owned(), output.to_owned()));
@@ -69,7 +69,7 @@ fn the_fault_that_was_put_in_comes_first() {
 #[test]
 fn most_messages_were_seen_in_a_run_and_the_others_are_listed() {
     let mut texts: BTreeSet<String> = recordings().into_iter().map(|(_, text)| text).collect();
-    for file in ["tests/cases/starts.jsonl", "tests/cases/damaged.jsonl"] {
+    for file in ["tests/data/cases/starts.jsonl", "tests/data/cases/damaged.jsonl"] {
         texts.extend(json_rows(file).iter().filter_map(exception_line));
     }
     let seen: BTreeSet<&str> = texts.iter().flat_map(|text| read(text)).map(|f| id(&f)).collect();
@@ -79,7 +79,7 @@ fn most_messages_were_seen_in_a_run_and_the_others_are_listed() {
         writeln!(list, "{} {}", message.id, message.source).unwrap();
     }
     assert!(list.lines().count() * 2 < known_messages().len(), "{list}");
-    check_generated("tests/messages/not-recorded.txt", &list);
+    check_generated("tests/data/messages/not-recorded.txt", &list);
 }
 
 #[test]
@@ -343,7 +343,7 @@ fn slash_in_a_sentence_is_no_path() {
 
 #[test]
 fn gzipped_log_is_read() {
-    let log = crate::support::project().join("tests/configs/volume-of-root/server.log");
+    let log = crate::support::project().join("tests/data/configs/volume-of-root/server.log");
     let file = tempfile::NamedTempFile::new().unwrap();
     let mut gzip = flate2::write::GzEncoder::new(file.as_file(), flate2::Compression::default());
     std::io::Write::write_all(&mut gzip, &fs::read(&log).unwrap()).unwrap();

@@ -1,5 +1,5 @@
 //! The checks of a server.properties against Kafka's recorded answers, and the failures in
-//! tests/configs.
+//! tests/data/configs.
 
 use super::server_log::read;
 use crate::assessed::{assess_path, finding};
@@ -15,7 +15,7 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 fn path(name: &str) -> String {
-    arg(&project().join("tests/configs").join(name)).to_owned()
+    arg(&project().join("tests/data/configs").join(name)).to_owned()
 }
 
 /// A sound file in which `KEY=VALUE` sets a key in the first line, and `KEY` removes it.

@@ -9,7 +9,7 @@ use std::fs;
 use std::io::Read as _;
 
 fn path(name: &str) -> String {
-    arg(&project().join("tests/configs/unread-keys").join(name)).to_owned()
+    arg(&project().join("tests/data/configs/unread-keys").join(name)).to_owned()
 }
 
 /// The fix for each key that `audit` warns of, if a file has this text.
@@ -173,7 +173,7 @@ fn keys_of_plugins_and_of_real_clusters_raise_no_alarm() {
         "running/moments.tar.zst",
     ] {
         let count_before = texts.len();
-        let file = fs::File::open(project().join("tests").join(archive)).unwrap();
+        let file = fs::File::open(project().join("tests/data").join(archive)).unwrap();
         let mut decoder = zstd::Decoder::new(file).unwrap();
         decoder.window_log_max(27).unwrap();
         for mut entry in tar::Archive::new(decoder).entries().unwrap().map(Result::unwrap) {

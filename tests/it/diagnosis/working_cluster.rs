@@ -1,4 +1,4 @@
-//! Real clusters that work, and must not be told to stop. See `tests/operations`.
+//! Real clusters that work, and must not be told to stop. See `tests/data/operations`.
 
 use super::ordinary_day::{Unpacked, commands, fixes, problem};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
@@ -177,7 +177,7 @@ fn a_broker_that_could_win_an_unclean_election_is_started_last() {
 #[test]
 fn losing_all_replicas_at_once_can_end_in_an_unclean_election() {
     let temp = tempfile::tempdir().unwrap();
-    let archive = project().join("tests/chaos/incident-moments.tar.zst");
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
     let node = unpack(&archive, "busy/calm/controller-1", temp.path());
 
     let page = kraftlens(["whatif", arg(&node), "4,5,6"]).out;

@@ -215,7 +215,7 @@ fn offline_partition_of_new_topic_is_named() {
 /// After a recovery, a later state can have a lower offset.
 #[test]
 fn reverse_order_needs_time_to_agree() {
-    let path = |name| format!("tests/cases/copies/node-reset-to-old-image/{name}");
+    let path = |name| format!("tests/data/cases/copies/node-reset-to-old-image/{name}");
     for (second, is_reversed) in [("friday", false), ("vm-image", true)] {
         let ran = kraftlens(["diff", &path("thursday"), &path(second)]);
         assert_eq!((ran.out + &ran.err).contains("Swap"), is_reversed, "{second}");
@@ -490,7 +490,7 @@ fn last_healthy_precedes_warnings_too() {
         let path = project().join(case);
         kraftlens(["diff", arg(&path), "--from", "last-healthy", "--format", "json"])
     };
-    let ran = build("tests/cases/brokers/gone-but-registered");
+    let ran = build("tests/data/cases/brokers/gone-but-registered");
     let answer: serde_json::Value =
         serde_json::from_str(&ran.out).unwrap_or_else(|e| panic!("{e}: {}", ran.err));
     assert_eq!(answer["before"]["offset"], 11);

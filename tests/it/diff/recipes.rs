@@ -66,7 +66,7 @@ fn nightly_audit_ignores_half_written_batch() {
     {
         let temp = tempfile::tempdir().unwrap();
         std::os::unix::fs::symlink(
-            project().join("tests/cases").join(case),
+            project().join("tests/data/cases").join(case),
             temp.path().join("kafka"),
         )
         .unwrap();

@@ -1,4 +1,4 @@
-//! Copies of one metadata log: samples from real nodes, the split quorum in tests/cases, and
+//! Copies of one metadata log: samples from real nodes, the split quorum in tests/data/cases, and
 //! generated logs that each diverge in one way.
 
 use crate::assessed::{

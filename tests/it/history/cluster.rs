@@ -234,7 +234,7 @@ fn node_events_keep_order_within_one_second() {
 #[test]
 fn clean_shutdown_file_distinguishes_stop_from_crash() {
     let case = crate::support::project()
-        .join("tests/cases/brokers/unfinished-shutdown/clean-without-topics");
+        .join("tests/data/cases/brokers/unfinished-shutdown/clean-without-topics");
     assert_eq!(read(&case).events.last().unwrap().kind_name(), "broker-stopped");
 }
 

@@ -1,5 +1,5 @@
 //! `audit --server-log` judges each error at its own time. The truth is what was done to the real
-//! clusters in `tests/operations/past.tar.zst`.
+//! clusters in `tests/data/operations/past.tar.zst`.
 
 use super::one_story::Unpacked;
 use crate::cli::{items, kraftlens, only_cluster, run_json};

@@ -13,7 +13,7 @@ fn growth(path: &Path) -> LogActivity {
 }
 
 fn case(name: &str) -> LogActivity {
-    growth(&project().join("tests/cases").join(name))
+    growth(&project().join("tests/data/cases").join(name))
 }
 
 #[test]

@@ -174,7 +174,7 @@ fn aborted_and_open_transactions_are_reported() {
     assert_eq!(event_lines(&aborted), ["20 aborted partition:dropped-00.topic-000000-1"]);
     assert_eq!(aborted[0]["note"], "its transaction \"aborted\" was aborted");
     let open = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/cases/records/open-and-broken-transactions/c-open-at-end");
+        .join("tests/data/cases/records/open-and-broken-transactions/c-open-at-end");
     let ran = kraftlens(["records", arg(&open), "--type", "topic", "--format", "jsonl"]);
     let pending: Vec<Value> = ran
         .out

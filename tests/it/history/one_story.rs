@@ -1,4 +1,4 @@
-//! History, pages, diffs and the audit judge each thing in the same way. See `tests/operations`.
+//! History, pages, diffs and the audit judge each thing in the same way. See `tests/data/operations`.
 
 use super::coverage::DEMO;
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
@@ -18,7 +18,7 @@ pub(super) struct Unpacked {
 impl Unpacked {
     pub(super) fn new(archive: &str, name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
-        let dir = unpack(&project().join("tests/operations").join(archive), name, temp.path());
+        let dir = unpack(&project().join("tests/data/operations").join(archive), name, temp.path());
         Self { dir, _temp: temp }
     }
 

@@ -36,9 +36,9 @@ pub(super) struct Cluster {
     pub(super) nodes: BTreeMap<String, Node>,
 }
 
-/// The files of `tests/chaos/healthy-clusters.tar.zst`, by path.
+/// The files of `tests/data/chaos/healthy-clusters.tar.zst`, by path.
 pub(super) static SAVED_FILES: LazyLock<Files> = LazyLock::new(|| {
-    let file = fs::File::open(project().join("tests/chaos/healthy-clusters.tar.zst")).unwrap();
+    let file = fs::File::open(project().join("tests/data/chaos/healthy-clusters.tar.zst")).unwrap();
     let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
     let mut files = Files::new();
     for entry in archive.entries().unwrap() {
@@ -54,7 +54,7 @@ pub(super) static SAVED_FILES: LazyLock<Files> = LazyLock::new(|| {
 });
 
 impl Cluster {
-    /// A healthy cluster. `tests/chaos/README.md` lists the kinds and the moments.
+    /// A healthy cluster. `tests/data/chaos/README.md` lists the kinds and the moments.
     pub(super) fn saved(kind: &str, moment: &str) -> Self {
         let prefix = format!("{kind}/{moment}/");
         let mut cluster = Self::default();

@@ -83,7 +83,7 @@ fn assert_topic_page_agrees(dir: &Path, facts: &Value, topic: &str) {
 
 fn assert_saved_seeds_agree(release: &str) {
     let temp = tempfile::tempdir().unwrap();
-    let archive = project().join("tests/configs/described.tar.zst");
+    let archive = project().join("tests/data/configs/described.tar.zst");
     let seeds = subdirs(&unpack(&archive, release, temp.path()));
     assert_eq!(seeds.len(), 3);
 

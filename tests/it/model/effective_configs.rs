@@ -22,7 +22,7 @@ fn set(source: S, value: &str) -> (S, Option<String>) {
 /// The expected values are those of the case.
 #[test]
 fn broker_config_follows_precedence() {
-    let case = project().join("tests/cases/configs/static-default-and-override");
+    let case = project().join("tests/data/cases/configs/static-default-and-override");
     let log = Log::open(&case, &LogOptions::default()).unwrap();
     let state = State::read(Arc::new(log));
     let configs = EffectiveConfigs::new(state.image(), None);

@@ -1,4 +1,4 @@
-//! Plans for the whole-cluster cases, which tests/cases/README.md describes.
+//! Plans for the whole-cluster cases, which tests/data/cases/README.md describes.
 
 use crate::assessed::assess_paths;
 use crate::cli::inputs::stdin::run_with_stdin;

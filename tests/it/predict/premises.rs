@@ -97,7 +97,7 @@ fn topic_config_that_the_target_release_lacks_is_a_side_effect() {
 #[test]
 fn partitions_that_a_downgrade_makes_wrong_are_a_side_effect() {
     let temp = tempfile::tempdir().unwrap();
-    let archive = crate::support::project().join("tests/chaos/incident-moments.tar.zst");
+    let archive = crate::support::project().join("tests/data/chaos/incident-moments.tar.zst");
     let node = crate::support::unpack(&archive, "busy/elr/controller-1", temp.path());
 
     let request = "eligible.leader.replicas.version=0";

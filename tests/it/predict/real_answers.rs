@@ -1,5 +1,5 @@
 //! `whatif` and `preflight` on copies of real clusters, against what Kafka then did. See
-//! tests/answers/README.md.
+//! tests/data/answers/README.md.
 
 use crate::cli::{arg, items, kraftlens};
 use crate::support::{project, unpack};
@@ -17,7 +17,7 @@ struct Saved {
 impl Saved {
     fn new(archive: &str, name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
-        let archive = project().join(format!("tests/answers/{archive}.tar.zst"));
+        let archive = project().join(format!("tests/data/answers/{archive}.tar.zst"));
         Self { path: unpack(&archive, name, temp.path()), _temp: temp }
     }
 

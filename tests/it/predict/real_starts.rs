@@ -1,5 +1,5 @@
-//! Log directories on which a real 4.4.0 node was started. `tests/cases/starts.jsonl` has the
-//! outcomes, and `tests/cases/damaged.jsonl` has those for randomly damaged samples.
+//! Log directories on which a real 4.4.0 node was started. `tests/data/cases/starts.jsonl` has the
+//! outcomes, and `tests/data/cases/damaged.jsonl` has those for randomly damaged samples.
 
 use crate::assessed::{assess_only, describe};
 use crate::support::recorded_starts::{RecordedStart, starts};

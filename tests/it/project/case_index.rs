@@ -1,4 +1,4 @@
-//! `tests/cases/README.md` lists every case.
+//! `tests/data/cases/README.md` lists every case.
 
 use crate::support::{all_cases, case};
 use std::collections::BTreeSet;

@@ -15,7 +15,7 @@ fn lines_after(prefix: &str) -> Vec<String> {
 #[test]
 fn commands_report_their_codes() {
     // Other lines that begin with the name are prose.
-    for line in lines_after("kraftlens ").iter().filter(|line| line.contains("tests/cases/")) {
+    for line in lines_after("kraftlens ").iter().filter(|line| line.contains("tests/data/cases/")) {
         let (command, codes) = line.split_once('#').unwrap_or((line, ""));
         let ran = kraftlens(command.split_whitespace());
         assert!(!ran.out.is_empty(), "{line}: {}", ran.err);

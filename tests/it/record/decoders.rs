@@ -379,7 +379,9 @@ fn decoders_agree_on_control_records() {
 fn labeled_spans_cover_record_in_order() {
     let schemas = kraftlens::internal::record::schema::Schemas::builtin();
     let mut seen = 0;
-    for dir in [samples(), project().join("tests/dump-log"), project().join("tests/cases")] {
+    for dir in
+        [samples(), project().join("tests/data/dump-log"), project().join("tests/data/cases")]
+    {
         for file in sweep::one_in(8, walk(&dir)) {
             let Ok(log) = Log::open(&file, &LogOptions::default()) else {
                 continue;

@@ -12,7 +12,7 @@ use serde_json::Value;
 use std::fs;
 
 fn rows() -> Vec<Value> {
-    let table = fs::read_to_string(project().join("tests/drills/results.jsonl")).unwrap();
+    let table = fs::read_to_string(project().join("tests/data/drills/results.jsonl")).unwrap();
     table.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 

@@ -1,4 +1,4 @@
-//! `recover` and `apply`, on the broken real clusters of `tests/drills`.
+//! `recover` and `apply`, on the broken real clusters of `tests/data/drills`.
 
 mod apply;
 mod certainty;
@@ -44,7 +44,8 @@ impl Drill {
     pub(crate) fn new(name: &str) -> Self {
         /// The archive's entries: files with their bytes, directories with `None`.
         static ENTRIES: LazyLock<Vec<(PathBuf, Option<Vec<u8>>)>> = LazyLock::new(|| {
-            let file = fs::File::open(project().join("tests/drills/clusters.tar.zst")).unwrap();
+            let file =
+                fs::File::open(project().join("tests/data/drills/clusters.tar.zst")).unwrap();
             let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
             let entries = archive.entries().unwrap().map(Result::unwrap).map(|mut entry| {
                 let mut bytes = Vec::new();

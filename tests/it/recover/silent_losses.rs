@@ -1,5 +1,5 @@
 //! Losses that Kafka does not report: a hole in a segment, an old disk, a broker that was
-//! unregistered. The clusters are those of `tests/chaos/silent-losses.tar.zst`.
+//! unregistered. The clusters are those of `tests/data/chaos/silent-losses.tar.zst`.
 
 use super::*;
 use crate::assessed::{assess_only, assess_path, codes, describe, edits, starts};
@@ -18,7 +18,8 @@ const BIG_SEGMENT: &str = "data/big-0/00000000000000000000.log";
 
 pub(crate) fn saved(name: &str) -> Drill {
     let archive = if name.starts_with("busy") { "incident-moments" } else { "silent-losses" };
-    let file = fs::File::open(project().join(format!("tests/chaos/{archive}.tar.zst"))).unwrap();
+    let file =
+        fs::File::open(project().join(format!("tests/data/chaos/{archive}.tar.zst"))).unwrap();
     let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
 
     let drill = Drill(tempfile::tempdir().unwrap());

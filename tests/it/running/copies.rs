@@ -1,4 +1,4 @@
-//! Plain copies of a real, healthy cluster in the middle of a change. See `tests/running`.
+//! Plain copies of a real, healthy cluster in the middle of a change. See `tests/data/running`.
 
 use crate::cli::inputs::archives::write_tar;
 use crate::cli::inputs::stdin::run_with_stdin;
@@ -9,7 +9,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 
 fn unpack(name: &str, into: &Path) -> PathBuf {
-    support::unpack(&project().join("tests/running/moments.tar.zst"), name, into)
+    support::unpack(&project().join("tests/data/running/moments.tar.zst"), name, into)
 }
 
 /// It raises nothing in any form, but `code` once its nodes are marked as shut down.
@@ -57,7 +57,7 @@ fn retention_at_work_loses_no_segments() {
 }
 
 fn check_archives(command: &str, name: &str) -> Value {
-    only_cluster(&[command, arg(&project().join("tests/running").join(name))])
+    only_cluster(&[command, arg(&project().join("tests/data/running").join(name))])
 }
 
 fn stop_steps(answer: &Value) -> Vec<&Value> {

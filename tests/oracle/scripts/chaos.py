@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Random disasters, with real Kafka as the judge of kraftlens. See tests/chaos/README.md.
+"""Random disasters, with real Kafka as the judge of kraftlens. See tests/data/chaos/README.md.
 
 chaos.py break SEED OUT            writes the damaged cluster to OUT, and prints its faults
 chaos.py look KRAFTLENS SEED...    runs the checks and the repair, and lists doubts

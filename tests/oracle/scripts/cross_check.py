@@ -2,7 +2,7 @@
 """Checks that what kraftlens says in sentences agrees with its own tables. It needs no Kafka.
 
 cross_check.py KRAFTLENS FOLDER...   each FOLDER is one input, as `kraftlens info` would get it
-cross_check.py KRAFTLENS --saved     sample-snapshots, tests/cases and the archives of saved moments
+cross_check.py KRAFTLENS --saved     sample-snapshots, tests/data/cases and the archives of saved moments
 
 It prints each kind of fault with a command that shows it, and a score. The exit status is 1 if any
 law is broken.
@@ -770,7 +770,7 @@ def subfolders(folder, pattern="*"):
 def saved_inputs(unpacked):
     samples = PROJECT / "sample-snapshots"
     found = subfolders(samples) + subfolders(samples, "*/*")
-    for case in subfolders(TESTS / "cases", "*/*"):
+    for case in subfolders(TESTS / "data/cases", "*/*"):
         variants = subfolders(case)
         has_nodes = (
             sum(bool(re.fullmatch(r"(controller-|broker-|node-|n)\d+", it.name)) for it in variants)
@@ -780,7 +780,7 @@ def saved_inputs(unpacked):
     for name in ARCHIVES:
         folder = unpacked / name
         folder.mkdir(parents=True)
-        unpack(TESTS / f"{name}.tar.zst", folder)
+        unpack(TESTS / f"data/{name}.tar.zst", folder)
         found += sorted({path.parent.parent for path in folder.rglob("server.properties")})
     return found
 

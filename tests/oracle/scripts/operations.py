@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Everyday operations, with real Kafka as the judge of kraftlens. See tests/operations/README.md.
+"""Everyday operations, with real Kafka as the judge of kraftlens. See tests/data/operations/README.md.
 
 operations.py judge KRAFTLENS [MOMENTS]     prints each wrong answer, and a score
 operations.py run MOMENT KRAFTLENS ARG...   runs a command as if the moment's nodes were running
@@ -20,7 +20,7 @@ from support import kafka, kraftlens
 from support.clusters import remove, write_hosts
 from support.project import TESTS, unpack
 
-SAVED_RUNS = TESTS / "operations/moments.tar.zst"
+SAVED_RUNS = TESTS / "data/operations/moments.tar.zst"
 
 
 def find_wrong_answers(check, moment, past):

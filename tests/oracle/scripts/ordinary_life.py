@@ -1,6 +1,6 @@
 #!/usr/bin/env -S python3 -B
 """Admin changes, restarts and snapshots in random order on a real cluster. Nothing is ever damaged,
-so kraftlens must stay calm. See tests/operations/README.md.
+so kraftlens must stay calm. See tests/data/operations/README.md.
 
 ordinary_life.py judge KRAFTLENS [WALKS...]         prints each kind of fault and of warning
 ordinary_life.py record OUT RELEASE SEED [ROUNDS]   runs Kafka, and saves the moments in OUT
@@ -33,7 +33,7 @@ from support import kraftlens
 from support.clusters import remove
 from support.project import TESTS, unpack
 
-SAVED_WALKS = TESTS / "operations/walks.tar.zst"
+SAVED_WALKS = TESTS / "data/operations/walks.tar.zst"
 HARMFUL_KINDS = {
     "change-static-voters",
     "edit",

@@ -6,8 +6,8 @@ partial.py KRAFTLENS [FIRST_SEED [COUNT]]    prints each broken law with its see
   --work FOLDER  keeps the moments and the parts there; run the commands in that folder
   --shape NAME   makes only this shape of part
 
-It needs GNU tar and zstd, but no Kafka. A seed takes a moment of a real cluster from tests/chaos or
-tests/operations, and makes a part of it as people send it. The truth is what kraftlens says about
+It needs GNU tar and zstd, but no Kafka. A seed takes a moment of a real cluster from tests/data/chaos or
+tests/data/operations, and makes a part of it as people send it. The truth is what kraftlens says about
 the whole, at the offset that the part reaches. The exit status is 1 if any law is broken.
 
 invention  An error, a warning or a situation such as "stopped" is true of the whole, unless it only
@@ -41,9 +41,9 @@ from support import kraftlens
 from support.project import TESTS, unpack
 
 ARCHIVES = {
-    "healthy": TESTS / "chaos/healthy-clusters.tar.zst",
-    "incident": TESTS / "chaos/incident-moments.tar.zst",
-    "operation": TESTS / "operations/moments.tar.zst",
+    "healthy": TESTS / "data/chaos/healthy-clusters.tar.zst",
+    "incident": TESTS / "data/chaos/incident-moments.tar.zst",
+    "operation": TESTS / "data/operations/moments.tar.zst",
 }
 METADATA = "__cluster_metadata-0"
 

@@ -3,7 +3,7 @@
 
 properties.py judge KRAFTLENS RELEASE SEEDS   for example: judge target/debug/kraftlens 3.9.2 300
 properties.py lines KRAFTLENS RELEASE COUNT   checks the corrections for that many wrong lines
-properties.py record                          asks Kafka again about tests/configs/answers.tsv
+properties.py record                          asks Kafka again about tests/data/configs/answers.tsv
 
 Each seed gives two files: one with harmless edits, and one that also has mistakes. `judge` prints
 each of these results, and exits with 1 if there is one:
@@ -38,7 +38,7 @@ from configs.mistakes import HARMLESS_EDITS, MISTAKES, apply_edits
 from support import kafka, kraftlens
 from support.project import PROJECT, TESTS, read_rows
 
-CONFIGS = TESTS / "configs"
+CONFIGS = TESTS / "data/configs"
 CHECKER = TESTS / "oracle/java/CheckConfig.java"
 FAILURES = ("missed", "false alarm")
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env -S python3 -B
-"""Makes real Kafka fail, and records what it prints. See tests/messages/README.md.
+"""Makes real Kafka fail, and records what it prints. See tests/data/messages/README.md.
 
 record_messages.py [settings|disks|requests|cluster]...
 
-Rewrites the file of each group in tests/messages, or of all groups.
+Rewrites the file of each group in tests/data/messages, or of all groups.
 """
 
 import re
@@ -44,7 +44,7 @@ def shorten(output, keeps_info):
 
 
 def record(group):
-    with open(TESTS / f"messages/{group}.txt", "w") as file:
+    with open(TESTS / f"data/messages/{group}.txt", "w") as file:
         for expected, output in GROUPS[group]():
             output = shorten(output, keeps_info=expected == "healthy")
             print(f"=== {expected}\n{output}", file=file, flush=True)

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""A recovery drill on any Kafka release. See tests/drills/README.md.
+"""A recovery drill on any Kafka release. See tests/data/drills/README.md.
 
 release_drill.py KRAFTLENS RELEASE DISASTER DIR [--secured]
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Repairs the drills again, and has real Kafka judge them. See tests/drills/README.md.
+"""Repairs the drills again, and has real Kafka judge them. See tests/data/drills/README.md.
 
 rerun_drills.py KRAFTLENS [LINE...]
 
@@ -17,7 +17,7 @@ from support import kafka, kraftlens
 from support.clusters import nodes, write_hosts
 from support.project import TESTS, read_rows, unpack
 
-RECORDINGS = TESTS / "drills"
+RECORDINGS = TESTS / "data/drills"
 REPORTED = ("verdict", "messages", "groupOffsets", "newMessages", "missing", "problems")
 
 

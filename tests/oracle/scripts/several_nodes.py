@@ -480,7 +480,7 @@ def main(command, first, second, *nodes):
         work = Path(folder)
         healthy = work / "healthy"
         healthy.mkdir()
-        unpack(TESTS / "chaos/healthy-clusters.tar.zst", healthy)
+        unpack(TESTS / "data/chaos/healthy-clusters.tar.zst", healthy)
         if command == "make":
             return print(make(int(first), healthy, Path(second).absolute(), nodes or None))
         low, _, high = second.partition("-")

@@ -145,7 +145,7 @@ fn keys_hints_and_dates_keep_their_middle() {
     keys(&mut model, "/remote.log.manager<Enter>");
     line_with(&model, &["┃", "remote.log.manager.copy.max.bytes.per.second"]);
 
-    let mut model = open_overview("tests/cases/upgrades/blocked-by-old-controllers", (80, 24));
+    let mut model = open_overview("tests/data/cases/upgrades/blocked-by-old-controllers", (80, 24));
     let cut_date = regex::Regex::new("[0-9-]…[0-9]").unwrap();
     for typed in ["1", "44"] {
         keys(&mut model, typed);

@@ -15,7 +15,7 @@ use ratatui::style::Color;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-const NO_QUORUM: &str = "tests/cases/quorum/two-of-three-run-and-none-leads";
+const NO_QUORUM: &str = "tests/data/cases/quorum/two-of-three-run-and-none-leads";
 
 fn subdirectories(dir: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
@@ -99,8 +99,9 @@ fn marked_but_not_named(model: &mut Model) -> Vec<i32> {
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn errors_mark_exactly_what_they_name() {
-    let cases =
-        subdirectories(Path::new("tests/cases")).into_iter().flat_map(|it| subdirectories(&it));
+    let cases = subdirectories(Path::new("tests/data/cases"))
+        .into_iter()
+        .flat_map(|it| subdirectories(&it));
     let mut paths = Vec::new();
     for case in cases {
         paths.append(&mut subdirectories(&case));
@@ -175,7 +176,7 @@ fn nothing_is_green_while_the_quorum_has_no_leader() {
 /// Voters 2 and 3 are lost. Controller 1 is sound, and 4 and 5 are new.
 #[test]
 fn lost_voters_are_red_and_new_controllers_are_no_brokers() {
-    let mut model = open_overview("tests/cases/quorum/one-voter-left-of-three", (120, 40));
+    let mut model = open_overview("tests/data/cases/quorum/one-voter-left-of-three", (120, 40));
     line_with(&model, &["Controllers: dynamic, no leader"]);
     let mut red = red_rows(&model);
     red.retain(|name| name.parse::<i32>().is_ok());
@@ -194,7 +195,7 @@ fn node_at_fault_is_marked_although_it_is_no_subject() {
         ("disks/in-the-wrong-machines", "21", "4"),
         ("quorum/combined-nodes-scaled-to-one/scaled-down", "1", "0"),
     ] {
-        let model = open_overview(&format!("tests/cases/{case}"), (120, 40));
+        let model = open_overview(&format!("tests/data/cases/{case}"), (120, 40));
         let rows = red_rows(&model);
         assert!(rows.contains(faulty) && !rows.contains(sound), "{}", text(&model));
     }

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 /// A case with three offline partitions and unavailable brokers.
 fn case() -> PathBuf {
-    project().join("tests/cases/partitions/offline")
+    project().join("tests/data/cases/partitions/offline")
 }
 
 fn audit(more: &[&str]) -> RunOutput {
@@ -28,7 +28,7 @@ fn fail_on_sets_severity_threshold() {
     ] {
         assert_eq!(audit(&more).status, status, "{more:?}");
     }
-    let tokens = project().join("tests/cases/security/tokens-and-secrets");
+    let tokens = project().join("tests/data/cases/security/tokens-and-secrets");
     let info = ["audit", arg(&tokens), "--only", "dropped-config"];
     assert_eq!(
         (kraftlens(info).status, kraftlens([&info[..], &["--fail-on", "info"]].concat()).status),
@@ -38,7 +38,7 @@ fn fail_on_sets_severity_threshold() {
 
 #[test]
 fn damage_fails_like_other_errors() {
-    let damaged = project().join("tests/cases/segments/crc-mismatch");
+    let damaged = project().join("tests/data/cases/segments/crc-mismatch");
     let run = |more: &[&str]| {
         let args = ["audit", arg(&damaged)].into_iter().chain(more.iter().copied());
         kraftlens(args)
@@ -110,7 +110,7 @@ fn baseline_suppresses_accepted_problems() {
 fn baseline_hides_neither_the_verdict_nor_a_larger_loss() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
-    let path = project().join("tests/cases/quorum/empty-disk-beside-a-lagging-one");
+    let path = project().join("tests/data/cases/quorum/empty-disk-beside-a-lagging-one");
     let audit = |option| kraftlens(["audit", arg(&path), option, arg(&file)]);
     audit("--write-baseline");
 
@@ -128,7 +128,7 @@ fn baseline_does_not_hide_a_worse_form() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
     for (command, name) in [("audit", "partitions/offline"), ("verify", "segments/crc-mismatch")] {
-        let path = project().join("tests/cases").join(name);
+        let path = project().join("tests/data/cases").join(name);
         let status = |option| kraftlens([command, arg(&path), option, arg(&file)]).status;
         assert_eq!([status("--write-baseline"), status("--baseline")], [1, 0], "{name}");
 
@@ -142,13 +142,13 @@ fn baseline_does_not_hide_a_worse_form() {
 fn baseline_accepts_damage_by_location() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("accepted.json");
-    let damaged = project().join("tests/cases/records/broker-epoch-mismatch/b-fence-unfence");
+    let damaged = project().join("tests/data/cases/records/broker-epoch-mismatch/b-fence-unfence");
     let file = arg(&file);
     let damaged = arg(&damaged);
     assert_eq!(kraftlens(["audit", damaged, "--write-baseline", file]).status, 1);
     assert_eq!(kraftlens(["audit", damaged, "--baseline", file]).status, 0);
     // The other case has the same kind of problem in other places.
-    let other = project().join("tests/cases/records/broker-epoch-mismatch/a-change");
+    let other = project().join("tests/data/cases/records/broker-epoch-mismatch/a-change");
     assert_eq!(kraftlens(["audit", arg(&other), "--baseline", file]).status, 1);
 }
 
@@ -174,7 +174,7 @@ fn baseline_is_written_only_to_regular_files() {
 /// characters.
 #[test]
 fn junit_escapes_input() {
-    let case = project().join("tests/cases/partitions/offline");
+    let case = project().join("tests/data/cases/partitions/offline");
     let dir = tempfile::tempdir().unwrap();
     let named = dir.path().join("a\"<b>&\u{1b}[31m\u{202e}");
     crate::support::copy_dir(&case, &named);
@@ -210,7 +210,7 @@ fn every_problem_is_explained() {
 #[test]
 fn newest_snapshot_damage_is_reported_even_if_log_covers_it() {
     let dir = tempfile::tempdir().unwrap();
-    let from = project().join("tests/cases/segments/three-segments-two-snapshots/node");
+    let from = project().join("tests/data/cases/segments/three-segments-two-snapshots/node");
     crate::support::copy_dir(&from, dir.path());
     let metadata_dir = dir.path().join("__cluster_metadata-0");
     let newest = metadata_dir.join("00000000000000000016-0000000002.checkpoint");
@@ -245,7 +245,7 @@ fn truncated_snapshot_is_one_problem() {
 /// An unknown broker may have registered before the start of the log, so it is not reported.
 #[test]
 fn object_that_may_predate_log_is_not_called_missing() {
-    let starts_above_zero = project().join("tests/cases/segments/log-starts-above-zero/a");
+    let starts_above_zero = project().join("tests/data/cases/segments/log-starts-above-zero/a");
     let cluster = only_cluster(&["audit", arg(&starts_above_zero)]);
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
     let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
@@ -276,7 +276,7 @@ fn list_problems_matches_audit() {
     for name in
         ["partitions/offline", "segments/crc-mismatch", "quorum/empty-disk-beside-a-lagging-one"]
     {
-        let path = project().join("tests/cases").join(name);
+        let path = project().join("tests/data/cases").join(name);
         let codes = |args: &[&str]| -> std::collections::BTreeSet<String> {
             let rows = kraftlens([args, &[arg(&path), "-o", "jsonl"]].concat()).out;
             let code =

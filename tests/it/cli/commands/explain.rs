@@ -66,7 +66,7 @@ fn the_files_of_each_failed_start_explain_its_message() {
 fn the_message_of_each_failed_chaos_start_lists_a_cause_of_the_audit() {
     let mut wrong = Vec::new();
     let mut compared = 0;
-    for row in json_rows("tests/chaos/verdicts.jsonl") {
+    for row in json_rows("tests/data/chaos/verdicts.jsonl") {
         let found = items(&row["audit"]["codes"]);
         for fault in row["plain"]["faults"].as_object().unwrap().values() {
             // Without an exception, the row only says that a node waited or exited.

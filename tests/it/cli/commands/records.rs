@@ -114,7 +114,7 @@ const FATAL_TO_KAFKA: [&str; 14] = [
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn dump_log_matches_kafka_on_odd_logs_and_continues_after_its_crash() {
     let mut seen = BTreeSet::new();
-    for entry in fs::read_dir(project().join("tests/dump-log")).unwrap() {
+    for entry in fs::read_dir(project().join("tests/data/dump-log")).unwrap() {
         let dir = entry.unwrap().path();
         if !dir.is_dir() {
             continue;
@@ -228,7 +228,7 @@ fn text_shows_transactions_and_names_and_folds_noops() {
 
 #[test]
 fn text_marks_damage() {
-    let dir = project().join("tests/dump-log");
+    let dir = project().join("tests/data/dump-log");
     let text = |name: &str| records(&dir.join(name), &["00000000000000000000.log"]);
     let (out, err, status) = text("bad-crc");
     assert!(out.contains("CRC wrong! stored 788759856, computed 788759857"));

@@ -362,7 +362,7 @@ fn folder_of_snapshots_is_those_snapshots() {
 
 /// Three combined nodes of a real cluster, each with its server.properties.
 fn real_cluster(into: &Path) -> PathBuf {
-    unpack(&project().join("tests/operations/moments.tar.zst"), "seed-11/00-begin-done", into)
+    unpack(&project().join("tests/data/operations/moments.tar.zst"), "seed-11/00-begin-done", into)
 }
 
 fn append(file: &Path, line: &str) {

@@ -25,7 +25,7 @@ struct Moment {
 impl Moment {
     fn new(name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
-        let archive = project().join("tests/chaos/incident-moments.tar.zst");
+        let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
         let path = unpack(&archive, name, temp.path());
         Self { temp, path }
     }
@@ -126,7 +126,7 @@ fn duration_that_touches_a_gap_is_a_bound() {
 #[test]
 fn repeated_fencing_does_not_begin_an_outage() {
     let temp = tempfile::tempdir().unwrap();
-    let archive = project().join("tests/chaos/healthy-clusters.tar.zst");
+    let archive = project().join("tests/data/chaos/healthy-clusters.tar.zst");
     let node = unpack(&archive, "static-combined/killed", temp.path()).join("node-1");
     let segment = node.join("data/__cluster_metadata-0/00000000000000000418.log");
 

@@ -12,11 +12,11 @@ type Expectation = (&'static str, &'static [(&'static str, &'static [&'static st
 
 const EXPECTED: &[Expectation] = &[
     (
-        "tests/cases/partitions/elr-cleared/after-both",
+        "tests/data/cases/partitions/elr-cleared/after-both",
         &[("elr-min-isr", &["config min.insync.replicas of broker 0: 1 cluster-wide default 2"])],
     ),
     (
-        "tests/cases/configs/static-default-and-override",
+        "tests/data/cases/configs/static-default-and-override",
         &[
             ("static-config-drift", &[]),
             ("static-config-by-release", &[]),
@@ -27,7 +27,7 @@ const EXPECTED: &[Expectation] = &[
         ],
     ),
     (
-        "tests/cases/records/acls-and-every-type/acls",
+        "tests/data/cases/records/acls-and-every-type/acls",
         &[
             ("permissive-acl", &[]),
             ("shadowed-acl", &[]),
@@ -36,11 +36,11 @@ const EXPECTED: &[Expectation] = &[
         ],
     ),
     (
-        "tests/cases/records/acls-and-every-type/every-type",
+        "tests/data/cases/records/acls-and-every-type/every-type",
         &[("unsupported-feature", &[]), ("producer-ids", &[])],
     ),
     (
-        "tests/cases/security/tokens-and-secrets",
+        "tests/data/cases/security/tokens-and-secrets",
         &[
             (
                 "token-expired-at-creation",
@@ -50,18 +50,18 @@ const EXPECTED: &[Expectation] = &[
         ],
     ),
     (
-        "tests/cases/segments/idle-log-of-no-ops",
+        "tests/data/cases/segments/idle-log-of-no-ops",
         &[("missing-snapshot", &[]), ("fast-growth", &[]), ("no-controller-activity", &[])],
     ),
     (
-        "tests/cases/migration/waits-to-begin",
+        "tests/data/cases/migration/waits-to-begin",
         &[(
             "migration-pending",
             &["ZooKeeper migration: PRE_MIGRATION 2026-01-01 00:00:00 3s 750ms 7"],
         )],
     ),
     (
-        "tests/cases/migration/broker-left-in-zookeeper-mode",
+        "tests/data/cases/migration/broker-left-in-zookeeper-mode",
         &[("zk-broker-after-migration", &["broker 2: 2026-01-01 00:00:00 2026-01-01 00:00:02"])],
     ),
     (

@@ -129,7 +129,7 @@ fn each_bad_record_reports_whether_rest_loads() {
         ("records/open-and-broken-transactions/f-abort-and-more-in-one-batch", &[]),
         ("records/vendor-record-types", &[(6, false), (7, false), (8, false), (9, true)]),
     ] {
-        let path = project().join("tests/cases").join(case).join("__cluster_metadata-0");
+        let path = project().join("tests/data/cases").join(case).join("__cluster_metadata-0");
         let report = report(&path);
         let all = report.problems.stored().iter();
         let found: Vec<_> =

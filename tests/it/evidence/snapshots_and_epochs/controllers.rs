@@ -167,7 +167,7 @@ fn new_log_needs_no_metadata_version() {
 /// again in full, although the snapshot contains everything before 105.
 #[test]
 fn batch_applied_twice_stops_controller() {
-    let report = report(&project().join("tests/cases/snapshots/ends-inside-a-batch"));
+    let report = report(&project().join("tests/data/cases/snapshots/ends-inside-a-batch"));
     let [step] = &report.at_start[..] else {
         panic!("{:?}", report.at_start);
     };

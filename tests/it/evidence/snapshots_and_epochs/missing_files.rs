@@ -121,7 +121,7 @@ fn zeroed_log_reports_lost_offsets() {
 #[test]
 fn deleted_middle_segment_is_reported() {
     let case = project()
-        .join("tests/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0");
+        .join("tests/data/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0");
     let segments: Vec<_> = fs::read_dir(&case)
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())

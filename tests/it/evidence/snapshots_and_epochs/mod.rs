@@ -231,7 +231,7 @@ const WITHOUT_DEFECTS: &[&str] = &[
 /// The variants that [`CASES`] does not list have no defect.
 #[test]
 fn cases_have_exactly_their_listed_defects() {
-    let cases = project().join("tests/cases");
+    let cases = project().join("tests/data/cases");
     let with_defects = CASES.iter().map(|row| Path::new(row.0).iter().take(2).collect::<PathBuf>());
     let names: BTreeSet<PathBuf> =
         with_defects.chain(WITHOUT_DEFECTS.iter().map(PathBuf::from)).collect();

@@ -1,1 +1,1 @@
-"""The random disasters of chaos.py. See tests/chaos/README.md."""
+"""The random disasters of chaos.py. See tests/data/chaos/README.md."""

@@ -1,4 +1,4 @@
-"""The clusters saved in tests/chaos, and the messages that Kafka had acknowledged in them."""
+"""The clusters saved in tests/data/chaos, and the messages that Kafka had acknowledged in them."""
 
 import functools
 import json
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from support.project import TESTS, unpack
 
-RECORDINGS = TESTS / "chaos"
+RECORDINGS = TESTS / "data/chaos"
 # The moments of each cluster in incident-moments.tar.zst, oldest first.
 MOMENTS = {
     "busy": """early calm open-transaction lagging shrunk elr offline unclean healed moving

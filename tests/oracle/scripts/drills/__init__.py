@@ -1,1 +1,1 @@
-"""The parts of release_drill.py. See tests/drills/README.md."""
+"""The parts of release_drill.py. See tests/data/drills/README.md."""

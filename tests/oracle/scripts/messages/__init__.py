@@ -1,1 +1,1 @@
-"""The scenarios of record_messages.py. See tests/messages/README.md."""
+"""The scenarios of record_messages.py. See tests/data/messages/README.md."""
