@@ -48,7 +48,7 @@ number!(
 impl Timestamp {
     /// The time on this machine's clock.
     pub(crate) fn now() -> Self {
-        Self(chrono::Utc::now().timestamp_millis())
+        Self(jiff::Timestamp::now().as_millisecond())
     }
 
     /// Milliseconds from `earlier` to this time: negative if it is later, and saturating on

@@ -43,6 +43,7 @@ pub(crate) use time::spec::{TimeSpec, parse_duration_ms};
 pub(crate) use time::zone::{TimeZone, wall_clock, zone_label, zone_name, zone_offset_ms};
 pub(crate) use time::{
     BareTime, DAY_MS, HumanTime, JavaTime, JsonTime, WallTime, ZonedRfc3339, parse_time,
+    utc_timestamp,
 };
 pub(crate) use width::{
     PadLeft, PadRight, display_width, truncate_distinctly, truncate_end, truncate_middle,

@@ -63,17 +63,17 @@ pub(super) fn name_to_html(name: &str) -> Markup {
 /// are the same as in a terminal, and have theirs.
 #[derive(Clone, Copy)]
 pub(super) struct HeadingZone {
-    label: &'static str,
+    heading_time: Timestamp,
 }
 
 impl HeadingZone {
     pub(super) fn at(time: Timestamp) -> Self {
-        Self { label: zone_label(time) }
+        Self { heading_time: time }
     }
 
     /// A time with another label, such as CEST beside CET, still has it.
     pub(super) fn format(self, time: Timestamp) -> String {
-        if zone_label(time) == self.label {
+        if zone_label(time) == zone_label(self.heading_time) {
             BareTime(time).to_string()
         } else {
             HumanTime(time).to_string()

@@ -6,28 +6,6 @@ use std::io::{ErrorKind, Seek, Write};
 use std::path::Path;
 use std::process::Command;
 
-/// Splits a command line like a shell: on spaces, respecting single and double quotes.
-fn split_command_line(line: &str) -> Vec<String> {
-    let mut args = Vec::new();
-    let mut word: Option<String> = None;
-    let mut quote = None;
-    for c in line.chars() {
-        match (c, quote) {
-            (c, Some(open)) if c == open => quote = None,
-            (c, Some(_)) => word.get_or_insert_default().push(c),
-            ('\'' | '"', None) => {
-                quote = Some(c);
-                word.get_or_insert_default();
-            }
-            (' ', None) => args.extend(word.take()),
-            (c, None) => word.get_or_insert_default().push(c),
-        }
-    }
-    assert_eq!(quote, None, "{line}");
-    args.extend(word);
-    args
-}
-
 #[test]
 fn readme_shows_real_output() {
     assert_eq!(check(&project().join("README.md")), 5);
@@ -85,7 +63,7 @@ fn run_example(command: &str) -> Option<String> {
         Some((args, jq_args)) => (args, Some(jq_args)),
         None => (line, None),
     };
-    let ran = kraftlens(split_command_line(args));
+    let ran = kraftlens(shlex::split(args).unwrap());
     assert!(!ran.out.is_empty(), "{command} prints nothing: {}", ran.err);
 
     // Notes on stderr follow the answer on a terminal too.
@@ -107,7 +85,7 @@ fn run_jq(args: &str, input: &str) -> Option<String> {
     stdin.write_all(input.as_bytes()).unwrap();
     stdin.rewind().unwrap();
 
-    let output = match Command::new("jq").args(split_command_line(args)).stdin(stdin).output() {
+    let output = match Command::new("jq").args(shlex::split(args).unwrap()).stdin(stdin).output() {
         Err(error) if error.kind() == ErrorKind::NotFound => return None,
         result => result.unwrap(),
     };

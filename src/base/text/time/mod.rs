@@ -4,11 +4,12 @@ pub(crate) mod spec;
 pub(crate) mod zone;
 
 use crate::base::ids::Timestamp;
-use chrono::NaiveTime;
-use chrono::format::{Parsed, StrftimeItems};
+use jiff::civil::DateTime;
+use jiff::fmt::strtime::BrokenDownTime;
+use jiff::tz::Offset;
 use serde::{Serialize, Serializer};
 use std::fmt;
-use zone::{from_wall_clock, wall_clock, zone_label, zone_offset_ms};
+use zone::{from_wall_clock, parse_offset, wall_clock, zone_label, zone_offset_ms};
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
 
@@ -23,29 +24,30 @@ struct CivilTime {
 }
 
 impl CivilTime {
-    /// The proleptic Gregorian date. Years are counted from a March in cycles of 400 years (146,097
-    /// days), so that the leap day ends each year.
-    // Not using chrono: Java's years go much further.
+    /// The proleptic Gregorian date.
     fn from_timestamp(timestamp: Timestamp) -> Self {
-        const DAYS_PER_CYCLE: i64 = 146_097;
-        // Days from 0000-03-01 to 1970-01-01.
-        let days = timestamp.0.div_euclid(DAY_MS) + 719_468;
-        let cycle = days.div_euclid(DAYS_PER_CYCLE);
-        let day_of_cycle = days.rem_euclid(DAYS_PER_CYCLE);
-        let year_of_cycle = (day_of_cycle - day_of_cycle / 1460 + day_of_cycle / 36_524
-            - day_of_cycle / 146_096)
-            / 365;
-        let day_of_year =
-            day_of_cycle - (365 * year_of_cycle + year_of_cycle / 4 - year_of_cycle / 100);
-        let month_from_march = (5 * day_of_year + 2) / 153;
-        let month = if month_from_march < 10 { month_from_march + 3 } else { month_from_march - 9 };
+        // Java's years go much further than jiff's, but the calendar repeats every 400 years.
+        const CYCLE_MS: i64 = 146_097 * DAY_MS;
+        let cycles = timestamp.0.div_euclid(CYCLE_MS);
+        let in_first_cycle = jiff::Timestamp::from_millisecond(timestamp.0.rem_euclid(CYCLE_MS));
+        let date = Offset::UTC.to_datetime(in_first_cycle.unwrap_or_default());
+
         Self {
-            year: cycle * 400 + year_of_cycle + i64::from(month <= 2),
-            month,
-            day: day_of_year - (153 * month_from_march + 2) / 5 + 1,
+            year: cycles * 400 + i64::from(date.year()),
+            month: date.month().into(),
+            day: date.day().into(),
             millis_of_day: timestamp.0.rem_euclid(DAY_MS),
         }
     }
+}
+
+/// The moment at which clocks in UTC show `time`, rounded down to the millisecond.
+pub(crate) fn utc_timestamp(time: DateTime) -> Timestamp {
+    // `jiff::Timestamp` lacks the last day of the year 9999.
+    const EPOCH: DateTime = DateTime::constant(1970, 1, 1, 0, 0, 0, 0);
+    let since_epoch = time.duration_since(EPOCH);
+    let millis = since_epoch.subsec_nanos().div_euclid(1_000_000);
+    Timestamp(since_epoch.as_secs() * 1000 + i64::from(millis))
 }
 
 /// A time in RFC 3339, with milliseconds only if nonzero: `2026-01-01T00:00:03.250Z`. Outside the
@@ -257,6 +259,11 @@ impl fmt::Display for JavaTime {
 /// Parses RFC 3339, rounding down to the millisecond. The zone defaults to the active one and the
 /// time of day to midnight.
 pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
+    // `%Y` would take 26-01-02 for the year 26.
+    if text.find('-') != Some(4) {
+        return None;
+    }
+
     // Java adds the name of the zone after its offset, and log4j has a comma before the
     // milliseconds.
     let (bare, zone_name) = match text.strip_suffix(" UTC") {
@@ -265,32 +272,29 @@ pub(crate) fn parse_time(text: &str) -> Option<Timestamp> {
         None => text.strip_suffix(']').and_then(|text| text.rsplit_once('[')).unwrap_or((text, "")),
     };
     let bare = bare.to_ascii_uppercase().replacen(' ', "T", 1).replacen(',', ".", 1);
-    let parse = |clock: &str, offset: &str| {
-        let mut parsed = Parsed::new();
-        chrono::format::parse(
-            &mut parsed,
-            &bare,
-            StrftimeItems::new(&format!("%Y-%m-%d{clock}{offset}")),
-        )
-        .ok()?;
-        let time = if clock.is_empty() { NaiveTime::MIN } else { parsed.to_naive_time().ok()? };
-        let wall = parsed.to_naive_date().ok()?.and_time(time).and_utc().timestamp_millis();
-        match (parsed.offset(), zone_name) {
-            (Some(offset), _) => Some(wall - i64::from(offset) * 1000),
-            (None, "") => Some(from_wall_clock(Timestamp(wall)).0),
-            (None, "UTC") => Some(wall),
-            (None, _) => None,
-        }
-    };
-    let with_clock = |clock| parse(clock, "%#z").or_else(|| parse(clock, ""));
-    let millis =
-        ["T%H:%M:%S%.f", "T%H:%M"].into_iter().find_map(with_clock).or_else(|| parse("", ""));
+    let (wall, offset) = split_wall_clock(&bare)?;
 
-    // chrono would take 26-01-02 for the year 26.
-    if text.find('-') != Some(4) {
-        return None;
+    match (offset.trim_start(), zone_name) {
+        ("", "") => Some(from_wall_clock(wall)),
+        ("", "UTC") | ("Z", _) => Some(wall),
+        (offset, _) => {
+            let seconds_ahead = parse_offset(offset)?.seconds();
+            Some(Timestamp(wall.0 - i64::from(seconds_ahead) * 1000))
+        }
     }
-    millis.map(Timestamp)
+}
+
+/// The date and time at the start of `text`, read as UTC, and the text after them.
+fn split_wall_clock(text: &str) -> Option<(Timestamp, &str)> {
+    for format in ["%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"] {
+        if let Ok((fields, length)) = BrokenDownTime::parse_prefix(format, text) {
+            let wall = fields.to_datetime().ok()?;
+            return Some((utc_timestamp(wall), text.get(length..)?));
+        }
+    }
+
+    let midnight = DateTime::strptime("%Y-%m-%d", text).ok()?;
+    Some((utc_timestamp(midnight), ""))
 }
 
 #[cfg(test)]
@@ -310,12 +314,12 @@ mod tests {
     }
 
     #[test]
-    fn rfc3339_matches_chrono() {
+    fn rfc3339_matches_jiff() {
         let step = 86_399_997 * 31;
         // 0000-01-01T00:00:00Z to the last millisecond of 9999.
         for ms in (-62_167_219_200_000i64..253_402_300_800_000).step_by(step) {
-            let time = chrono::DateTime::from_timestamp_millis(ms).unwrap();
-            let text = time.to_rfc3339_opts(chrono::SecondsFormat::AutoSi, true);
+            let time = jiff::Timestamp::from_millisecond(ms).unwrap();
+            let text = format!("{time:.3}").replace(".000Z", "Z");
             assert_eq!(Rfc3339(Timestamp(ms)).to_string(), text);
             assert_eq!(parse_time(&text), Some(Timestamp(ms)));
         }
@@ -348,6 +352,8 @@ mod tests {
             ("2026-01-01", "2026-01-01T00:00:00Z"),
             ("2026-01-01T14:00:05.25", "2026-01-01T14:00:05.250Z"),
             ("2026-01-01 14:00", "2026-01-01T14:00:00Z"),
+            ("2026-1-5 9:00", "2026-01-05T09:00:00Z"),
+            ("2026-01-01 14:00:00 +01", "2026-01-01T13:00:00Z"),
             ("2026-01-01 14:00:05,250", "2026-01-01T14:00:05.250Z"),
             ("2026-01-01t14:00-0130", "2026-01-01T15:30:00Z"),
             ("2026-01-01T14:00+01:00[Europe/Berlin]", "2026-01-01T13:00:00Z"),

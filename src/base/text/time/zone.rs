@@ -2,8 +2,9 @@
 //!
 //! Times are formatted in every layer, so the zone is one setting of the process, as in libc.
 
-use super::DAY_MS;
 use crate::base::ids::Timestamp;
+use jiff::fmt::temporal::DateTimeParser;
+use jiff::tz::{self, Offset};
 use std::str::FromStr;
 use std::sync::OnceLock;
 
@@ -21,23 +22,18 @@ impl FromStr for TimeZone {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let mut name = text.to_owned();
-        let offset = text.trim_start_matches("UTC").parse::<chrono::FixedOffset>();
 
         let rules = if text.eq_ignore_ascii_case("UTC") {
-            Some(tz::TimeZone::utc())
-        } else if let Ok(offset) = offset {
-            name = format!("UTC{offset}");
-            tz::TimeZone::fixed(offset.local_minus_utc()).ok()
+            Some(tz::TimeZone::UTC)
+        } else if let Some(offset) = parse_offset(text.trim_start_matches("UTC")) {
+            let sign = if offset.is_negative() { '-' } else { '+' };
+            let minutes = offset.seconds().abs() / 60;
+            name = format!("UTC{sign}{:02}:{:02}", minutes / 60, minutes % 60);
+            Some(tz::TimeZone::fixed(offset))
         } else if text == "local" {
-            match std::env::var("TZ") {
-                Ok(zone) if !zone.is_empty() => tz::TimeZone::from_posix_tz(&zone).ok(),
-                _ => tz::TimeZone::local().ok(),
-            }
-        } else if text.starts_with(char::is_alphabetic) && !text.contains('.') {
-            // Without the colon, POSIX would read UTC+2 as two hours behind.
-            tz::TimeZone::from_posix_tz(&format!(":{text}")).ok()
+            tz::TimeZone::try_system().ok()
         } else {
-            None
+            tz::TimeZone::get(text).ok()
         };
 
         let rules = rules.ok_or(
@@ -58,8 +54,19 @@ impl TimeZone {
     }
 }
 
-fn rule_at(time: Timestamp) -> Option<&'static tz::LocalTimeType> {
-    ZONE.get()?.rules.find_local_time_type(time.0.div_euclid(1000)).ok()
+/// `+05:30`, `+0530` or `+05`.
+pub(super) fn parse_offset(text: &str) -> Option<Offset> {
+    if !text.starts_with(['+', '-']) {
+        return None;
+    }
+    DateTimeParser::new().parse_time_zone(text).ok()?.to_fixed_offset().ok()
+}
+
+/// The active zone, and `time` in jiff's type. `None` means UTC: no zone is active, or the time is
+/// outside the years that zones have rules for.
+fn zone_at(time: Timestamp) -> Option<(&'static TimeZone, jiff::Timestamp)> {
+    let zone = ZONE.get()?;
+    Some((zone, jiff::Timestamp::from_millisecond(time.0).ok()?))
 }
 
 /// `Europe/Berlin`. A reader elsewhere cannot know what `local` was, so that is described by the
@@ -73,17 +80,18 @@ pub(crate) fn zone_name(time: Timestamp) -> String {
 }
 
 /// What follows a time: `UTC`, `CEST` or `UTC+05:30`.
-pub(crate) fn zone_label(time: Timestamp) -> &'static str {
-    match ZONE.get().zip(rule_at(time)) {
-        None => "UTC",
-        Some((zone, rule)) if rule.time_zone_designation().is_empty() => &zone.name,
-        Some((_, rule)) => rule.time_zone_designation(),
+pub(crate) fn zone_label(time: Timestamp) -> String {
+    match zone_at(time) {
+        None => "UTC".to_owned(),
+        Some((zone, _)) if zone.name.starts_with("UTC") => zone.name.clone(),
+        Some((zone, time)) => zone.rules.to_offset_info(time).abbreviation().to_owned(),
     }
 }
 
 /// How far the zone is ahead of UTC at a time.
 pub(crate) fn zone_offset_ms(time: Timestamp) -> i64 {
-    rule_at(time).map_or(0, |rule| i64::from(rule.ut_offset()) * 1000)
+    let Some((zone, time)) = zone_at(time) else { return 0 };
+    i64::from(zone.rules.to_offset(time).seconds()) * 1000
 }
 
 /// What the zone's clocks show at a time, written as if that were UTC.
@@ -94,9 +102,7 @@ pub(crate) fn wall_clock(time: Timestamp) -> Timestamp {
 /// The reverse of [`wall_clock`]. Of an hour that is repeated it takes the first, and in one that
 /// is skipped it counts on as if the clocks had not been changed.
 pub(super) fn from_wall_clock(wall: Timestamp) -> Timestamp {
-    let candidates = [-DAY_MS, DAY_MS].map(|distance| {
-        let offset = zone_offset_ms(Timestamp(wall.0.saturating_add(distance)));
-        Timestamp(wall.0.saturating_sub(offset))
-    });
-    candidates.into_iter().find(|time| wall_clock(*time) == wall).unwrap_or(candidates[0])
+    let Some((zone, as_utc)) = zone_at(wall) else { return wall };
+    let time = zone.rules.to_timestamp(Offset::UTC.to_datetime(as_utc));
+    time.map_or(wall, |time| Timestamp(time.as_millisecond()))
 }

@@ -2,6 +2,7 @@
 
 use super::compile;
 use crate::base::ids::Timestamp;
+use crate::base::text::utc_timestamp;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -53,14 +54,10 @@ impl LogTime {
             compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?")
         });
         let (time, rest) = TIME.find(text)?.as_str().split_at_checked(19)?;
-        let number = |start: usize, end: usize| time.get(start..end)?.parse::<u32>().ok();
-
-        let year = i32::try_from(number(0, 4)?).ok()?;
-        let date = chrono::NaiveDate::from_ymd_opt(year, number(5, 7)?, number(8, 10)?)?;
-        let wall = date.and_hms_opt(number(11, 13)?, number(14, 16)?, number(17, 19)?)?;
+        let wall = time.parse().ok()?;
 
         let (fraction, zone) = rest.split_at(rest.find(['Z', '+', '-']).unwrap_or(rest.len()));
-        let mut millis = wall.and_utc().timestamp_millis();
+        let mut millis = utc_timestamp(wall).0;
         for (digit, weight) in fraction.bytes().skip(1).zip([100, 10, 1]) {
             millis += i64::from(digit - b'0') * weight;
         }
