@@ -1,7 +1,7 @@
 //! The steps that change the voters of a running quorum, and that retire a controller. `audit` and
 //! `preflight` both take them from here, so that they have the same precautions and order.
 //!
-//! `tests/oracle/scripts/retired_controller.py` carries them out with real Kafka.
+//! `tests/judges/live/retired_controller.py` carries them out with real Kafka.
 
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, FixAction};

@@ -6,9 +6,8 @@ use std::process::Command;
 #[test]
 fn files_are_refused_exactly_if_kafka_refuses_them() {
     for release in ["3.7.2", "3.9.2", "4.4.0"] {
-        let status = Command::new("python3")
-            .arg("-B")
-            .arg(project().join("tests/oracle/scripts/properties.py"))
+        let status = Command::new(project().join("tests/judge"))
+            .arg("properties")
             .args(["judge", env!("CARGO_BIN_EXE_kraftlens"), release, "100"])
             .status()
             .unwrap();
@@ -18,9 +17,8 @@ fn files_are_refused_exactly_if_kafka_refuses_them() {
 
 #[test]
 fn kafka_accepts_what_we_propose_for_wrong_lines() {
-    let status = Command::new("python3")
-        .arg("-B")
-        .arg(project().join("tests/oracle/scripts/properties.py"))
+    let status = Command::new(project().join("tests/judge"))
+        .arg("properties")
         .args(["lines", env!("CARGO_BIN_EXE_kraftlens"), "4.4.0", "1000"])
         .status()
         .unwrap();

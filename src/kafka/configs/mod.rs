@@ -1,4 +1,4 @@
-//! Every config definition of Kafka 3.3 to 4.4. `tests/oracle/scripts/config_definitions.py` writes
+//! Every config definition of Kafka 3.3 to 4.4. `tests/judges/live/config_definitions.py` writes
 //! those of brokers and topics from the jars of each release.
 //!
 //! Kafka: the `ConfigDef` of `AbstractKafkaConfig` (broker), `LogConfig` (topic), `GroupConfig` and

@@ -1,7 +1,7 @@
 //! The cure for a retired controller on stock Kafka: below metadata.version 4.4-IV2, only another
 //! registration can replace its old one.
 //!
-//! `tests/oracle/scripts/retired_controller.py` carries these steps out with real Kafka.
+//! `tests/judges/live/retired_controller.py` carries these steps out with real Kafka.
 
 use super::step::{ConfigFile, UpgradeStep};
 use crate::base::ids::NodeId;

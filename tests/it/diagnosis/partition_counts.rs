@@ -1,4 +1,4 @@
-//! The counts in sentences are those of `list`. `tests/oracle/scripts/cross_check.py` compares them
+//! The counts in sentences are those of `list`. `tests/judges/offline/cross_check.py` compares them
 //! on every saved input.
 
 use crate::cli::{arg, items, kraftlens, only_cluster, problems};

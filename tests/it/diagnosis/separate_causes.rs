@@ -1,5 +1,5 @@
 //! A problem is named for what its own node or replica shows, and only if the log does not explain
-//! it. `tests/oracle/scripts/several_nodes.py` tries many more combinations.
+//! it. `tests/judges/offline/several_nodes.py` tries many more combinations.
 
 use crate::assessed::{assess_path, codes, find, ids};
 use crate::cli::{arg, kraftlens};

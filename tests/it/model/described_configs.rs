@@ -1,5 +1,5 @@
 //! Effective configs against what real brokers answered to DescribeConfigs, after random admin
-//! changes. This is the law `configs` of tests/oracle/scripts/admin_changes.py, on saved seeds.
+//! changes. This is the law `configs` of tests/judges/live/admin_changes.py, on saved seeds.
 
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::{project, subdirs, sweep, unpack};

@@ -138,7 +138,7 @@ fn decommissioning_is_offered_only_if_it_has_not_been_done() {
     assert!(!offers_it("after"));
 }
 
-/// The drill tests/oracle/scripts/retired_controller.py runs these files.
+/// The drill tests/judges/live/retired_controller.py runs these files.
 #[test]
 fn temporary_node_gets_the_voters_as_its_quorum_needs_them() {
     let temporary_node = |state, request| {

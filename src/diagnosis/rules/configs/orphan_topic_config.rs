@@ -128,7 +128,7 @@ fn describe(
     format!("{nodes} {setting} to the current topic, which appears to have inherited it")
 }
 
-// Checked with Kafka 3.9.2 and 4.4.0, by tests/oracle/scripts/leftover_config.py. Deleting the
+// Checked with Kafka 3.9.2 and 4.4.0, by tests/judges/live/leftover_config.py. Deleting the
 // config is not enough: the active controller writes no record for one that it does not have.
 fn add_fixes(
     context: &Context<'_>,

@@ -1,5 +1,5 @@
 //! Segments and snapshots as they are attached to a ticket: renamed, compressed, and without their
-//! directory. `tests/oracle/scripts/same_answer.py` tries random combinations.
+//! directory. `tests/judges/offline/same_answer.py` tries random combinations.
 
 use super::archives::{gzip, write_tar, write_zip};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};

@@ -1,0 +1,1 @@
+"""Checks the answers of kraftlens. Run a judge with `tests/judge NAME`."""

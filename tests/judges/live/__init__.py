@@ -1,0 +1,1 @@
+"""The judges and recorders that run real Kafka."""

@@ -1,0 +1,111 @@
+"""Retires the leader of four voters with the steps of `preflight --unregister`, on stock Kafka."""
+
+import re
+import time
+
+from judges.live.everyday.cluster import wait_for
+from judges.live.everyday.drill import Drill, check
+
+RELEASE = "4.4.0"
+STATIC_SEED = 2
+DYNAMIC_SEED = 5
+SEPARATE = dict.fromkeys((1, 2, 3, 7), "controller") | dict.fromkeys((4, 5, 6), "broker")
+COMBINED = dict.fromkeys((3, 4, 5, 6), "broker,controller")
+LAYOUTS = {
+    "static-voter": (STATIC_SEED, SEPARATE),
+    "static-combined": (STATIC_SEED, COMBINED),
+    "dynamic-voter": (DYNAMIC_SEED, SEPARATE),
+    "dynamic-combined": (DYNAMIC_SEED, COMBINED),
+}
+# What a step without a command says, and the method that does it to the nodes that it names.
+MANUAL_STEPS = {
+    r"move all replicas away from node (\d+) .*": "drain",
+    r"restart controller (\d+), so that another voter becomes the leader": "hand_over_leadership",
+    r"remove controller (\d+) from controller.quorum.voters on every other node": "unlist",
+    r"restart controllers (.*) one at a time, ending with the leader\. Keep .*": "restart_voters",
+    r"make sure that each broker was started with a voter other than (\d+) .*": "list_other_voters",
+    r"stop (?:controller|node) (\d+) and disable automatic restarts": "take_down",
+    r"restart brokers (.*) one at a time, .*": "restart_each",
+}
+
+
+class Retirement(Drill):
+    def __init__(self, binary, layout):
+        super().__init__(binary, RELEASE, *LAYOUTS[layout])
+        self.commits = 0
+        self.listed_by_brokers = self.voters
+
+    def run(self):
+        self.start_all()
+        self.tool("topics --create --topic orders --partitions 4 --replication-factor 2")
+        self.settle()
+        retired = self.facts["leader"]
+        if self.is_dynamic:
+            # As in a cluster that has grown from this one controller.
+            self.restart_brokers_with([retired])
+
+        for step in self.ask("preflight", "live", "--unregister", str(retired))["steps"]:
+            print("-", step["summary"], flush=True)
+            self.carry_out(step)
+            self.check_majority()
+            errors = [it["code"] for it in self.problems() if it["severity"] == "error"]
+            check(not errors, f"audit has the errors {errors} after this step")
+
+        # A controller that was left running would have registered again by now.
+        time.sleep(3)
+        self.settle()
+        check(str(retired) not in self.facts["voters"], "the controller is still a voter")
+        for table in ("controllers", "brokers"):
+            ids = [row["id"] for row in self.ask("list", "live", table)["rows"]]
+            check(retired not in ids, f"the node is still among the {table}")
+        for path in ("live", *(f"live/node-{node}" for node in self.running())):
+            codes = [problem["code"] for problem in self.problems(path)]
+            check(not codes, f"audit {path} reports {codes}")
+
+        # The retired leader told the brokers of its successor. They must find the next one too.
+        self.restart_each(self.facts["leader"])
+
+    def carry_out(self, step):
+        if step["command"]:
+            self.run_command(step["command"]["argv"])
+            return
+
+        for pattern, method in MANUAL_STEPS.items():
+            if found := re.fullmatch(pattern, step["summary"]):
+                getattr(self, method)(*(int(it) for it in re.findall(r"\d+", found[1])))
+                return
+        check(False, "the drill does not know how to do this")
+
+    def check_majority(self):
+        """Commits a change. No stopped node is started meanwhile, so the others are a majority."""
+        self.commits += 1
+        line = f"configs --alter --user drill --add-config producer_byte_rate={self.commits}000000"
+        wait_for("a majority", lambda: self.tool(line, must_succeed=False)["accepted"])
+
+    def bootstrap_voters(self, node):
+        return self.voters if node in self.voters else self.listed_by_brokers
+
+    def restart_brokers_with(self, voters):
+        self.listed_by_brokers = voters
+        self.restart_each(*(it for it in self.with_role("broker") if it not in self.voters))
+
+    def list_other_voters(self, node):
+        self.restart_brokers_with([it for it in self.voters if it != node])
+
+    def unlist(self, node):
+        self.voters.remove(node)
+        self.edit_files(it for it in self.nodes if it != node)
+
+    def restart_voters(self, *nodes):
+        remaining = list(nodes)
+        while remaining:
+            leader = self.fresh_facts()["leader"]
+            node = min(remaining, key=lambda it: it == leader)
+            remaining.remove(node)
+            self.restart_each(node)
+
+    def restart_each(self, *nodes):
+        for node in nodes:
+            self.take_down(node)
+            self.check_majority()
+            self.start(node)

@@ -1,0 +1,93 @@
+"""Follows the advice of `audit` on real Kafka, and asks real clients whether it helped.
+
+follow_advice.py list                           the stories, and what each one does
+follow_advice.py run KRAFTLENS OUT [STORY...]   runs them, by default all, in about 10 minutes
+
+Each story gets a new cluster. It makes a state, shows the trouble with a client, and follows the
+help. It then checks that Kafka accepts it, that the trouble is gone, and that `audit` says so.
+Words cannot be run, so a story quotes those that it follows, and ends if `audit` no longer says them.
+
+OUT must be new. OUT/STORY has story.txt with every command and audit, kafka.log, and a copy of all
+nodes for each audit. The exit status is 0 if every check holds, 1 if not, and 2 if a story could
+not be played.
+"""
+
+import os
+import subprocess
+import sys
+import time
+import traceback
+from pathlib import Path
+
+from judges.live.advice import brokers, configs, quorum, security  # noqa: F401 (they register their stories)
+from judges.live.advice.cluster import Cluster, Servers
+from judges.live.advice.story import STORIES, AdviceChanged
+from judges.support import kafka, kraftlens
+from judges.support.clusters import remove
+
+HOSTS = "127.0.0.1 localhost\n127.0.0.9 app.example\n"
+
+
+def enter(out):
+    """Continues in OUT, as /srv, without a network. All JVMs end with this script."""
+    if "ORACLE_ISOLATED" not in os.environ:
+        subprocess.run([kafka.RUN, "fetch", Servers.RELEASE], check=True)
+    kafka.isolate(prefix=[*kafka.PRIVATE_MOUNTS, "--pid", "--kill-child", "--mount-proc"])
+
+    # librdkafka resolves no name on a machine whose only address is 127.0.0.1.
+    subprocess.run(["ip", "address", "add", "127.0.0.2/8", "dev", "lo"], check=True)
+    out.mkdir()
+    subprocess.run(["mount", "--bind", out, "/srv"], check=True)
+    os.chdir("/srv")
+    Path("work").mkdir()
+    Path("work/hosts").write_text(HOSTS)
+
+
+def play(name, binary, servers):
+    """Returns the exit status of one story."""
+    cluster = Cluster(Path(name), binary, servers)
+    try:
+        STORIES[name](cluster)
+        return int(cluster.fault_count > 0)
+    except AdviceChanged as change:
+        print(f"  advice changed: {change}")
+        return 2
+    except Exception:
+        traceback.print_exc(file=sys.stdout)
+        return 2
+    finally:
+        cluster.end()
+
+
+def run(binary, out, names):
+    enter(out)
+    servers = Servers()
+    statuses = []
+    for name in names:
+        print(name, flush=True)
+        start = time.monotonic()
+        statuses.append(play(name, binary, servers))
+        print(f"  {time.monotonic() - start:.0f} s", flush=True)
+
+    remove(Path("live"))
+    print(f"{statuses.count(0)} of {len(names)} stories hold")
+    return max(statuses)
+
+
+def main(args):
+    match args:
+        case ["list"]:
+            for name, story in STORIES.items():
+                print(f"{name}: {story.__doc__}")
+            return 0
+        case ["run", binary, out, *names] if set(names) <= set(STORIES):
+            return run(kraftlens.find(binary), Path(out), names or list(STORIES))
+        case ["--help"]:
+            print(__doc__)
+            return 0
+    print(__doc__, file=sys.stderr)
+    return 2
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,1 @@
+"""The judges that need no Kafka: laws on saved and generated clusters."""
