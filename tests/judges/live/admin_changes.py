@@ -1,7 +1,7 @@
 """Random admin changes on a real cluster. Kafka judges revert scripts, configs and access.
 
-admin_changes.py run KRAFTLENS RELEASE SEEDS OUT [LAW...]   runs Kafka: run kraftlens 3.9.2 0-20 out
-admin_changes.py again KRAFTLENS OUT [LAW...]               judges what `run` has saved, without Kafka
+tests/judge admin_changes run KRAFTLENS RELEASE SEEDS OUT [LAW...]   runs Kafka: run kraftlens 3.9.2 0-20 out
+tests/judge admin_changes again KRAFTLENS OUT [LAW...]               judges what `run` has saved, without Kafka
 
 The laws are `revert`, `configs` and `access`, each in a file of changes/. All are judged by default,
 but `again` cannot judge `revert`. The exit status is 0 if they hold, 1 if not, and 2 after an error.
@@ -14,8 +14,6 @@ answers in kafka.json. The command in a fault is meant to be run in that directo
 
 import collections
 import itertools
-import os
-import subprocess
 import sys
 import time
 import traceback
@@ -25,6 +23,7 @@ from judges.live.changes import access, configs, revert
 from judges.live.changes.administrator import KINDS, Administrator
 from judges.live.changes.cluster import SEEDS_PER_CLUSTER, Cluster
 from judges.support import kafka, kraftlens
+from judges.support.seeds import parse_seeds
 
 LAWS = ["revert", "configs", "access"]
 
@@ -89,16 +88,9 @@ def judge_saved_states(binary, folder, seed, laws, score):
         score.add(seed, "access", access.judge(binary, folder, seed))
 
 
-def run(binary, release, seed_range, out, laws):
-    if "ORACLE_ISOLATED" not in os.environ:
-        subprocess.run([kafka.RUN, "fetch", release], check=True)
-    # In a process namespace of their own, all JVMs end with this script.
-    kafka.isolate(prefix=[*kafka.PRIVATE_MOUNTS, "--pid", "--kill-child", "--mount-proc"])
-    out.mkdir()
-    os.chdir(out)
+def run(binary, release, all_seeds, out, laws):
+    kafka.isolate_in(out, [release])
 
-    first, _, last = seed_range.partition("-")
-    all_seeds = range(int(first), int(last or first) + 1)
     score = Score()
     for _, group in itertools.groupby(all_seeds, lambda seed: seed // SEEDS_PER_CLUSTER):
         seeds = list(group)
@@ -128,7 +120,7 @@ def judge_again(binary, out, laws):
 def main(args):
     match args:
         case ["run", binary, release, seeds, out, *laws] if set(laws) <= set(LAWS):
-            return run(kraftlens.find(binary), release, seeds, Path(out), laws or LAWS)
+            return run(kraftlens.find(binary), release, parse_seeds(seeds), Path(out), laws or LAWS)
         case ["again", binary, out, *laws] if set(laws) <= {"configs", "access"}:
             return judge_again(kraftlens.find(binary), Path(out), laws or LAWS)
         case ["--help"]:

@@ -1,10 +1,10 @@
 """Random disasters, with real Kafka as the judge of kraftlens. See tests/data/chaos/README.md.
 
-chaos.py break SEED OUT            writes the damaged cluster to OUT, and prints its faults
-chaos.py look KRAFTLENS SEED...    runs the checks and the repair, and lists doubts
-chaos.py judge KRAFTLENS SEED...   the same, and starts Kafka before and after the repair
-chaos.py replay KRAFTLENS          compares `audit` with the starts in verdicts.jsonl
-chaos.py live busy|five|full OUT   records the moments of a cluster again, in OUT
+tests/judge chaos break SEED OUT            writes the damaged cluster to OUT, and prints its faults
+tests/judge chaos look KRAFTLENS SEED...    runs the checks and the repair, and lists doubts
+tests/judge chaos judge KRAFTLENS SEED...   the same, and starts Kafka before and after the repair
+tests/judge chaos replay KRAFTLENS          compares `audit` with the starts in verdicts.jsonl
+tests/judge chaos live busy|five|full OUT   records the moments of a cluster again, in OUT
 
 A SEED is a number, an incident such as i20, a silent loss such as s7, or an undamaged moment such
 as busy/lagging. `look` and `judge` also take ranges, such as 0-99 and i20-69.
@@ -23,6 +23,7 @@ from judges.live.disasters.saved_clusters import MOMENTS, RECORDINGS, healthy
 from judges.support import kafka, kraftlens
 from judges.support.clusters import copy
 from judges.support.project import read_rows
+from judges.support.seeds import parse_named_seeds
 
 
 def damage(seed, cluster):
@@ -246,33 +247,19 @@ def replay(binary, recorded):
     return not new_classes
 
 
-def parse_seed(text):
-    return int(text) if text.isdigit() else text
-
-
-def parse_seeds(ranges):
-    """Yields each seed of arguments such as 7, 0-99, i20-69 and busy/lagging."""
-    for text in ranges:
-        bounds = re.fullmatch(r"([is]?)(\d+)-(\d+)", text)
-        if not bounds:
-            yield parse_seed(text)
-            continue
-        prefix, first, last = bounds.groups()
-        for number in range(int(first), int(last) + 1):
-            yield parse_seed(f"{prefix}{number}")
-
-
 def main(args):
     match args:
         case ["break", seed, out] if not Path(out).exists():
-            print(json.dumps(damage(parse_seed(seed), Path(out).absolute())))
+            [seed] = parse_named_seeds(seed)
+            print(json.dumps(damage(seed, Path(out).absolute())))
             return 0
         case ["live", kind, out] if kind in lives.LIVES and not Path(out).exists():
             lives.live(kind, Path(out).absolute())
             return 0
         case ["look" | "judge" as mode, binary, *ranges] if ranges:
             binary = kraftlens.find(binary)
-            results = [run_seed(mode, binary, seed) for seed in parse_seeds(ranges)]
+            seeds = [seed for text in ranges for seed in parse_named_seeds(text)]
+            results = [run_seed(mode, binary, seed) for seed in seeds]
             return 0 if all(results) else 1
         case ["replay", binary]:
             binary = kraftlens.find(binary)

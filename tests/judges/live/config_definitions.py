@@ -1,6 +1,6 @@
 """Writes what the jars of each Kafka release define into src/kafka/configs/configs.json.
 
-config_definitions.py   takes no arguments; `git diff` then shows what has changed
+tests/judge config_definitions   takes no arguments; `git diff` then shows what has changed
 
 For each broker and topic config, it writes the type, the releases that have it, its default in each
 of them, and since when it can be set without a restart. It keeps what the jars do not say: `accepts`,

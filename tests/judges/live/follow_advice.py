@@ -1,7 +1,7 @@
 """Follows the advice of `audit` on real Kafka, and asks real clients whether it helped.
 
-follow_advice.py list                           the stories, and what each one does
-follow_advice.py run KRAFTLENS OUT [STORY...]   runs them, by default all, in about 10 minutes
+tests/judge follow_advice list                           the stories, and what each one does
+tests/judge follow_advice run KRAFTLENS OUT [STORY...]   runs them, by default all, in about 10 minutes
 
 Each story gets a new cluster. It makes a state, shows the trouble with a client, and follows the
 help. It then checks that Kafka accepts it, that the trouble is gone, and that `audit` says so.
@@ -12,7 +12,6 @@ nodes for each audit. The exit status is 0 if every check holds, 1 if not, and 2
 not be played.
 """
 
-import os
 import subprocess
 import sys
 import time
@@ -30,16 +29,10 @@ HOSTS = "127.0.0.1 localhost\n127.0.0.9 app.example\n"
 
 def enter(out):
     """Continues in OUT, as /srv, without a network. All JVMs end with this script."""
-    if "ORACLE_ISOLATED" not in os.environ:
-        subprocess.run([kafka.RUN, "fetch", Servers.RELEASE], check=True)
-    kafka.isolate(prefix=[*kafka.PRIVATE_MOUNTS, "--pid", "--kill-child", "--mount-proc"])
+    kafka.isolate_in(out, [Servers.RELEASE])
 
     # librdkafka resolves no name on a machine whose only address is 127.0.0.1.
     subprocess.run(["ip", "address", "add", "127.0.0.2/8", "dev", "lo"], check=True)
-    out.mkdir()
-    subprocess.run(["mount", "--bind", out, "/srv"], check=True)
-    os.chdir("/srv")
-    Path("work").mkdir()
     Path("work/hosts").write_text(HOSTS)
 
 
@@ -52,6 +45,8 @@ def play(name, binary, servers):
     except AdviceChanged as change:
         print(f"  advice changed: {change}")
         return 2
+    except kraftlens.Crash:
+        raise
     except Exception:
         traceback.print_exc(file=sys.stdout)
         return 2
@@ -70,7 +65,7 @@ def run(binary, out, names):
         print(f"  {time.monotonic() - start:.0f} s", flush=True)
 
     remove(Path("live"))
-    print(f"{statuses.count(0)} of {len(names)} stories hold")
+    print(f"{statuses.count(0)} of {len(names)} stories hold, {statuses.count(2)} not judged")
     return max(statuses)
 
 

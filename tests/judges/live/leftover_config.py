@@ -1,6 +1,6 @@
 """Makes a real node keep the configs of deleted topics, and cures that with the steps of `audit`.
 
-leftover_config.py KRAFTLENS RELEASE DIR
+tests/judge leftover_config KRAFTLENS RELEASE DIR
 
 While node 6 is down, two topics are created with a config and deleted, and one of them is created
 again without it. Kafka's own answers show that node 6 applies the old config, that deleting the
@@ -11,10 +11,10 @@ import sys
 from pathlib import Path
 
 from judges.live.changes.describe_configs import describe_configs
-from judges.live.everyday.cluster import wait_for
 from judges.live.everyday.drill import Drill, check
 from judges.live.everyday.walk import enter
 from judges.support import kraftlens
+from judges.support.nodes import wait_for
 
 # Three combined nodes, with a snapshot every 12 seconds.
 SEED = 4
@@ -91,7 +91,7 @@ def main():
     leave_configs_behind(cluster)
     follow_steps(cluster)
     check_cure(cluster)
-    cluster.kill_all()
+    cluster.kafka.kill_all()
     print("passed")
 
 

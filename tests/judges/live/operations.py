@@ -1,8 +1,8 @@
 """Everyday operations, with real Kafka as the judge of kraftlens. See tests/data/operations/README.md.
 
-operations.py judge KRAFTLENS [MOMENTS]     prints each wrong answer, and a score
-operations.py run MOMENT KRAFTLENS ARG...   runs a command as if the moment's nodes were running
-operations.py record OUT SEED               runs Kafka, and saves about 40 moments in OUT
+tests/judge operations judge KRAFTLENS [MOMENTS]     prints each wrong answer, and a score
+tests/judge operations run MOMENT KRAFTLENS ARG...   runs a command as if the moment's nodes were running
+tests/judge operations record OUT SEED               runs Kafka, and saves about 40 moments in OUT
 
 MOMENTS is a directory or an archive with one or more runs. The default is the saved runs.
 """
@@ -14,9 +14,10 @@ from pathlib import Path
 
 from judges.live.everyday import month
 from judges.live.everyday.checks import CHECKS
+from judges.live.everyday.cluster import HOSTS
 from judges.live.everyday.moments import Moment, compile_fixed_clock
 from judges.support import kafka, kraftlens
-from judges.support.clusters import remove, write_hosts
+from judges.support.clusters import remove
 from judges.support.project import TESTS, unpack
 
 SAVED_RUNS = TESTS / "data/operations/moments.tar.zst"
@@ -66,13 +67,11 @@ def judge(binary, runs, scratch):
 
 
 def record(out, seed):
-    kafka.isolate_in(out, month.RELEASES)
-    Path("work").mkdir()
-    write_hosts(Path("work"), ["localhost", *(f"node-{node}.example" for node in range(1, 9))])
+    kafka.isolate_in(out, month.RELEASES, HOSTS)
 
     cluster = month.Month(seed)
     cluster.live()
-    cluster.kill_all()
+    cluster.kafka.kill_all()
     remove(Path("live"))
     remove(Path("work"))
 

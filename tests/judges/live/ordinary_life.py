@@ -1,8 +1,8 @@
 """Admin changes, restarts and snapshots in random order on a real cluster. Nothing is ever damaged,
 so kraftlens must stay calm. See tests/data/operations/README.md.
 
-ordinary_life.py judge KRAFTLENS [WALKS...]         prints each kind of fault and of warning
-ordinary_life.py record OUT RELEASE SEED [ROUNDS]   runs Kafka, and saves the moments in OUT
+tests/judge ordinary_life judge KRAFTLENS [WALKS...]         prints each kind of fault and of warning
+tests/judge ordinary_life record OUT RELEASE SEED [ROUNDS]   runs Kafka, and saves the moments in OUT
 
 WALKS are directories or archives with moments. The default is the saved walks. The exit status of
 `judge` is 0 if the laws hold, 1 if not, and 2 if there was nothing to judge.
@@ -136,7 +136,7 @@ def record(out, release, seed, rounds="10"):
     enter(Path(out), release)
     walk = Walk(release, int(seed))
     walk.live(int(rounds))
-    walk.kill_all()
+    walk.kafka.kill_all()
     remove(Path("live"))
     remove(Path("work"))
     return 0

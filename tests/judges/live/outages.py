@@ -1,8 +1,8 @@
 """Real outages, with Kafka as the judge of `whatif`.
 
-outages.py run KRAFTLENS SEEDS OUT   runs Kafka. SEEDS is a list such as 0-11,24
-outages.py again KRAFTLENS OUT       no Kafka (needs cc): asks again about the saved seeds
-outages.py score OUT                 no Kafka: scores the saved answers
+tests/judge outages run KRAFTLENS SEEDS OUT   runs Kafka. SEEDS is a list such as 0-11,24
+tests/judge outages again KRAFTLENS OUT       no Kafka (needs cc): asks again about the saved seeds
+tests/judge outages score OUT                 no Kafka: scores the saved answers
 
 Twelve seeds (0-11, 12-23, ...) share a cluster. A seed makes random topics and some trouble: a
 follower that lags, reassignments, a failed disk, a node that is down. It asks `whatif` about a
@@ -25,7 +25,8 @@ The laws, of which only the last two count if the quorum is lost:
   status      It is 0 if and only if nothing of this was harmed.
 
 All laws must hold in the view `live`. The other views must get an answer, and a false yes must have
-the assumption that failed in its headline. Exit status 0: that is so; 1: not; 2: nothing was judged.
+the assumption that failed in its headline. The exit status is 0 if that is so, 1 if not, and 2 if a
+seed could not be judged.
 OUT/seed-N has story.txt, kafka.json, the copies, and each view's answer.
 """
 
@@ -39,17 +40,11 @@ from judges.live.outage import laws, views
 from judges.live.outage.cluster import LAYOUTS, Cluster
 from judges.live.outage.seeds import STORIES, Seed
 from judges.support import kafka, kraftlens
-from judges.support.clusters import remove, write_hosts
+from judges.support.clusters import remove
+from judges.support.nodes import KafkaFailed
+from judges.support.seeds import parse_seeds
 
 SEEDS_PER_CLUSTER = 12
-
-
-def parse_seeds(text):
-    numbers = []
-    for part in text.split(","):
-        first, _, last = part.partition("-")
-        numbers += range(int(first), int(last or first) + 1)
-    return numbers
 
 
 def layout_of(number):
@@ -74,7 +69,7 @@ def play(binary, numbers):
                 cluster.begin()
             STORIES.get(number, Seed)(cluster, number, binary).play()
             print(f"Seed {number} took {time.monotonic() - start:.0f} s.", flush=True)
-        except (OSError, RuntimeError) as error:
+        except (OSError, RuntimeError, KafkaFailed) as error:
             print(f"Seed {number} is not judged: {error!r}", flush=True)
             clean_up(cluster)
             cluster = None
@@ -83,22 +78,25 @@ def play(binary, numbers):
 
 def clean_up(cluster):
     if cluster:
-        cluster.kill(*cluster.jvms)
+        cluster.kafka.kill_all()
     for path in (Path("live"), *Path("work").glob("*-disk-*")):
         remove(path)
 
 
 def run(binary, numbers, out):
-    kafka.isolate_in(out, {layout_of(number).release for number in numbers})
-    Path("work").mkdir(exist_ok=True)
-    write_hosts(Path("work"), ["localhost"])
+    kafka.isolate_in(out, {layout_of(number).release for number in numbers}, may_exist=True)
     play(binary, numbers)
 
     names = {f"seed-{number}" for number in numbers}
     folders = [folder for folder in saved_seeds(Path()) if folder.name in names]
     for folder in folders:
         views.ask_copies(binary, folder)
-    return laws.score(folders)
+    status = laws.score(folders)
+
+    if unjudged := names - {folder.name for folder in folders}:
+        print("Not judged:", ", ".join(sorted(unjudged)))
+        return status or 2
+    return status
 
 
 def again(binary, out):

@@ -1,8 +1,8 @@
 """Compares the checks of a server.properties with those of real Kafka.
 
-properties.py judge KRAFTLENS RELEASE SEEDS   for example: judge target/debug/kraftlens 3.9.2 300
-properties.py lines KRAFTLENS RELEASE COUNT   checks the corrections for that many wrong lines
-properties.py record                          asks Kafka again about tests/data/configs/answers.tsv
+tests/judge properties judge KRAFTLENS RELEASE SEEDS   for example: judge target/debug/kraftlens 3.9.2 300
+tests/judge properties lines KRAFTLENS RELEASE COUNT   checks the corrections for that many wrong lines
+tests/judge properties record                          asks Kafka again about tests/data/configs/answers.tsv
 
 Each seed gives two files: one with harmless edits, and one that also has mistakes. `judge` prints
 each of these results, and exits with 1 if there is one:

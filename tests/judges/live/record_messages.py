@@ -1,6 +1,6 @@
 """Makes real Kafka fail, and records what it prints. See tests/data/messages/README.md.
 
-record_messages.py [settings|disks|requests|cluster]...
+tests/judge record_messages [settings|disks|requests|cluster]...
 
 Rewrites the file of each group in tests/data/messages, or of all groups.
 """
@@ -9,9 +9,10 @@ import re
 import subprocess
 import sys
 
-from judges.live.messages.programs import ROOT, STARTED
+from judges.live.messages.programs import ROOT
 from judges.live.messages.scenarios import GROUPS
 from judges.support import kafka
+from judges.support.nodes import STARTED
 from judges.support.project import TESTS
 
 KEPT_INFO = f"{STARTED}|Registered .*(MBean|signal)|catching up|register.* broker|stray|voter key"

@@ -1,6 +1,6 @@
 """A recovery drill on any Kafka release. See tests/data/drills/README.md.
 
-release_drill.py KRAFTLENS RELEASE DISASTER DIR [--secured]
+tests/judge release_drill KRAFTLENS RELEASE DISASTER DIR [--secured]
 
 Three real processes run in DIR, which must not exist, and librdkafka is their client. Prints one
 JSON line, and exits with 0 if every acknowledged message is back and new writes succeed.
@@ -12,7 +12,6 @@ import json
 import os
 import shutil
 import socket
-import subprocess
 import sys
 import time
 from pathlib import Path
@@ -29,6 +28,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from judges.live.drills import security
 from judges.support import kafka, kraftlens
+from judges.support.nodes import Process, format_arguments, wait_until
 
 NODES = (1, 2, 3)
 PARTITION_COUNT = int(os.environ.get("DRILL_PARTITIONS", 200))
@@ -96,13 +96,10 @@ class Cluster:
 
     def spawn(self, program, *args):
         """Starts a server or a tool of the release, and returns its process."""
-        main_class = kafka.MAIN_CLASSES[program]
-        command = [kafka.RUN, "java", self.release, f"-Xmx{HEAP_MB}m", main_class, *args]
-        return subprocess.Popen(command, stdout=self.log, stderr=self.log)
+        return Process(self.release, self.log.name, program, *args, heap_mb=HEAP_MB)
 
     def run_tool(self, tool, *args):
-        status = self.spawn(tool, *args).wait()
-        assert status == 0, f"the {tool} tool failed; see drill.log"
+        self.spawn(tool, *args).check()
 
     def format(self):
         """Writes each node's server.properties, and formats its log directory."""
@@ -121,8 +118,7 @@ class Cluster:
                 f"listeners=BROKER://localhost:{9100 + node},"
                 f"CONTROLLER://localhost:{9300 + node}\n{settings}"
             )
-            args = ["format", "-t", "cmVsZWFzZS1kcmlsbC0wMQ", "-c", config, *options]
-            self.run_tool("storage", *args)
+            self.run_tool("storage", *format_arguments(config, options))
 
     def launch(self, nodes):
         for node in nodes:
@@ -131,18 +127,16 @@ class Cluster:
     def start(self):
         """Starts all nodes, and returns whether all replicas got in sync."""
         self.launch(NODES)
-        return wait_until(self.is_in_sync)
+        return retry(self.is_in_sync)
 
     def restart(self, node):
-        self.processes[node].terminate()
-        self.processes[node].wait(PATIENCE)
+        self.processes[node].stop(PATIENCE)
         self.launch([node])
-        return wait_until(self.is_in_sync)
+        return retry(self.is_in_sync)
 
     def kill(self):
         for process in self.processes.values():
             process.kill()
-            process.wait()
 
     def is_in_sync(self):
         metadata = AdminClient(self.client("admin")).list_topics(timeout=10)
@@ -157,7 +151,7 @@ def config_path(node):
     return Path(f"node-{node}/server.properties")
 
 
-def wait_until(is_ready):
+def retry(is_ready):
     """Returns whether `is_ready` became true in time. An error from Kafka means not yet."""
 
     def attempt():
@@ -166,7 +160,7 @@ def wait_until(is_ready):
         except KafkaException:
             return False
 
-    return kafka.wait_until(attempt, PATIENCE, interval=2)
+    return wait_until(attempt, PATIENCE, interval=2)
 
 
 def topic_sizes():
@@ -229,7 +223,7 @@ def produce(client, label):
             unsent.discard((topic, number, value))
         return not unsent
 
-    kafka.wait_until(has_sent_all, PATIENCE, interval=1)
+    wait_until(has_sent_all, PATIENCE, interval=1)
     return acknowledged
 
 
@@ -246,7 +240,7 @@ def consume(client, wanted):
         found.update(identify(message) for message in messages if not message.error())
         return wanted <= found
 
-    kafka.wait_until(has_read_all, PATIENCE, interval=0)
+    wait_until(has_read_all, PATIENCE, interval=0)
     return found
 
 
@@ -256,11 +250,11 @@ def fill(cluster, admin, group, ledger):
     for name, size in topic_sizes().items():
         topic = NewTopic(name, size, len(NODES))
         admin.create_topics([topic], request_timeout=REQUEST_TIMEOUT)[name].result()
-    wait_until(cluster.is_in_sync)
+    retry(cluster.is_in_sync)
     acknowledged = produce(cluster.client("shop"), "old")
 
     offsets = [TopicPartition("payments", 0, GROUP_OFFSET)]
-    wait_until(lambda: group.commit(offsets=offsets, asynchronous=False))
+    retry(lambda: group.commit(offsets=offsets, asynchronous=False))
     ledger.init_transactions(REQUEST_TIMEOUT)
     ledger.begin_transaction()
     ledger.produce("payments", UNCOMMITTED, partition=1)
@@ -318,11 +312,11 @@ def start_without_users(cluster, advice):
     settings = config.read_text()
     config.write_text(security.with_temporary_listener(settings))
     cluster.launch(NODES)
-    if not wait_until(lambda: is_listening(security.TEMPORARY_ADDRESS)):
+    if not retry(lambda: is_listening(security.TEMPORARY_ADDRESS)):
         return False
 
     security.restore_access(cluster, advice)
-    if not wait_until(cluster.is_in_sync):
+    if not retry(cluster.is_in_sync):
         return False
     admin = AdminClient(cluster.client("admin"))
     security.allow_shop(admin)
@@ -404,7 +398,7 @@ def run(binary, release, disaster, directory, is_secured):
     """Runs the drill in a new directory, prints its report, and ends the process."""
     os.makedirs(directory)
     os.chdir(directory)
-    with open("drill.log", "w") as log:
+    with open("drill.log", "a") as log:
         cluster = Cluster(release, log, is_secured)
         try:
             report = drill(cluster, binary, disaster)

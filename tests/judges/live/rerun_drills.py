@@ -1,6 +1,6 @@
 """Repairs the drills again, and has real Kafka judge them. See tests/data/drills/README.md.
 
-rerun_drills.py KRAFTLENS [LINE...]
+tests/judge rerun_drills KRAFTLENS [LINE...]
 
 Prints a new row for each LINE of results.jsonl, or for all. Exits with 1 if one differs from the
 old row in more than the ID of its plan.

@@ -1,7 +1,7 @@
 """Carries out the steps of `preflight` for a retired controller, with real Kafka.
 
-retired_controller.py KRAFTLENS static|dynamic DIR
-retired_controller.py KRAFTLENS static-voter|static-combined|dynamic-voter|dynamic-combined DIR
+tests/judge retired_controller KRAFTLENS static|dynamic DIR
+tests/judge retired_controller KRAFTLENS static-voter|static-combined|dynamic-voter|dynamic-combined DIR
 
 A cluster runs in DIR, which must not exist. One of its controllers is on an old release, and is
 retired, so that three voters remain. Retention then deletes every record that shows it as a voter.
@@ -17,16 +17,24 @@ down, and `audit` must end without a warning.
 
 import itertools
 import json
-import os
 import re
 import shutil
-import subprocess
 import sys
 import time
 from pathlib import Path
 
 from judges.live.everyday import retirement, walk
+from judges.live.everyday.drill import check
 from judges.support import clusters, kafka, kraftlens
+from judges.support.nodes import (
+    STARTED,
+    Process,
+    Program,
+    format_arguments,
+    quorum_setting,
+    wait_for,
+    wait_until,
+)
 
 OLD_RELEASE = "3.9.2"
 OLD_LEVEL = "3.9-IV0"
@@ -34,12 +42,11 @@ OLD_LEVEL = "3.9-IV0"
 FIRST_TARGET = "4.2"
 # The default release of tests/oracle/run.
 TARGET = "4.4"
-CLUSTER_ID = "cmV0aXJlZC1kcmlsbC0wMQ"
 RETIRED = 3000
 VOTERS = (3001, 3002, 3003)
 BROKER = 1
 SERVER = "localhost:9092"
-PATIENCE = 240
+NUMBERS = itertools.count(1)
 TOOLS = {
     "kafka-cluster.sh": "cluster",
     "kafka-configs.sh": "configs",
@@ -49,7 +56,6 @@ TOOLS = {
     "kafka-storage.sh": "storage",
     "kafka-topics.sh": "topics",
 }
-STARTED = "Kafka Server started"
 REGISTERED = "Our registration has been persisted"
 # The timeouts are long, so that a busy machine causes no election.
 SETTINGS = """\
@@ -69,45 +75,15 @@ metadata.max.retention.ms=1000
 """
 
 
-class Programs:
-    """Kafka's servers and tools, all in one JVM. Each is known by the file with its output."""
-
-    def __init__(self):
-        self.jvm = subprocess.Popen([kafka.RUN, "programs"], stdin=subprocess.PIPE, text=True)
-        self.numbers = itertools.count(1)
-
-    def start(self, tool, *args):
-        output = Path(f"{next(self.numbers):02}-{TOOLS[tool]}.out")
-        output.touch()
-        self.send(output, kafka.MAIN_CLASSES[TOOLS[tool]], *args)
-        return output
-
-    def run(self, tool, *args):
-        """Returns what a tool printed."""
-        return self.wait(self.start(tool, *args))
-
-    def stop(self, output):
-        self.send(output)
-        self.wait(output)
-
-    def send(self, *fields):
-        print(*fields, sep="\t", file=self.jvm.stdin, flush=True)
-
-    @staticmethod
-    def wait(output):
-        has_ended = kafka.wait_until(Path(f"{output}.exit").exists, PATIENCE, interval=0.2)
-        check(has_ended, f"the program of {output} did not end")
-        return output.read_text()
+def launch(script, *args):
+    """Starts one of Kafka's scripts."""
+    tool = TOOLS[script]
+    return Program(Path(f"{next(NUMBERS):02}-{tool}.out"), tool, *args)
 
 
-def check(condition, failure):
-    if not condition:
-        sys.exit(f"failed: {failure}")
-
-
-def wait_for(output, text):
-    has_text = kafka.wait_until(lambda: text in output.read_text(), PATIENCE, interval=0.2)
-    check(has_text, f"{output} does not say {text!r}")
+def stop(server):
+    server.stop()
+    server.finish()
 
 
 def address(node):
@@ -121,8 +97,7 @@ def directory_id(node):
 class Cluster:
     """The nodes in the folder `live`."""
 
-    def __init__(self, programs, is_dynamic):
-        self.programs = programs
+    def __init__(self, is_dynamic):
         self.is_dynamic = is_dynamic
         self.servers = {}
         self.settings = SETTINGS + SHORT_RETENTION
@@ -139,12 +114,7 @@ class Cluster:
             lines.append("min.insync.replicas=2")
         else:
             lines += ["process.roles=controller", f"listeners=CONTROLLER://{address(node)}"]
-        if self.is_dynamic:
-            lines.append("controller.quorum.bootstrap.servers=" + ",".join(map(address, voters)))
-        else:
-            lines.append(
-                "controller.quorum.voters=" + ",".join(f"{v}@{address(v)}" for v in voters)
-            )
+        lines.append(quorum_setting(voters, address, self.is_dynamic))
 
         path = home / "server.properties"
         path.write_text(self.settings + "\n".join(lines) + "\n")
@@ -153,31 +123,25 @@ class Cluster:
     def create(self, node, voters):
         """Formats a node and starts it."""
         config = self.configure(node, voters)
-        args = ["format", "-t", CLUSTER_ID, "-c", config, "--release-version", OLD_LEVEL]
+        args = format_arguments(config, ["--release-version", OLD_LEVEL])
         if self.is_dynamic and node != BROKER:
             initial = (f"{v}@{address(v)}:{directory_id(v)}" for v in voters)
             args += ["--initial-controllers", ",".join(initial)]
         if node != RETIRED:
-            self.programs.run("kafka-storage.sh", *args)
-            self.servers[node] = self.programs.start("kafka-server-start.sh", config)
+            launch("kafka-storage.sh", *args).finish()
+            self.servers[node] = launch("kafka-server-start.sh", config)
             return
 
-        java = [kafka.RUN, "java", OLD_RELEASE, "-Xmx256m"]
-        with open("retired.out", "w") as log:
-            subprocess.run(
-                [*java, "kafka.tools.StorageTool", *args], stdout=log, stderr=log, check=True
-            )
-            self.old_server = subprocess.Popen(
-                [*java, "kafka.Kafka", config], stdout=log, stderr=log
-            )
+        Process(OLD_RELEASE, "retired.out", "storage", *args).check()
+        self.old_server = Process(OLD_RELEASE, "retired.out", "server", config)
 
     def restart(self, node, voters):
-        self.programs.stop(self.servers[node])
+        stop(self.servers[node])
         config = self.configure(node, voters)
-        self.servers[node] = self.programs.start("kafka-server-start.sh", config)
+        self.servers[node] = launch("kafka-server-start.sh", config)
 
     def admin(self, tool, *args):
-        return self.programs.run(tool, "--bootstrap-server", SERVER, *args)
+        return launch(tool, "--bootstrap-server", SERVER, *args).finish()
 
     def quorum(self):
         """The leader's epoch, and the IDs of the voters."""
@@ -209,10 +173,8 @@ def retire_a_controller(binary, cluster):
     first_voters = (RETIRED, *VOTERS) if cluster.is_dynamic else (RETIRED, *VOTERS[:2])
     for node in first_voters:
         cluster.create(node, first_voters)
-    has_registered = kafka.wait_until(lambda: RETIRED in controllers(binary), PATIENCE, interval=3)
-    check(has_registered, "the old controller did not register")
-    cluster.old_server.terminate()
-    cluster.old_server.wait()
+    wait_for("the old controller", lambda: RETIRED in controllers(binary), interval=3)
+    cluster.old_server.stop()
     shutil.rmtree(f"live/node-{RETIRED}")
 
     if not cluster.is_dynamic:
@@ -220,12 +182,12 @@ def retire_a_controller(binary, cluster):
         for node in VOTERS[:2]:
             cluster.restart(node, VOTERS)
     cluster.create(BROKER, VOTERS)
-    wait_for(cluster.servers[BROKER], STARTED)
+    cluster.servers[BROKER].expect(STARTED)
     if cluster.is_dynamic:
         voter = ["--controller-id", RETIRED, "--controller-directory-id", directory_id(RETIRED)]
         cluster.admin("kafka-metadata-quorum.sh", "remove-controller", *voter)
     for node in VOTERS:
-        wait_for(cluster.servers[node], REGISTERED)
+        cluster.servers[node].expect(REGISTERED)
     cluster.admin("kafka-topics.sh", "--create", "--topic", "orders")
 
 
@@ -238,13 +200,12 @@ def delete_old_log(cluster):
     """Waits until no node has the records so far, and then keeps all later ones."""
     nodes = (*VOTERS, BROKER)
     end = cluster.high_watermark()
-    is_deleted = kafka.wait_until(lambda: min(map(first_offset, nodes)) > end, PATIENCE, interval=3)
-    check(is_deleted, f"retention did not delete the offsets up to {end}")
+    wait_for(f"the deletion of offset {end}", lambda: min(map(first_offset, nodes)) > end)
 
     cluster.settings = SETTINGS
     for node in nodes:
         cluster.restart(node, VOTERS)
-        wait_for(cluster.servers[node], STARTED if node == BROKER else REGISTERED)
+        cluster.servers[node].expect(STARTED if node == BROKER else REGISTERED)
     # Kafka: a voter tells a new leader that it supports kraft.version 1 only after a fetch timeout.
     time.sleep(15)
 
@@ -253,29 +214,29 @@ def condition(fix):
     return fix["onlyIf"]["summary"] if fix["onlyIf"] else ""
 
 
-def carry_out(programs, steps):
+def carry_out(steps):
     """Does what the steps say, and replaces only their placeholders."""
     server = None
     for step in steps:
         print("-", step["summary"], flush=True)
         argv = step["command"] and step["command"]["argv"]
         if "steps" in step:
-            carry_out(programs, step["steps"])
+            carry_out(step["steps"])
         elif "file" in step:
             text = "\n".join(step["file"]["lines"]) + "\n"
             text = text.replace("HOST", "localhost").replace("EMPTY_DIRECTORY", "temporary")
             Path(step["file"]["name"]).write_text(text)
         elif argv and TOOLS[argv[0]] == "server":
-            server = programs.start(*argv)
+            server = launch(*argv)
         elif argv:
-            programs.run(*argv)
+            launch(*argv).finish()
         elif step["summary"] == f"stop controller {RETIRED} if it is still running":
             print("  It was stopped long ago.")
         else:
             awaited = re.fullmatch('stop it when it logs "(.*)"', step["summary"])
             check(awaited and server, "the drill does not know how to do this")
-            wait_for(server, awaited[1])
-            programs.stop(server)
+            server.expect(awaited[1])
+            stop(server)
 
 
 def min_isr(cluster):
@@ -296,7 +257,7 @@ def upgrade(binary, cluster, target):
     check(quorum[1] == list(VOTERS), f"the voters are {quorum[1]}")
 
     steps = [step for step in answer["steps"] if condition(step) in ("", "with stock Kafka")]
-    carry_out(cluster.programs, steps)
+    carry_out(steps)
 
     expected = {it["feature"]: str(it["level"]) for it in answer["variants"][0]["changes"]}
     expected["metadata.version"] = target
@@ -305,7 +266,7 @@ def upgrade(binary, cluster, target):
         levels = {name: level.split("-IV")[0] for name, level in cluster.features().items()}
         return levels == expected
 
-    check(kafka.wait_until(is_upgraded, 30, interval=3), f"the levels are not {expected}")
+    check(wait_until(is_upgraded, 30, interval=3), f"the levels are not {expected}")
     check(cluster.quorum() == quorum, "the steps caused an election, or changed the voters")
     check(min_isr(cluster) == "2", "the upgrade changed min.insync.replicas")
 
@@ -360,7 +321,7 @@ def retire_a_live_voter(binary, layout, out):
     walk.enter(out, retirement.RELEASE)
     cluster = retirement.Retirement(binary, layout)
     cluster.run()
-    cluster.kill_all()
+    cluster.kafka.kill_all()
     print("passed")
 
 
@@ -373,27 +334,17 @@ def main():
         retire_a_live_voter(binary, sys.argv[2], Path(sys.argv[3]))
         return
 
-    if "ORACLE_ISOLATED" not in os.environ:
-        subprocess.run([kafka.RUN, "fetch", OLD_RELEASE], check=True)
-    kafka.isolate()
-    os.mkdir(sys.argv[3])
-    os.chdir(sys.argv[3])
-
-    cluster = Cluster(Programs(), is_dynamic=sys.argv[2] == "dynamic")
-    try:
-        retire_a_controller(binary, cluster)
-        delete_old_log(cluster)
-        clusters.copy(Path("live"), Path("before"))
-        check_refusal(binary, cluster)
-        upgrade(binary, cluster, FIRST_TARGET)
-        check_stays_retired(binary)
-        upgrade(binary, cluster, TARGET)
-        check_revert_script(binary)
-        check_is_gone(binary)
-    finally:
-        cluster.programs.jvm.kill()
-        if cluster.old_server:
-            cluster.old_server.kill()
+    kafka.isolate_in(Path(sys.argv[3]), [OLD_RELEASE])
+    cluster = Cluster(is_dynamic=sys.argv[2] == "dynamic")
+    retire_a_controller(binary, cluster)
+    delete_old_log(cluster)
+    clusters.copy(Path("live"), Path("before"))
+    check_refusal(binary, cluster)
+    upgrade(binary, cluster, FIRST_TARGET)
+    check_stays_retired(binary)
+    upgrade(binary, cluster, TARGET)
+    check_revert_script(binary)
+    check_is_gone(binary)
     print("passed")
 
 

@@ -1,6 +1,6 @@
 """Upgrades, downgrades and rollbacks on real clusters, with Kafka as the judge of `preflight`.
 
-upgrades.py KRAFTLENS OUT STORY [ARGUMENT...]
+tests/judge upgrades KRAFTLENS OUT STORY [ARGUMENT...]
 
 The stories:
   walk RELEASE LEVEL static|dynamic COUNT   random requests to a cluster that was formatted at LEVEL
@@ -24,18 +24,17 @@ from judges.live.upgrade.cluster import NEWEST
 from judges.live.upgrade.judge import Judge
 from judges.live.upgrade.stories import OLDEST, STORIES
 from judges.support import kafka, kraftlens
-from judges.support.clusters import write_hosts
 
 
 def play(binary, out, story, arguments):
     named_releases = [it for it in arguments if re.fullmatch(r"\d\.\d\.\d", it)]
     kafka.isolate_in(out, {OLDEST, NEWEST, *named_releases})
-    Path("work").mkdir()
-    write_hosts(Path("work"), ["localhost"])
 
     judge = Judge(binary)
     story(judge, *arguments)
-    print(f"{judge.score[True]} right, {judge.score[False]} wrong.")
+    print(f"{judge.score[True]} right, {judge.score[False]} wrong, {judge.unjudged} not judged.")
+    if not judge.score:
+        return 2
     return int(judge.score[False] > 0)
 
 

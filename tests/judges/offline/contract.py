@@ -1,7 +1,7 @@
 """Damages files at random, and checks what `kraftlens help exit-status` promises to scripts.
 
-contract.py KRAFTLENS SAMPLES... [--seeds 0-199] [--share 0.3] [--minutes 10] [--log FILE]
-contract.py KRAFTLENS SAMPLES... --seeds 17 --keep DIR    leaves DIR/intact and DIR/damaged
+tests/judge contract KRAFTLENS SAMPLES... [--seeds 0-199] [--share 0.3] [--minutes 10] [--log FILE]
+tests/judge contract KRAFTLENS SAMPLES... --seeds 17 --keep DIR    leaves DIR/intact and DIR/damaged
 
 A trial takes an intact log from the SAMPLES directories, and gives it a shape: a snapshot, one or
 more segments, a log directory, three nodes, a tar, a tar.gz or a bundle. It damages that once, and
@@ -46,6 +46,8 @@ import sys
 import tarfile
 import tempfile
 import time
+
+from judges.support.seeds import parse_seeds
 
 # These are loaded on first use, and `nobody` may not be able to read them by then.
 for module in ("encodings.idna", "encodings.utf_8", "grp", "pwd", "zlib"):
@@ -347,7 +349,7 @@ class Tester:
 
     # The commands
 
-    @functools.cache
+    @functools.cache  # noqa: B019 (there is only one Tester)
     def ask(self, *arguments):
         return [json.loads(line) for line in self.run(arguments, "").out.splitlines()]
 
@@ -698,7 +700,7 @@ def main():
     )
     parser.add_argument("kraftlens", type=os.path.abspath)
     parser.add_argument("samples", nargs="+", type=os.path.abspath)
-    parser.add_argument("--seeds", default="0-99")
+    parser.add_argument("--seeds", type=parse_seeds, default="0-99")
     parser.add_argument("--share", type=float, default=1.0)
     parser.add_argument("--minutes", type=float, default=float("inf"), help="stop after this long")
     parser.add_argument("--log", help="append each finding to this file, as a line of JSON")
@@ -706,9 +708,8 @@ def main():
     options = parser.parse_args()
     tester = Tester(options)
     deadline = time.monotonic() + options.minutes * 60
-    first, _, last = options.seeds.partition("-")
     try:
-        for seed in range(int(first), int(last or first) + 1):
+        for seed in options.seeds:
             tester.trial(seed)
             if time.monotonic() > deadline:
                 print(f"stopped after seed {seed}")

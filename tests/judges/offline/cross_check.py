@@ -1,7 +1,7 @@
 """Checks that what kraftlens says in sentences agrees with its own tables. It needs no Kafka.
 
-cross_check.py KRAFTLENS FOLDER...   each FOLDER is one input, as `kraftlens info` would get it
-cross_check.py KRAFTLENS --saved     sample-snapshots, tests/data/cases and the archives of saved moments
+tests/judge cross_check KRAFTLENS FOLDER...   each FOLDER is one input, as `kraftlens info` would get it
+tests/judge cross_check KRAFTLENS --saved     sample-snapshots, tests/data/cases and the archives of saved moments
 
 It prints each kind of fault with a command that shows it, and a score. The exit status is 1 if any
 law is broken.
@@ -84,10 +84,9 @@ def run_in_terminal(cwd, args):
     except OSError:  # Linux reports the end of a terminal's output as an error.
         pass
     os.close(ours)
-    process.wait()
-    return re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", data.decode(errors="replace")).replace(
-        "\r\n", "\n"
-    )
+    text = data.decode(errors="replace")
+    kraftlens.check_no_crash(args, process.wait(), text)
+    return re.sub(r"\x1b\[[0-9;?]*[A-Za-z]", "", text).replace("\r\n", "\n")
 
 
 @functools.cache
@@ -845,6 +844,9 @@ def main():
         ]
     print(f"{len(folders)} inputs")
     print_score(checks, laws, None if options.all else 3)
+    if not checks:
+        print("nothing was judged", file=sys.stderr)
+        return 2
     return 0 if all(check.holds for check in checks) else 1
 
 

@@ -1,6 +1,6 @@
 """A part of a cluster's files must not make kraftlens say something untrue about the cluster.
 
-partial.py KRAFTLENS [FIRST_SEED [COUNT]]    prints each broken law with its seed, and the counts
+tests/judge partial KRAFTLENS [SEEDS]   prints each broken law with its seed, and the counts
   --show         also prints the commands that make the part, and those that show the fault
   --work FOLDER  keeps the moments and the parts there; run the commands in that folder
   --shape NAME   makes only this shape of part
@@ -38,6 +38,7 @@ from pathlib import Path
 
 from judges.support import kraftlens
 from judges.support.project import TESTS, unpack
+from judges.support.seeds import parse_seeds
 
 ARCHIVES = {
     "healthy": TESTS / "data/chaos/healthy-clusters.tar.zst",
@@ -355,8 +356,7 @@ LAWS = [invention, harm, flip, calm, state, exactness]
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("kraftlens", type=kraftlens.find)
-    parser.add_argument("first", type=int, nargs="?", default=0)
-    parser.add_argument("count", type=int, nargs="?", default=150)
+    parser.add_argument("seeds", type=parse_seeds, nargs="?", default="0-149")
     parser.add_argument("--show", action="store_true")
     parser.add_argument("--work")
     parser.add_argument("--shape", choices=sorted({it.__name__ for it in SHAPES}))
@@ -366,7 +366,7 @@ if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as scratch:
         os.makedirs(args.work or scratch, exist_ok=True)
         os.chdir(args.work or scratch)
-        for seed in range(args.first, args.first + args.count):
+        for seed in args.seeds:
             part = Part(seed, [it for it in SHAPES if args.shape in (None, it.__name__)])
             shape = part.shape.__name__
             faults = {(law.__name__, it[1]): it for law in LAWS for it in law(part)}
@@ -380,6 +380,6 @@ if __name__ == "__main__":
             tried[shape] += 1
             failed[shape] += bool(faults)
     print("Broken:", ", ".join(f"{it} {failed[it]} of {tried[it]}" for it in sorted(tried)))
-    counts = ", ".join(f"{it.__name__} {args.count - broken[it.__name__]}" for it in LAWS)
-    print(counts, f"of {args.count} hold")
+    counts = ", ".join(f"{it.__name__} {len(args.seeds) - broken[it.__name__]}" for it in LAWS)
+    print(counts, f"of {len(args.seeds)} hold")
     sys.exit(1 if broken else 0)

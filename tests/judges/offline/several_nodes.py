@@ -1,7 +1,7 @@
 """Different everyday mistakes on several nodes of a healthy cluster: does `audit` keep them apart?
 
-several_nodes.py score KRAFTLENS FIRST-LAST   prints each broken law with its seed, and a score
-several_nodes.py make SEED OUT [NODE...]      writes the cluster of a seed to the new folder OUT,
+tests/judge several_nodes score KRAFTLENS FIRST-LAST   prints each broken law with its seed, and a score
+tests/judge several_nodes make SEED OUT [NODE...]      writes the cluster of a seed to the new folder OUT,
                                               with the mistakes of these nodes, or all
 
 It needs no Kafka. A seed picks a cluster, two or three nodes, and one mistake for each. Odd seeds
@@ -30,6 +30,7 @@ from pathlib import Path
 
 from judges.support import kraftlens
 from judges.support.project import TESTS, unpack
+from judges.support.seeds import parse_seeds
 
 CLUSTERS = [
     "dynamic/killed",
@@ -482,8 +483,7 @@ def main(command, first, second, *nodes):
         unpack(TESTS / "data/chaos/healthy-clusters.tar.zst", healthy)
         if command == "make":
             return print(make(int(first), healthy, Path(second).absolute(), nodes or None))
-        low, _, high = second.partition("-")
-        return score(kraftlens.find(first), range(int(low), int(high or low) + 1), healthy, work)
+        return score(kraftlens.find(first), parse_seeds(second), healthy, work)
 
 
 if __name__ == "__main__":

@@ -40,7 +40,11 @@ class Jvm:
             )
 
     def ask(self, line):
-        print(line, file=self.process.stdin)
+        """The answer is empty if the JVM has ended."""
+        try:
+            print(line, file=self.process.stdin)
+        except BrokenPipeError:
+            return ""
         return self.process.stdout.readline().strip()
 
     def kill(self):
@@ -70,8 +74,8 @@ class ToolRun:
 class Tools(Jvm):
     """See Tools.java."""
 
-    def __init__(self, servers, directory, log):
-        super().__init__(["tools"], directory, log)
+    def __init__(self, servers, directory, log, release=None):
+        super().__init__(["tools", release] if release else ["tools"], directory, log)
         self.servers = servers
 
     def run(self, command):
@@ -81,10 +85,13 @@ class Tools(Jvm):
         if "--bootstrap-server" in args:
             position = args.index("--bootstrap-server")
             del args[position : position + 2]
-        shown = shlex.join([name, *args])
+        return ToolRun(shlex.join([name, *args]), *self.call(TOOL_CLASSES[name], args))
 
-        if "--bootstrap-controller" not in args:
-            position = 1 if name == "kafka-cluster" else 0
-            args[position:position] = ["--bootstrap-server", self.servers]
-        answer = json.loads(self.ask("\t".join([TOOL_CLASSES[name], *args])))
-        return ToolRun(shown, answer["status"], answer["output"])
+    def call(self, main_class, args):
+        """Returns the status and the output. It adds the servers, unless `args` name some."""
+        if not any(arg.startswith("--bootstrap-") for arg in args):
+            # kafka-cluster takes the server only after its subcommand.
+            position = 1 if main_class == kafka.MAIN_CLASSES["cluster"] else 0
+            args = [*args[:position], "--bootstrap-server", self.servers, *args[position:]]
+        answer = json.loads(self.ask("\t".join([main_class, *args])))
+        return answer["status"], answer["output"]

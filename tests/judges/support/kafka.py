@@ -4,8 +4,9 @@ import json
 import os
 import subprocess
 import sys
-import time
+from pathlib import Path
 
+from judges.support.clusters import write_hosts
 from judges.support.project import TESTS
 
 RUN = TESTS / "oracle/run"
@@ -44,10 +45,11 @@ def isolate(release=None, prefix=()):
     os.execvp(command[0], command)
 
 
-def isolate_in(out, releases):
+def isolate_in(out, releases, hosts=(), may_exist=False):
     """Like `isolate`, but all JVMs end with the script, and it continues in `out`.
 
     That directory is mounted at /srv, so saved files have the same paths on every machine.
+    Kafka resolves only localhost and `hosts`.
     """
     if "ORACLE_ISOLATED" not in os.environ:
         for release in releases:
@@ -57,14 +59,8 @@ def isolate_in(out, releases):
     out.mkdir(parents=True, exist_ok=True)
     subprocess.run(["mount", "--bind", out, "/srv"], check=True)
     os.chdir("/srv")
-
-
-def start_jvm(log, *command):
-    """Starts a command of tests/oracle/run that answers each line of its input with a line."""
-    pipe = subprocess.PIPE
-    return subprocess.Popen(
-        [RUN, *command], stdin=pipe, stdout=pipe, stderr=log.open("a"), text=True, bufsize=1
-    )
+    Path("work").mkdir(exist_ok=may_exist)
+    write_hosts(Path("work"), ["localhost", *hosts])
 
 
 def judge(cluster, steps=()):
@@ -74,13 +70,3 @@ def judge(cluster, steps=()):
     if not output:
         raise RuntimeError(f"Kafka gave no report for {cluster} after the steps {steps}")
     return json.loads(output.splitlines()[-1])
-
-
-def wait_until(is_ready, seconds, interval):
-    """Calls `is_ready` every `interval` seconds, and returns whether it became true in time."""
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        if is_ready():
-            return True
-        time.sleep(interval)
-    return False

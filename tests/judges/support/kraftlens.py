@@ -7,6 +7,16 @@ import sys
 from pathlib import Path
 
 
+class Crash(Exception):
+    """No judge catches this, so a crash is never taken for an answer."""
+
+
+def check_no_crash(args, status, errors):
+    if status not in (0, 1, 2) or "panicked" in errors:
+        command = " ".join(map(str, args))
+        raise Crash(f"kraftlens {command} crashed with status {status}: {errors}")
+
+
 def find(name):
     """Returns the absolute path of the binary named on the command line, or exits."""
     path = shutil.which(name)
@@ -22,8 +32,7 @@ def run(binary, *args, cwd=None, timeout=None, env=None):
     result = subprocess.run(
         command, cwd=cwd, env=env, capture_output=True, text=True, timeout=timeout
     )
-    if result.returncode not in (0, 1, 2) or "panicked" in result.stderr:
-        raise RuntimeError(f"kraftlens {args[0]} crashed: {result.stderr}")
+    check_no_crash(args, result.returncode, result.stderr)
     return result
 
 

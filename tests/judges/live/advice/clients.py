@@ -8,14 +8,14 @@ import confluent_kafka
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource
 
-from judges.support import kafka
+from judges.support.nodes import wait_until
 
 # The size of the request, ApiVersions version 0, a correlation ID and no client ID.
 API_VERSIONS_REQUEST = struct.pack(">ihhih", 10, 18, 0, 1, -1)
 
 
 def within(seconds, is_ready):
-    return kafka.wait_until(is_ready, seconds, 0.2)
+    return wait_until(is_ready, seconds)
 
 
 class Clients:

@@ -12,12 +12,11 @@ from judges.live.advice.clients import Clients, within
 from judges.live.advice.story import Audit
 from judges.support import kraftlens
 from judges.support.clusters import remove
-from judges.support.jvms import Jvm, Tools
+from judges.support.jvms import Tools
+from judges.support.nodes import KAFKA_LOG, KafkaFailed, Nodes
 
-CLUSTER_ID = "ZHJpbGwtY2x1c3Rlci0wMQ"
 # Lower IDs are controllers.
 BROKERS = (4, 5, 6)
-KAFKA_LOG = Path("work/kafka.log")
 # How long the brokers get to apply a change, and to write it to their logs.
 PAUSE_SECONDS = 0.6
 
@@ -64,11 +63,12 @@ class Servers:
     def __init__(self):
         addresses = ",".join(f"localhost:910{node}" for node in BROKERS)
         self.tools = Tools(addresses, ".", "work/tools.log")
-        self.start_jvm_for_nodes()
+        self.nodes = Nodes(lambda _: self.RELEASE)
+        self.nodes.ignore_halts(1)
 
-    def start_jvm_for_nodes(self):
-        self.nodes = Jvm(["nodes", self.RELEASE], ".", KAFKA_LOG)
-        self.nodes.ask("ignore halts")
+    def replace_jvm_of_nodes(self):
+        self.nodes.kill_all()
+        self.nodes.ignore_halts(1)
 
 
 class Cluster(Clients):
@@ -90,8 +90,7 @@ class Cluster(Clients):
         # Such a node may still hold its ports.
         log = KAFKA_LOG.read_text(errors="replace")
         if not has_stopped or re.search("would have halted|Fatal error", log):
-            self.servers.nodes.kill()
-            self.servers.start_jvm_for_nodes()
+            self.servers.replace_jvm_of_nodes()
 
     # What a story reports.
 
@@ -119,12 +118,14 @@ class Cluster(Clients):
     def running_brokers(self):
         return sorted(self.running.intersection(BROKERS))
 
-    def tell(self, node, line):
-        """Sends a line to Nodes.java. Returns whether it succeeded."""
-        answer = self.servers.nodes.ask(line.replace("FILE", f"live/node-{node}/server.properties"))
-        if answer != "ok":
-            self.note(f"node {node}: {line}: {answer}")
-        return answer == "ok"
+    def attempt(self, action, *args, **options):
+        """Calls a method of Nodes. Returns whether it succeeded."""
+        try:
+            action(*args, **options)
+        except KafkaFailed as failure:
+            self.note(f"{action.__name__}: {failure}")
+            return False
+        return True
 
     def edit(self, nodes, changes):
         """Changes server.properties. A value of None removes its key."""
@@ -156,21 +157,19 @@ class Cluster(Clients):
         self.given("started", self.start(1, *(nodes if start is None else start)))
 
     def format(self, node, flags):
-        return self.tell(node, f"format -t {CLUSTER_ID} -c FILE {flags}".strip())
+        return self.attempt(self.servers.nodes.format, node, flags)
 
     def start(self, *nodes, waits=True):
         self.note(f"start {nodes}")
-        created = [node for node in nodes if self.tell(node, "start FILE")]
+        created = [node for node in nodes if self.attempt(self.servers.nodes.begin_start, node)]
         self.running.update(created)
-        are_up = [self.tell(node, "await FILE 45") for node in created] if waits else []
-        return len(created) == len(nodes) and all(are_up)
+        are_up = not waits or self.attempt(self.servers.nodes.finish, *created, seconds=45)
+        return len(created) == len(nodes) and are_up
 
     def stop(self, *nodes):
         self.note(f"stop {nodes}")
         self.running.difference_update(nodes)
-        for node in nodes:
-            self.tell(node, "stop FILE")
-        return all(self.tell(node, "await FILE 15") for node in nodes)
+        return self.attempt(self.servers.nodes.stop, *nodes, seconds=15)
 
     def restart(self, *nodes):
         """Restarts them one at a time. Returns whether all came back."""

@@ -10,17 +10,15 @@ import subprocess
 from pathlib import Path
 
 from judges.live.changes.describe_configs import describe_configs
-from judges.support import kafka
 from judges.support.clusters import write_hosts
-from judges.support.jvms import TOOL_CLASSES, Jvm, Tools
+from judges.support.jvms import TOOL_CLASSES, Tools
+from judges.support.nodes import Nodes, wait_for
 
-CLUSTER_ID = "ZHJpbGwtY2x1c3Rlci0wMQ"
 BROKERS = (4, 5, 6)
 SEEDS_PER_CLUSTER = 7
 # They log in with PLAIN, so SCRAM users can come and go.
 CLIENTS = ["alice", "bob", "eve", "sam"]
 PASSWORDS = " ".join(f'user_{name}="{name}"' for name in CLIENTS)
-PATIENCE_SECONDS = 8 * int(os.environ.get("DRILL_PATIENCE", 30))
 LIVE = Path("live")
 
 SETTINGS = f"""\
@@ -66,11 +64,6 @@ read -r -d '' status output <&"$TOOLS"
 echo "$output"
 exit "$status"
 """
-
-
-def wait_for(what, is_ready, interval):
-    if not kafka.wait_until(is_ready, PATIENCE_SECONDS, interval):
-        raise RuntimeError(f"gave up waiting for {what}")
 
 
 def broker_entity(name):
@@ -132,14 +125,12 @@ class Cluster:
         write_server_properties(seed)
         write_tool_scripts(LIVE / "work/bin")
         write_hosts(LIVE / "work", ["localhost"])
-        self.nodes = Jvm(["nodes", release], LIVE, "kafka.log")
+        self.kafka = Nodes(lambda _: release, log="kafka.log", directory=LIVE)
         self.tools = Tools("localhost:9104", LIVE, "kafka.log")
 
-        for step in (f"format -t {CLUSTER_ID} -c FILE", "start FILE", "await FILE 240"):
-            for node in (1, *BROKERS):
-                answer = self.nodes.ask(step.replace("FILE", f"node-{node}/server.properties"))
-                if answer != "ok":
-                    raise RuntimeError(f"node {node}: {step}: {answer}")
+        for node in (1, *BROKERS):
+            self.kafka.format(node)
+        self.kafka.start(1, *BROKERS)
 
         create = "kafka-topics --create --topic barrier --replica-assignment 4:5:6"
         wait_for("three brokers", lambda: self.tools.run(create).is_accepted, 0.5)
@@ -149,7 +140,7 @@ class Cluster:
 
     def stop(self):
         self.tools.kill()
-        self.nodes.kill()
+        self.kafka.kill_all()
         shutil.rmtree(LIVE)
 
     def ask(self, *words):

@@ -9,8 +9,8 @@ import subprocess
 from judges.live.disasters.saved_clusters import expected, saved
 from judges.support import kafka
 from judges.support.clusters import copy, nodes, remove, write_hosts
+from judges.support.nodes import CLUSTER_ID
 
-CLUSTER_ID = "ZHJpbGwtY2x1c3Rlci0wMQ"
 # Small metadata segments and frequent snapshots make a young log look like an old one.
 SETTINGS = """\
 controller.listener.names=CONTROLLER

@@ -5,7 +5,6 @@ import os
 import re
 import shlex
 import shutil
-import signal
 import sys
 import time
 from pathlib import Path
@@ -13,10 +12,16 @@ from pathlib import Path
 from judges.live.everyday.moments import administered_objects
 from judges.support import kafka
 from judges.support.clusters import copy
+from judges.support.jvms import Tools
+from judges.support.nodes import (
+    KAFKA_LOG,
+    Nodes,
+    initial_controllers,
+    quorum_setting,
+    wait_for,
+)
 
-CLUSTER_ID = "ZHJpbGwtY2x1c3Rlci0wMQ"
-KAFKA_LOG = Path("work/kafka.log")
-PATIENCE_SECONDS = 8 * int(os.environ.get("DRILL_PATIENCE", 30))
+HOSTS = [f"node-{node}.example" for node in range(1, 9)]
 TOOLS = kafka.MAIN_CLASSES | {
     "facts": "kraftlens.oracle.Facts",
     "groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
@@ -58,11 +63,6 @@ controller.quorum.election.timeout.ms=3000
 """
 
 
-def wait_for(what, is_ready, interval=0.5):
-    if not kafka.wait_until(is_ready, PATIENCE_SECONDS, interval):
-        sys.exit(f"gave up waiting for {what}")
-
-
 def controller_address(node):
     return f"node-{node}.example:930{node}"
 
@@ -85,10 +85,10 @@ class Cluster:
         self.facts = None
 
         self.saved = []
-        self.jvms = {}
-        self.tools = kafka.start_jvm(KAFKA_LOG, "tools")
+        self.kafka = Nodes(lambda node: self.nodes[node]["release"], self.jvm_key)
         brokers = [*self.with_role("broker"), 8]
-        self.servers = ",".join(f"node-{node}.example:910{node}" for node in brokers)
+        servers = ",".join(f"node-{node}.example:910{node}" for node in brokers)
+        self.tools = Tools(servers, ".", KAFKA_LOG)
 
     def add_node(self, node, roles, release):
         self.nodes[node] = {"roles": roles, "release": release, "runs": False}
@@ -107,32 +107,12 @@ class Cluster:
         """Nodes with the same key share a JVM."""
         return self.nodes[node]["release"]
 
-    def jvm(self, node):
-        key = self.jvm_key(node)
-        if key not in self.jvms:
-            self.jvms[key] = kafka.start_jvm(KAFKA_LOG, "nodes", self.nodes[node]["release"])
-        return self.jvms[key]
-
-    def tell(self, node, line, must_succeed=True):
-        """Sends a line to Nodes.java, with the node's server.properties in place of FILE."""
-        jvm = self.jvm(node)
-        print(line.replace("FILE", f"live/node-{node}/server.properties"), file=jvm.stdin)
-        answer = jvm.stdout.readline().strip()
-        if answer != "ok" and must_succeed:
-            sys.exit(f"node {node}: {line}: {answer}")
-        return answer == "ok"
-
     def tool(self, line, must_succeed=True):
         """Runs a tool. The first word is a key of TOOLS."""
         name, *args = shlex.split(line)
-        if "--bootstrap-controller" not in args:
-            position = 1 if name == "cluster" else 0
-            args[position:position] = ["--bootstrap-server", self.servers]
-        print(TOOLS[name], *args, sep="\t", file=self.tools.stdin)
-        answer = json.loads(self.tools.stdout.readline())
+        status, output = self.tools.call(TOOLS[name], args)
 
-        output = answer["output"]
-        is_accepted = answer["status"] == 0 and (name == "facts" or not REFUSAL.search(output))
+        is_accepted = status == 0 and (name == "facts" or not REFUSAL.search(output))
         if name != "facts":
             print(time.strftime("%T"), line, "->", " ".join(output.split())[:200], flush=True)
         if must_succeed and not is_accepted:
@@ -157,23 +137,29 @@ class Cluster:
         if "controller" in roles:
             listeners.append(f"CONTROLLER://{controller_address(node)}")
 
-        if self.is_dynamic:
-            servers = map(controller_address, self.bootstrap_voters(node))
-            quorum = "bootstrap.servers=" + ",".join(servers)
-        else:
-            quorum = "voters=" + ",".join(f"{it}@{controller_address(it)}" for it in self.voters)
+        voters = self.bootstrap_voters(node) if self.is_dynamic else self.voters
+        quorum = quorum_setting(voters, controller_address, self.is_dynamic)
 
         home = Path(f"live/node-{node}").absolute()
         home.mkdir(parents=True, exist_ok=True)
         (home / "server.properties").write_text(
             f"node.id={node}\nprocess.roles={roles}\nlog.dirs={home}/data\n"
-            f"listeners={','.join(listeners)}\ncontroller.quorum.{quorum}\n{self.settings}"
+            f"listeners={','.join(listeners)}\n{quorum}\n{self.settings}"
         )
 
     def format(self, node, quorum_option="--no-initial-controllers"):
         self.configure(node)
-        line = f"format -t {CLUSTER_ID} -c FILE"
-        self.tell(node, f"{line} {quorum_option}" if self.is_dynamic else line)
+        self.kafka.format(node, quorum_option if self.is_dynamic else "")
+
+    def start_all(self):
+        """Formats and starts a new cluster."""
+        option_of_voters = initial_controllers(self.voters, controller_address)
+        for node in self.nodes:
+            if node in self.voters:
+                self.format(node, option_of_voters)
+            else:
+                self.format(node)
+        self.start(*self.nodes)
 
     def start(self, *nodes, is_watched=False):
         """A watched broker gets a moment between its registration and its unfencing."""
@@ -181,31 +167,23 @@ class Cluster:
             log.seek(0, os.SEEK_END)
             for node in nodes:
                 self.configure(node)
-                self.tell(node, "start FILE")
+                self.kafka.begin_start(node)
                 self.nodes[node]["runs"] = True
             if is_watched and nodes[0] in self.with_role("broker"):
                 registered = "Successfully registered broker"
                 wait_for("a registration", lambda: registered in log.read(), interval=0.01)
                 self.save_moment(f"{nodes[0]} starts", starting=list(nodes))
 
-        for node in nodes:
-            self.tell(node, "await FILE 240")
+        self.kafka.finish(*nodes)
         self.settle()
 
     def stop(self, node, is_watched=False, **truth):
-        self.tell(node, "stop FILE")
-        self.tell(node, "await FILE 240")
+        self.kafka.stop(node)
         self.nodes[node]["runs"] = False
         self.settle()
         if is_watched:
             self.note_answer("stop", node=node, **self.health())
             self.save_moment(f"{node} is down", **truth)
-
-    def kill_all(self):
-        while self.jvms:
-            _, jvm = self.jvms.popitem()
-            jvm.kill()
-            jvm.wait()
 
     def settle(self, may_be_moving=False):
         """Waits until Kafka says twice that the running brokers, and no others, are in sync."""
@@ -276,13 +254,9 @@ class Cluster:
 
     def copy_while_suspended(self, folder):
         """Returns the time of the copy."""
-        for jvm in self.jvms.values():
-            jvm.send_signal(signal.SIGSTOP)
-        time.sleep(0.05)
-        clock = time.time()
-        copy(Path("live"), folder)
-        for jvm in self.jvms.values():
-            jvm.send_signal(signal.SIGCONT)
+        with self.kafka.suspended():
+            clock = time.time()
+            copy(Path("live"), folder)
         return clock
 
     def note_answer(self, kind, **answer):

@@ -6,6 +6,8 @@ import json
 import os
 import subprocess
 
+from judges.support import kraftlens
+
 DAY_MS = 86_400_000
 FIXED_CLOCK = """
 #include <stdlib.h>
@@ -85,6 +87,7 @@ class Moment:
         Moment.last_question = f"kraftlens {line}" + ("" if is_live else " (on the plain copy)")
         if (line, is_live) not in self.answers:
             result = self.run(line.split(), is_live, capture_output=True, text=True)
+            kraftlens.check_no_crash([line], result.returncode, result.stderr)
             self.answers[line, is_live] = result
         return self.answers[line, is_live]
 

@@ -1,14 +1,13 @@
 """The ten operations, in an order and on a cluster that a seed chooses."""
 
-import base64
 import json
-import os
 import random
 import shutil
 import time
 from pathlib import Path
 
-from judges.live.everyday.cluster import Cluster, controller_address, wait_for
+from judges.live.everyday.cluster import Cluster, controller_address
+from judges.support.nodes import wait_for
 
 RELEASES = ("3.9.2", "4.0.2", "4.3.1", "4.4.0")
 OPERATIONS = (
@@ -27,11 +26,6 @@ NEW_CONTROLLER = 7
 NEW_BROKER = 8
 
 
-def new_directory_id():
-    """The first byte keeps it from starting with a dash."""
-    return base64.urlsafe_b64encode(b"\x10" + os.urandom(15)).decode().rstrip("=")
-
-
 class Month(Cluster):
     """An odd seed has a dynamic quorum from the start, and `seed & 2` has combined nodes."""
 
@@ -48,7 +42,8 @@ class Month(Cluster):
         super().__init__(roles, self.release, is_dynamic=bool(seed & 1), settings=min_isr)
 
     def live(self):
-        for self.operation in ["begin", *self.choose_order()]:
+        for operation in ["begin", *self.choose_order()]:
+            self.operation = operation
             getattr(self, self.operation)()
             self.settle()
             election = "election --election-type preferred --all-topic-partitions"
@@ -72,13 +67,7 @@ class Month(Cluster):
                 return order
 
     def begin(self):
-        voters = [f"{it}@{controller_address(it)}:{new_directory_id()}" for it in self.voters]
-        for node in self.nodes:
-            if node in self.voters:
-                self.format(node, "--initial-controllers " + ",".join(voters))
-            else:
-                self.format(node)
-        self.start(*self.nodes)
+        self.start_all()
 
         # Only clicks has a single replica, and is offline while its broker is down.
         first, second, third = self.with_role("broker")
@@ -256,11 +245,10 @@ class Month(Cluster):
         killed = []
         for group in (brokers, self.voters):
             for node in group:
-                self.tell(node, "stop FILE")
                 self.nodes[node]["runs"] = False
-            killed = [it for it in group if not self.tell(it, "await FILE 30", must_succeed=False)]
+            killed = self.kafka.try_stop(*group, seconds=30)
         if killed:
-            self.kill_all()
+            self.kafka.kill_all()
 
         self.save_moment("stopped", killed=killed)
         self.start(*self.nodes)

@@ -3,8 +3,8 @@
 import re
 import time
 
-from judges.live.everyday.cluster import wait_for
 from judges.live.everyday.drill import Drill, check
+from judges.support.nodes import wait_for
 
 RELEASE = "4.4.0"
 STATIC_SEED = 2

@@ -8,10 +8,11 @@ import time
 from pathlib import Path
 
 from judges.live.changes import administrator
-from judges.live.everyday.cluster import SETTINGS, Cluster, controller_address, wait_for
-from judges.live.everyday.month import NEW_BROKER, NEW_CONTROLLER, new_directory_id
+from judges.live.everyday.cluster import HOSTS, SETTINGS, Cluster, controller_address
+from judges.live.everyday.month import NEW_BROKER, NEW_CONTROLLER
 from judges.support import kafka
-from judges.support.clusters import metadata, write_hosts
+from judges.support.clusters import metadata
+from judges.support.nodes import wait_for
 
 KINDS = [kind for kind in administrator.KINDS if kind != "more_threads"]
 KINDS += ["create", "recreate", "remove", "topic_config", "short_lived", "produce", "produce"]
@@ -34,9 +35,7 @@ SHORT_TIMEOUTS = {
 
 def enter(out, release):
     """Continues in `out` without a network, where a Walk can run."""
-    kafka.isolate_in(out, [release])
-    Path("work").mkdir()
-    write_hosts(Path("work"), ["localhost", *(f"node-{node}.example" for node in range(1, 9))])
+    kafka.isolate_in(out, [release], HOSTS)
 
 
 def snapshot_settings(seed, release):
@@ -117,17 +116,6 @@ class Walk(Cluster):
             self.change(self.random.randint(2, 7))
             getattr(self, self.operation)()
 
-    def start_all(self):
-        for node in self.nodes:
-            self.jvm(node)
-        voters = [f"{it}@{controller_address(it)}:{new_directory_id()}" for it in self.voters]
-        for node in self.nodes:
-            if node in self.voters:
-                self.format(node, "--initial-controllers " + ",".join(voters))
-            else:
-                self.format(node)
-        self.start(*self.nodes)
-
     def fresh_facts(self):
         def has_answered():
             self.facts = self.ask_for_facts()
@@ -158,20 +146,14 @@ class Walk(Cluster):
     def take_down(self, node, is_killed=False):
         print(time.strftime("%T"), "kill -9" if is_killed else "stop", node, flush=True)
         if is_killed:
-            self.end_jvm(node)
+            self.kafka.kill(node)
         else:
-            self.tell(node, "stop FILE")
-            self.tell(node, "await FILE 240")
+            self.kafka.stop(node)
         self.nodes[node]["runs"] = False
         self.edited.discard(node)
 
-    def end_jvm(self, node):
-        jvm = self.jvms.pop(node)
-        jvm.kill()
-        jvm.wait()
-
     def remove_node(self, node):
-        self.end_jvm(node)
+        self.kafka.kill(node)
         super().remove_node(node)
 
     def roll(self, nodes):
@@ -340,10 +322,10 @@ class Walk(Cluster):
 
         # It may not finish starting until the others have it in their lists.
         self.format(node)
-        self.tell(node, "start FILE")
+        self.kafka.begin_start(node)
         self.nodes[node]["runs"] = True
         self.roll(controllers)
-        self.tell(node, "await FILE 240")
+        self.kafka.finish(node)
 
     def remove_static_voter(self, node):
         """The brokers forget the voter last, for the same reason."""
@@ -361,8 +343,7 @@ class Walk(Cluster):
         """Restarts a voter with the file that it has, until another one leads."""
         while self.facts["leader"] == node:
             self.take_down(node)
-            self.tell(node, "start FILE")
-            self.tell(node, "await FILE 240")
+            self.kafka.start(node)
             self.nodes[node]["runs"] = True
             self.settle()
 

@@ -1,60 +1,22 @@
 """Runs Kafka's servers and tools in one JVM, and keeps what they print."""
 
-import functools
 import itertools
-import re
 import shlex
 import shutil
 import subprocess
 from pathlib import Path
 
-from judges.support import kafka
+from judges.support.nodes import STARTED, Program, format_arguments
 
 ROOT = Path("/mnt")
 CLUSTER_ID = "XuKV9HAAQNGKQ3zEPwcnPw"
-STARTED = "Kafka Server started"
 NUMBERS = itertools.count(1)
 PORTS = itertools.count(9092)
 
 
-@functools.cache
-def jvm():
-    """Starts Programs.java, once."""
-    # Without these capabilities, permissions apply to root too.
-    without_override = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"]
-    command = [*without_override, kafka.RUN, "programs"]
-    return subprocess.Popen(command, stdin=subprocess.PIPE, text=True)
-
-
-def send(*fields):
-    """Sends a request to Programs.java."""
-    print(*fields, sep="\t", file=jvm().stdin, flush=True)
-
-
-class Program:
-    """A running server or tool. The first word of its command is a key of `MAIN_CLASSES`."""
-
-    def __init__(self, command):
-        tool, *args = shlex.split(command)
-        self.output_file = ROOT / f"{next(NUMBERS)}.out"
-        self.output_file.touch()
-        send(self.output_file, kafka.MAIN_CLASSES[tool], *args)
-
-    def wait(self, pattern=None, seconds=90):
-        """Returns its output once it has ended, or has printed the pattern."""
-
-        def is_done():
-            if Path(f"{self.output_file}.exit").exists():
-                return True
-            return pattern and re.search(pattern, self.output_file.read_text())
-
-        kafka.wait_until(is_done, seconds, interval=0.2)
-        return self.output_file.read_text()
-
-    def stop(self, seconds=60):
-        """Shuts a server down, and returns its output."""
-        send(self.output_file)
-        return self.wait(seconds=seconds)
+def launch(command):
+    """Starts a server or tool. The first word of the command is a key of `MAIN_CLASSES`."""
+    return Program(ROOT / f"{next(NUMBERS)}.out", *shlex.split(command))
 
 
 class Node:
@@ -99,11 +61,12 @@ class Node:
         return self
 
     def format(self, options="", cluster_id=CLUSTER_ID):
-        self.output = Program(f"storage format -c {self.file} -t {cluster_id} {options}").wait()
+        arguments = format_arguments(self.file, shlex.split(options), cluster_id)
+        self.output = launch(shlex.join(["storage", *arguments])).wait()
         return self
 
     def start(self, until=STARTED):
-        self.program = Program(f"server {self.file}")
+        self.program = launch(f"server {self.file}")
         self.output = self.program.wait(until, seconds=120)
         return self
 
@@ -130,5 +93,5 @@ class Node:
         server = f"--bootstrap-server {self.address}"
         # kafka-cluster takes the server only after its subcommand.
         if tool == "cluster":
-            return Program(f"{tool} {args} {server}").wait()
-        return Program(f"{tool} {server} {args}").wait()
+            return launch(f"{tool} {args} {server}").wait()
+        return launch(f"{tool} {server} {args}").wait()

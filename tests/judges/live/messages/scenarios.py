@@ -2,7 +2,7 @@
 
 import json
 
-from judges.live.messages.programs import ROOT, Node, Program
+from judges.live.messages.programs import ROOT, Node, launch
 
 OTHER_ID = "kWFjDzksQ8Ww1lUMWb1n0A"
 METADATA = "__cluster_metadata-0"
@@ -219,7 +219,7 @@ def other_rejected_requests(node):
     yield "assignment-to-unknown-broker", reassign(node, "shop.orders", [7])
     yield "message-too-large", produce(node, "shop.orders", 1, 2 << 20, "max.request.size=4000000")
 
-    describe = Program(f"features --bootstrap-controller {node.address} describe")
+    describe = launch(f"features --bootstrap-controller {node.address} describe")
     yield "wrong-endpoint", describe.wait()
 
     absent = dynamic_node(node_id=5).format("--no-initial-controllers")

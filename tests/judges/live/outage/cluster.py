@@ -1,6 +1,5 @@
 """Runs a real cluster in the current directory. Each node is a process, with its files in live."""
 
-import base64
 import collections
 import os
 import re
@@ -8,9 +7,8 @@ import time
 from pathlib import Path
 
 from judges.live.outage import protocol
-from judges.support import kafka
+from judges.support.nodes import Nodes, initial_controllers, quorum_setting, wait_for, wait_until
 
-CLUSTER_ID = "ZHJpbGwtY2x1c3Rlci0wMQ"
 MIN_ISR = "min.insync.replicas"
 UNCLEAN = "unclean.leader.election.enable"
 VOTERS = (1, 2, 3)
@@ -59,16 +57,6 @@ group.coordinator.threads=1
 """
 
 
-def wait(test, seconds, what=None):
-    """Returns the first true result. Without one in time, it fails if `what` is given."""
-    deadline = time.monotonic() + seconds
-    while not (result := test()) and time.monotonic() < deadline:
-        time.sleep(0.1)
-    if what and not result:
-        raise TimeoutError(what)
-    return result
-
-
 def directory_id(node, disk):
     text = Path(f"live/node-{node}/{disk}/meta.properties").read_text()
     return re.search("directory.id=(.*)", text)[1]
@@ -78,34 +66,25 @@ def controller_address(node):
     return f"localhost:{protocol.controller_port(node)}"
 
 
-def new_directory_id():
-    # Kafka's tools take an ID that starts with a dash for an option.
-    return base64.urlsafe_b64encode(b"\x10" + os.urandom(15)).decode().rstrip("=")
-
-
 class Cluster:
     def __init__(self, layout):
         self.layout = layout
         self.brokers = sorted(layout.racks)
         self.nodes = sorted({*VOTERS, *layout.racks})
-        self.jvms = {}
+        self.kafka = Nodes(lambda _: layout.release, lambda node: node, "work/node-{node}.log")
         self.running = set()
         self.failed_disks = []
 
     def begin(self):
-        voters = ",".join(f"{it}@{controller_address(it)}:{new_directory_id()}" for it in VOTERS)
+        option_of_voters = initial_controllers(VOTERS, controller_address)
         for node in self.nodes:
             self.configure(node)
-            line = f"format -t {CLUSTER_ID} -c FILE"
-            if self.layout.is_dynamic and node in VOTERS:
-                line += f" --initial-controllers {voters}"
-            elif self.layout.is_dynamic:
-                line += " --no-initial-controllers"
+            options = ""
+            if self.layout.is_dynamic:
+                options = option_of_voters if node in VOTERS else "--no-initial-controllers"
             if self.layout.release >= "4" and not self.layout.has_elr:
-                line += " --feature eligible.leader.replicas.version=0"
-            self.send(node, line)
-        for node in self.nodes:
-            self.expect_ok(node)
+                options += " --feature eligible.leader.replicas.version=0"
+            self.kafka.format(node, options)
 
         self.start(*self.nodes)
         for node in self.brokers:
@@ -127,64 +106,34 @@ class Cluster:
             listeners.append(f"CONTROLLER://{controller_address(node)}")
             lines += self.layout.controller_file
 
-        if self.layout.is_dynamic:
-            quorum = "bootstrap.servers=" + ",".join(map(controller_address, VOTERS))
-        else:
-            quorum = "voters=" + ",".join(f"{it}@{controller_address(it)}" for it in VOTERS)
         lines += [
             f"process.roles={','.join(roles)}",
             f"listeners={','.join(listeners)}",
-            f"controller.quorum.{quorum}",
+            quorum_setting(VOTERS, controller_address, self.layout.is_dynamic),
             f"log.dirs={log_dirs}",
             SETTINGS,
         ]
         home.mkdir(parents=True)
         (home / "server.properties").write_text("\n".join(lines))
 
-    def send(self, node, line):
-        """Sends a line to Nodes.java, with the node's server.properties in place of FILE."""
-        if node not in self.jvms:
-            log = Path(f"work/node-{node}.log")
-            self.jvms[node] = kafka.start_jvm(log, "nodes", self.layout.release)
-        line = line.replace("FILE", f"live/node-{node}/server.properties")
-        print(line, file=self.jvms[node].stdin)
-
-    def answer(self, node):
-        return self.jvms[node].stdout.readline().strip()
-
-    def expect_ok(self, node):
-        if (answer := self.answer(node)) != "ok":
-            raise RuntimeError(f"node {node}: {answer}")
-
     def start(self, *nodes):
-        for line in ("start FILE", "await FILE 90"):
-            for node in nodes:
-                self.send(node, line)
-            for node in nodes:
-                self.expect_ok(node)
+        self.kafka.start(*nodes, seconds=90)
         self.running.update(nodes)
 
     def kill(self, *nodes):
-        for node in nodes:
-            self.jvms[node].kill()
-        for node in nodes:
-            self.jvms.pop(node).wait()
+        self.kafka.kill(*nodes)
         self.running.difference_update(nodes)
 
     def stop(self, *nodes):
         """A controlled shutdown. What takes too long is killed, as a service manager does."""
-        for node in nodes:
-            self.send(node, "stop FILE")
-            self.expect_ok(node)
-            self.send(node, "await FILE 12")
-        self.kill(*[node for node in nodes if self.answer(node) != "ok"])
+        self.kafka.kill(*self.kafka.try_stop(*nodes, seconds=12))
         self.running.difference_update(nodes)
 
     def fail_disk(self, node, disk):
         """Puts a file in its place, as Kafka's own tests do. The node may halt."""
 
         def has_halted():
-            return self.jvms[node].poll() is not None
+            return self.kafka.has_halted(node)
 
         path = Path(f"live/node-{node}/{disk}")
         with open(f"work/node-{node}.log") as log:
@@ -193,8 +142,10 @@ class Cluster:
             path.touch()
             self.failed_disks.append((node, disk))
             noticed = "Stopping serving replicas in dir"
-            wait(lambda: noticed in log.read() or has_halted(), 20, "a failed disk")
-        if wait(has_halted, 1.5):
+            wait_for(
+                "a failed disk", lambda: noticed in log.read() or has_halted(), 0.1, seconds=20
+            )
+        if wait_until(has_halted, 1.5):
             self.kill(node)
 
     def restore(self):
@@ -228,8 +179,8 @@ class Cluster:
         def committed():
             return max([0, *map(protocol.metadata_high_watermark, self.running_voters())])
 
-        first = wait(committed, 8)
-        return bool(first and wait(lambda: committed() > first + 1, 8))
+        first = wait_until(committed, 8)
+        return bool(first and wait_until(lambda: committed() > first + 1, 8))
 
     def settle(self, seconds=1.0):
         """Waits until only the running brokers are unfenced, and agree for some time.
@@ -246,7 +197,7 @@ class Cluster:
             views += [protocol.metadata(node) for node in self.running_brokers()]
             return views[0] if all(view == views[0] for view in views) else None
 
-        _, partitions = wait(calm_view, 40, "a calm cluster")
+        _, partitions = wait_for("a calm cluster", calm_view, 0.1, seconds=40)
         return partitions
 
     def write(self, partitions, acks, tries=3):

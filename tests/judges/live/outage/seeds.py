@@ -7,10 +7,11 @@ import time
 from pathlib import Path
 
 from judges.live.outage import protocol
-from judges.live.outage.cluster import MIN_ISR, UNCLEAN, VOTERS, directory_id, wait
+from judges.live.outage.cluster import MIN_ISR, UNCLEAN, VOTERS, directory_id
 from judges.live.outage.views import save_answer
 from judges.support import kraftlens
 from judges.support.clusters import remove
+from judges.support.nodes import wait_for
 
 
 class Seed:
@@ -55,7 +56,7 @@ class Seed:
         protocol.create_topics(cluster.any_broker(), topics)
 
         total = sum(len(assignment) for assignment, _ in topics.values())
-        wait(lambda: len(cluster.partitions()) == total, 20, "the topics")
+        wait_for("the topics", lambda: len(cluster.partitions()) == total, 0.1, seconds=20)
         self.fill()
 
     def fill(self):

@@ -1,19 +1,19 @@
 """Runs a real cluster in the current directory, whose nodes can change their release."""
 
-import json
+import contextlib
 import re
 import shlex
-import signal
 import sys
 import time
 from pathlib import Path
 
 from judges.support import kafka
 from judges.support.clusters import copy
+from judges.support.jvms import Tools
+from judges.support.nodes import KAFKA_LOG, KafkaFailed, Nodes, quorum_setting
 
 CLUSTER_ID = "b3JkZXJzLWV1LXdlc3QtMQ"
 NEWEST = "4.4.0"
-KAFKA_LOG = Path("work/kafka.log")
 TOOLS = {
     "client": "kraftlens.oracle.UpgradeClient",
     "kafka-cluster.sh": kafka.MAIN_CLASSES["cluster"],
@@ -54,7 +54,8 @@ class Cluster:
         self.voters = [node for node in nodes if node < 4]
         self.is_dynamic = is_dynamic
         self.releases = {}
-        self.jvms = {}
+        self.kafka = Nodes(lambda node: self.releases[node])
+        self.tools_by_release = {}
         for node in nodes:
             self.configure(node)
 
@@ -68,56 +69,39 @@ class Cluster:
             roles.append("controller")
             listeners.append(f"CONTROLLER://localhost:930{node}")
 
-        if self.is_dynamic:
-            quorum = "bootstrap.servers=" + ",".join(f"localhost:930{it}" for it in self.voters)
-        else:
-            quorum = "voters=" + ",".join(f"{it}@localhost:930{it}" for it in self.voters)
-
+        quorum = quorum_setting(self.voters, "localhost:930{}".format, self.is_dynamic)
         home = Path(f"live/node-{node}").absolute()
         text = (
             f"node.id={node}\nprocess.roles={','.join(roles)}\nlog.dirs={home}/data\n"
-            f"listeners={','.join(listeners)}\ncontroller.quorum.{quorum}\n{SETTINGS}{overrides}"
+            f"listeners={','.join(listeners)}\n{quorum}\n{SETTINGS}{overrides}"
         )
         settings = dict(line.split("=", 1) for line in text.splitlines())
         home.mkdir(parents=True, exist_ok=True)
         lines = (f"{key}={value}\n" for key, value in settings.items())
         (home / "server.properties").write_text("".join(lines))
 
-    def tell(self, program, release, line):
-        """Sends a line to the `nodes` or the `tools` of a release, and returns the answer."""
-        jvm = self.jvms.get((program, release))
-        if not jvm or jvm.poll() is not None:
-            jvm = self.jvms[program, release] = kafka.start_jvm(KAFKA_LOG, program, release)
-        try:
-            print(line, file=jvm.stdin)
-        except BrokenPipeError:
-            return "the process ended"
-        return jvm.stdout.readline().strip() or "the process ended"
-
-    def tell_node(self, node, line):
-        line = line.replace("FILE", f"live/node-{node}/server.properties")
-        return self.tell("nodes", self.releases[node], line)
-
     def begin(self, release, level):
         """Formats and starts all nodes."""
         for node in self.nodes:
             self.releases[node] = release
-            line = f"format -t {CLUSTER_ID} -c FILE --release-version {level}"
+            options = f"--release-version {level}"
             if self.is_dynamic:
-                line += " --standalone" if node == 1 else " --no-initial-controllers"
-            if (answer := self.tell_node(node, line)) != "ok":
-                sys.exit(answer)
+                options += " --standalone" if node == 1 else " --no-initial-controllers"
+            self.kafka.format(node, options, CLUSTER_ID)
         self.start(release, *self.nodes)
 
     def try_start(self, release, *nodes, seconds=30):
         """Returns why the nodes did not start, or None if they did."""
         for node in nodes:
             self.releases[node] = release
-        for line in ("start FILE", f"await FILE {seconds}"):
-            for node in nodes:
-                if (answer := self.tell_node(node, line)) != "ok":
-                    self.kill(release)
-                    return f"node {node}: {answer[:500]}"
+        if self.kafka.has_halted(nodes[0]):
+            self.kafka.kill(*nodes)
+        try:
+            self.kafka.start(*nodes, seconds=seconds)
+        except KafkaFailed as failure:
+            self.kafka.kill(*nodes)
+            self.releases = {node: it for node, it in self.releases.items() if it != release}
+            return str(failure)[:500]
         return None
 
     def start(self, release, *nodes):
@@ -128,19 +112,14 @@ class Cluster:
         """Without arguments, it stops the brokers and then the controllers."""
         for node in nodes or reversed(self.nodes):
             if node in self.releases:
-                self.tell_node(node, "stop FILE")
-                self.tell_node(node, "await FILE 40")
+                # It may have halted.
+                with contextlib.suppress(KafkaFailed):
+                    self.kafka.stop(node, seconds=40)
                 del self.releases[node]
 
     def move(self, node, release):
         self.stop(node)
         self.start(release, node)
-
-    def kill(self, release):
-        jvm = self.jvms.pop(("nodes", release))
-        jvm.kill()
-        jvm.wait()
-        self.releases = {node: it for node, it in self.releases.items() if it != release}
 
     def write_snapshots(self, release):
         """Stands in for an hour of waiting. It leaves the nodes running."""
@@ -152,18 +131,17 @@ class Cluster:
 
     def tool(self, line, release=NEWEST):
         """Runs a command line against this cluster. Returns whether it succeeded, and its output."""
-        name, *args = shlex.split(line)
-        if not any(arg.startswith("--bootstrap-") for arg in args):
-            position = 1 if name == "kafka-cluster.sh" else 0
+        if release not in self.tools_by_release:
             server = "localhost:9101" if self.nodes == [1] else "localhost:9104"
-            args[position:position] = ["--bootstrap-server", server]
+            self.tools_by_release[release] = Tools(server, ".", KAFKA_LOG, release)
 
+        name, *args = shlex.split(line)
         main_class = TOOLS[name]
         if name == "kafka-configs.sh" and release < "4":
             main_class = "kafka.admin.ConfigCommand"
-        answer = json.loads(self.tell("tools", release, "\t".join([main_class, *args])))
-        output = " ".join(answer["output"].split())
-        return answer["status"] == 0 and not REFUSAL.search(output), output
+        status, output = self.tools_by_release[release].call(main_class, args)
+        output = " ".join(output.split())
+        return status == 0 and not REFUSAL.search(output), output
 
     def create_topic(self, options="", release=NEWEST):
         self.tool(f"kafka-topics.sh --create --topic orders {options}", release)
@@ -190,8 +168,5 @@ class Cluster:
 
     def save(self, name):
         """Copies all nodes while they are suspended."""
-        for jvm in self.jvms.values():
-            jvm.send_signal(signal.SIGSTOP)
-        copy(Path("live"), Path(name))
-        for jvm in self.jvms.values():
-            jvm.send_signal(signal.SIGCONT)
+        with self.kafka.suspended():
+            copy(Path("live"), Path(name))

@@ -42,6 +42,7 @@ class Judge:
     def __init__(self, binary):
         self.binary = binary
         self.score = collections.Counter()
+        self.unjudged = 0
 
     def check(self, is_right, what):
         self.score[bool(is_right)] += 1
@@ -83,6 +84,11 @@ class Judge:
         keeps_level_0 = "--downgrade" not in request and re.search(r"=0\b", request)
         if answer["accepted"] and (answer["commands"] or is_rollback or keeps_level_0):
             commands = answer["commands"]
+        if not commands and expected_levels(before, answer) == before:
+            self.unjudged += 1
+            print(f"not judged {name} {request}: there is no request to send", flush=True)
+            return answer
+
         results = [cluster.tool(line, tools) for line in commands]
         is_accepted = all(succeeded for succeeded, _ in results)
 
