@@ -21,9 +21,9 @@ jobs:
       - uses: taiki-e/install-action@v2
         with:
           tool: cargo-deny@0.19.0
-      - run: sudo apt-get update && sudo apt-get install --yes valgrind
+      - run: sudo apt-get update && sudo apt-get install --yes iproute2 jq python3-venv valgrind zstd
       # The stories with real clusters need root, for their network namespaces.
-      - run: sudo --preserve-env env "PATH=$PATH" .ci/run all
+      - run: sudo --preserve-env env "PATH=$PATH" FAIL_ON_SKIP=1 .ci/run all
 
   advisories:
     runs-on: ubuntu-24.04
