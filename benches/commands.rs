@@ -77,6 +77,7 @@ const WEEK_PAGE: &[&str] = &["cat", "PATH", "topic-00007"];
 const WEEK_HISTORY: &[&str] = &["history", "PATH"];
 const WEEK_COMMANDS: &[&[&str]] = &[
     &["list", "PATH", "topics"],
+    &["list", "PATH", "partitions", "--at", "-3d"],
     INFO,
     &["audit", "PATH"],
     &["whatif", "PATH"],

@@ -240,19 +240,19 @@ pub(crate) fn write(directory: &Path) {
     std::fs::write(directory.join(segment_name(END)), cluster.log).unwrap();
 }
 
-/// Writes a week of 36 brokers into `directory`, with a snapshot each day, and returns the path of
-/// its one segment. On the second day all brokers restart in turn. In the last hour, broker 23
-/// dies.
+/// Writes a week of 36 brokers into `directory`, and returns the path of its one segment. As after
+/// Kafka's retention, only the last three hourly snapshots are there. On the second day all brokers
+/// restart in turn. In the last hour, broker 23 dies.
 pub(crate) fn write_week(directory: &Path, topics: u32, idle_interval_ms: i64) -> PathBuf {
     const BROKERS: i32 = 36;
     let mut cluster = BusyCluster::new(BROKERS, topics, idle_interval_ms);
-    cluster.write_snapshot(directory);
 
-    for day in 1..=7 {
-        if day == 2 {
-            (1..=BROKERS).for_each(|broker| cluster.restart(broker));
-        }
-        cluster.tick_over_until(day * 24 * HOUR);
+    cluster.tick_over_until(24 * HOUR);
+    for broker in 1..=BROKERS {
+        cluster.restart(broker);
+    }
+    for hours_left in [2, 1, 0] {
+        cluster.tick_over_until((7 * 24 - hours_left) * HOUR);
         cluster.write_snapshot(directory);
     }
     cluster.idle_until(cluster.time + 10 * MINUTE);
