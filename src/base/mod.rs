@@ -7,6 +7,7 @@ pub mod error;
 pub(crate) mod huge_pages;
 pub mod ids;
 pub(crate) mod lazy;
+pub(crate) mod messages;
 pub mod offset_set;
 pub mod problem;
 pub(crate) mod sort;

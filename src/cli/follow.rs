@@ -30,7 +30,7 @@ impl FollowSession {
             ));
         }
         let options = LogOptions { base, ..global.log_options() };
-        let live_state = LiveState::new(&global.path_of_best_copy(path)?, options)?;
+        let live_state = LiveState::new(&global.opener().path_of_best_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
         set_flag_on_signal(SIGINT, &interrupted)?;
         set_flag_on_signal(SIGTERM, &interrupted)?;

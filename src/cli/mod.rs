@@ -20,7 +20,7 @@ use crate::base::text::{HumanTime, TimeZone, escape_keeping_shell_quotes};
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
-use args::at_flag::{AtArg, MomentSpec, settle};
+use args::at_flag::{AtArg, MomentSpec, resolve_at, settle};
 use args::global::GlobalArgs;
 use args::input_path;
 use clap::error::ErrorKind as ClapErrorKind;
@@ -239,6 +239,9 @@ impl Cli {
             inputs = groups.distinct_inputs(&paths);
             self.global.file_groups = Arc::new(groups);
         }
+        if let Some(Command::Tree(command)) = &mut self.command {
+            command.remove_paths_from_entries();
+        }
         if inputs.len() > 1 {
             self.global.several_inputs.clone_from(&inputs);
         }
@@ -260,7 +263,9 @@ impl Cli {
             _ => {
                 let first = ["path", "paths"].into_iter().flat_map(|id| given_paths(matches, id));
                 let more = given_paths(matches, "more").filter(|it| args::operands::is_path(it));
-                first.chain(more).map(input_path::resolve).collect()
+                let among_entries =
+                    given_paths(matches, "nodes").filter(|it| args::operands::holds_metadata(it));
+                first.chain(more).chain(among_entries).map(input_path::resolve).collect()
             }
         };
         if paths.is_empty() {
@@ -293,7 +298,7 @@ impl Cli {
     /// Resolves `--at`.
     fn resolve_at_flag(&mut self, path: &Path) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
-        self.global.at = when.map(|when| when.resolve(path, &self.global)).transpose()?;
+        self.global.at = when.map(|when| resolve_at(when, path, &self.global)).transpose()?;
         if let Some(MomentSpec::Relative(_)) = when
             && let Some(Moment::Time(time)) = self.global.at
         {

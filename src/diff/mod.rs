@@ -164,6 +164,21 @@ pub fn diff<E>(
     )
 }
 
+/// Whether the first state is newer than the second.
+pub(crate) fn is_reversed(before: &State, after: &State) -> bool {
+    // Damage ends a state early, however new its files are.
+    if after.damage().next().is_some() {
+        return false;
+    }
+
+    let [from, to] = [before, after].map(|state| state.image().provenance());
+    // A renamed snapshot has no offset, and after a recovery a later state can have a lower
+    // one.
+    let orders = [(from.offset.0, to.offset.0), (from.time.0, to.time.0)];
+    let mut known = orders.iter().filter(|(from, to)| *from.min(to) >= 0);
+    known.clone().any(|(from, to)| from > to) && known.all(|(from, to)| from >= to)
+}
+
 /// Compares the objects of the wanted kinds. `map` runs on all cores, and `emit` gets its results
 /// in order.
 fn for_each_difference<T: Send, E>(

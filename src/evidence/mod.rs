@@ -31,6 +31,7 @@ pub(crate) use copies::Voters;
 pub(crate) use copies::choices::{ambiguous_copies_error, retain_clusters_with_records};
 pub(crate) use copies::copy_identity::CopyIdentity;
 pub(crate) use copies::node_names::strip_common_prefix;
+pub(crate) use copies::opener::{CopyCache, LogOpener};
 pub(crate) use copies::profile::NodeProfile;
 pub use copies::{Cluster, CommitProof, LogLineage};
 pub(crate) use divergence::altered::find_altered_records;

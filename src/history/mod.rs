@@ -13,9 +13,9 @@ mod durations;
 mod event_finder;
 mod event_subject;
 mod events;
-mod last_healthy;
 pub mod log_activity;
 mod log_events;
+mod moment;
 mod names;
 mod object;
 mod object_event;
@@ -38,9 +38,9 @@ pub(crate) use events::event::{
     TopicChange,
 };
 pub use events::index::HistoryIndex;
-pub use last_healthy::find_last_healthy;
-pub(crate) use last_healthy::{ProblemOnset, last_intact_offset};
 pub(crate) use log_activity::silence;
+pub use moment::last_healthy::find_last_healthy;
+pub(crate) use moment::{MomentError, MomentResolver, MomentSpec, parse_moment, parse_start};
 pub(crate) use names::{
     ObjectName, Presence, ResolvedName, has_unnamed_topics, is_mentioned_in_log,
 };

@@ -50,6 +50,7 @@ pub(crate) use replay::state::UnbrokenState;
 pub use replay::tally::{Tally, TypeTally};
 pub use replay::unapplied::NewerKafkaRecords;
 pub use state_machine::transaction::{Transaction, TransactionEnd};
+pub(crate) use timeline::available_ranges;
 pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};

@@ -2,15 +2,13 @@
 //! was wrong.
 
 use super::global::GlobalArgs;
-use crate::base::error::ErrorKind;
-use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{HumanTime, Rfc3339, TimeSpec};
+use crate::base::ids::Offset;
+use crate::base::text::HumanTime;
 use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
-use crate::history::{
-    ClusterEvent, ClusterHistory, HistoryBounds, HistoryOptions, ProblemOnset, last_intact_offset,
-};
-use crate::log::{AtomicWrite, BaseSnapshot, Moment};
+use crate::history::{HistoryBounds, MomentError, MomentResolver};
+pub(crate) use crate::history::{MomentSpec, parse_moment, parse_start};
+use crate::log::{AtomicWrite, Moment};
 use std::path::Path;
 
 /// The flag of commands that show one state.
@@ -28,44 +26,6 @@ pub(crate) struct AtArg {
         allow_hyphen_values = true
     )]
     pub(crate) at: Option<MomentSpec>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MomentSpec {
-    Absolute(Moment),
-    /// Counted from the last record.
-    Relative(TimeSpec),
-    /// The last offset before the problems at the end of the log began.
-    LastHealthy,
-    /// The last record.
-    End,
-}
-
-/// Parses `--at` or `--to`.
-pub(crate) fn parse_moment(text: &str) -> Result<MomentSpec, String> {
-    to_moment(text, TimeSpec::parse_inclusive(text).ok())
-}
-
-/// Parses `--from`.
-pub(crate) fn parse_start(text: &str) -> Result<MomentSpec, String> {
-    to_moment(text, text.parse().ok())
-}
-
-/// `time` is what the text means if it is a time.
-fn to_moment(text: &str, time: Option<TimeSpec>) -> Result<MomentSpec, String> {
-    match text {
-        "last-healthy" => Ok(MomentSpec::LastHealthy),
-        "end" => Ok(MomentSpec::End),
-        _ => match (text.parse(), time) {
-            (Ok(offset), _) => Ok(MomentSpec::Absolute(Moment::Offset(Offset(offset)))),
-            (_, Some(TimeSpec::Exact(time))) => Ok(MomentSpec::Absolute(Moment::Time(time))),
-            (_, Some(time)) => Ok(MomentSpec::Relative(time)),
-            _ => Err(
-                "expected an offset, a time (2026-01-01T14:00:00Z, yesterday, -2h) or last-healthy"
-                    .to_owned(),
-            ),
-        },
-    }
 }
 
 /// The part of a history to show.
@@ -113,6 +73,7 @@ impl FromToArgs {
             (Some(Moment::Offset(offset)), Some(MomentSpec::LastHealthy | MomentSpec::End)) => {
                 Some(Moment::Offset(offset.plus(1)))
             }
+            (_, Some(MomentSpec::Start)) => None,
             (from, _) => from,
         };
         let to = match to {
@@ -166,92 +127,41 @@ fn find_split_write(
     Some((offset, log.write_split_by(offset)?))
 }
 
-/// Resolves `--from` and `--to` against the log at a path. A time of day in `--to` is the first one
-/// after `--from`, if that is a time of day too, or if the period would otherwise be reversed.
+/// Resolves `--from` and `--to` against the log at a path.
 pub(crate) fn resolve_period(
     from: Option<MomentSpec>,
     to: Option<MomentSpec>,
     path: &Path,
     global: &GlobalArgs,
 ) -> Result<HistoryBounds, Failure> {
-    let mut bounds = HistoryBounds::default();
-    if let Some(from) = from {
-        bounds.from = Some(from.resolve_start(path, global)?);
-    }
-    let Some(to) = to else { return Ok(bounds) };
-
-    if let Some(Moment::Time(start)) = bounds.from
-        && let MomentSpec::Relative(spec) = to
-        && let Some(next) = spec.first_after(start)
-    {
-        let log_end = last_record_time(path, global)?;
-        let is_from_time_of_day =
-            matches!(from, Some(MomentSpec::Relative(TimeSpec::TimeOfDayMs(_))));
-        if is_from_time_of_day || spec.resolve(log_end, log_end) < start {
-            note_other_day("--to", spec, next, log_end, global);
-            return Ok(HistoryBounds { to: Some(Moment::Time(next)), ..bounds });
-        }
-    }
-    Ok(HistoryBounds { to: Some(to.resolve_end(path, global)?), ..bounds })
+    with_resolver(path, global, |resolver| resolver.period(from, to))
 }
 
-fn note_other_day(
-    flag: &str,
-    spec: TimeSpec,
-    time: Timestamp,
-    log_end: Timestamp,
-    global: &GlobalArgs,
-) {
-    if spec.has_moved_to_other_day(time, log_end) {
-        global.queue_note(format!(
-            "{flag} is taken as {}; the last record is from {}",
-            HumanTime(time),
-            HumanTime(log_end)
-        ));
-    }
-}
-
-/// Resolves the time of a state. A time of day after the last record means the day before, unless
-/// the files begin after that.
-fn time_of_state(
-    spec: TimeSpec,
-    log_end: Timestamp,
+/// Resolves `--at` against the log at a path.
+pub(crate) fn resolve_at(
+    at: MomentSpec,
     path: &Path,
     global: &GlobalArgs,
-) -> Timestamp {
-    let time = spec.resolve(log_end, log_end);
-    if !spec.has_moved_to_other_day(time, log_end) {
-        return time;
-    }
-
-    let day_before = global.with_moment(Some(Moment::Time(time))).with_own_queues();
-    match day_before.open_log(path) {
-        Err(error) if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) => {
-            spec.first_after(log_end).unwrap_or(time)
-        }
-        _ => time,
-    }
+) -> Result<Moment, Failure> {
+    with_resolver(path, global, |resolver| resolver.moment(at))
 }
 
-/// Kafka's tools take milliseconds since 1970, where a number is an offset here.
-fn note_if_timestamp(moment: Moment, global: &GlobalArgs) {
-    /// The years 2001 to 2286. At two records a second, no log gets there.
-    const TIMESTAMPS: std::ops::Range<i64> = 1_000_000_000_000..10_000_000_000_000;
-    if let Moment::Offset(Offset(number)) = moment
-        && TIMESTAMPS.contains(&number)
-    {
-        let time = Rfc3339(Timestamp(number));
-        global.queue_note(format!("{number} is read as an offset; for the time, pass {time}"));
-    }
-}
-
-/// What relative times count from.
-fn last_record_time(path: &Path, global: &GlobalArgs) -> Result<Timestamp, Failure> {
-    let log = global.with_moment(None).open_log(path)?;
-    let last = log.batches().rev().find(|batch| batch.may_be_applied());
-    let last =
-        last.ok_or_else(|| usage_error("the log has no record to count a relative time from"))?;
-    Ok(last.header.max_timestamp)
+fn with_resolver<T>(
+    path: &Path,
+    global: &GlobalArgs,
+    resolve: impl FnOnce(&MomentResolver<'_>) -> Result<T, MomentError>,
+) -> Result<T, Failure> {
+    let resolver = MomentResolver {
+        open_log: &|| global.with_moment(None).open_log(path),
+        position: None,
+        progress: &TerminalProgress::new("looking for last-healthy", &global.interrupted),
+        notes: &global.notes,
+    };
+    resolve(&resolver).map_err(|error| match error {
+        MomentError::Unreadable(error) => error.into(),
+        MomentError::NoSuchMoment(reason) => usage_error(reason),
+        MomentError::Canceled => interrupted_error(),
+    })
 }
 
 /// Refuses a `--from` that is after the `--to`.
@@ -274,92 +184,14 @@ pub(crate) fn check_from_not_after_to(
     Ok(())
 }
 
-impl MomentSpec {
-    /// Like [`Self::resolve`] for `--from`, which may be before the files begin. A note says if a
-    /// time of day is not on the date of the last record.
-    pub(crate) fn resolve_start(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
-        let Self::Relative(spec) = self else { return self.resolve(path, global) };
-        let log_end = last_record_time(path, global)?;
-        let time = spec.resolve(log_end, log_end);
-        note_other_day("--from", spec, time, log_end, global);
-        Ok(Moment::Time(time))
-    }
-
-    /// Like [`Self::resolve`] for `--to`, with the same note.
-    pub(crate) fn resolve_end(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
-        let Self::Relative(spec) = self else { return self.resolve(path, global) };
-        let log_end = last_record_time(path, global)?;
-        let time = time_of_state(spec, log_end, path, global);
-        note_other_day("--to", spec, time, log_end, global);
-        Ok(Moment::Time(time))
-    }
-
-    /// Resolves it against the log at a path.
-    pub(crate) fn resolve(self, path: &Path, global: &GlobalArgs) -> Result<Moment, Failure> {
-        match self {
-            Self::Absolute(moment) => {
-                note_if_timestamp(moment, global);
-                Ok(moment)
-            }
-            Self::Relative(time) => {
-                let end = last_record_time(path, global)?;
-                Ok(Moment::Time(time_of_state(time, end, path, global)))
-            }
-            Self::End => {
-                let log = global.with_moment(None).open_log(path)?;
-                Ok(Moment::Offset(log.end_offset().map_or(Offset(-1), |end| end.plus(-1))))
-            }
-            Self::LastHealthy => {
-                let mut log = global
-                    .with_moment(None)
-                    .open_log_with_base(path, BaseSnapshot::EarliestWithDeleted)?;
-                let intact_end = last_intact_offset(&log);
-                if intact_end.is_some() {
-                    log = log.reopen(intact_end, BaseSnapshot::EarliestWithDeleted)?.into();
-                }
-                let progress =
-                    TerminalProgress::new("looking for last-healthy", &global.interrupted);
-                let history = ClusterHistory::replay(&log, &HistoryOptions::default(), &progress)
-                    .ok_or_else(interrupted_error)?;
-                let reason = match history.problem_onset() {
-                    ProblemOnset::NoProblem if intact_end.is_some() => {
-                        "just before the first damaged or missing record".to_owned()
-                    }
-                    ProblemOnset::NoProblem => {
-                        "the end of the log, where all brokers are up and in sync".to_owned()
-                    }
-                    ProblemOnset::StartedWith(first) => {
-                        let cause = history
-                            .cause(first)
-                            .map_or_else(|| first.title(), ClusterEvent::title_without_duration);
-                        format!("just before {}: {cause}", HumanTime(first.start.time))
-                    }
-                    ProblemOnset::BeforeLog(first) => {
-                        format!(
-                            "the problem is older than the first state that the files show: {}",
-                            first.title()
-                        )
-                    }
-                };
-                let offset = history.last_healthy_offset(&log);
-                let offset = offset.ok_or_else(|| {
-                    usage_error(format!("the log has no healthy state; {reason}"))
-                })?;
-                global.queue_note(format!("last-healthy is offset {offset}, {reason}"));
-                Ok(Moment::Offset(offset))
-            }
-        }
-    }
-}
-
 #[cfg(test)]
 #[test]
 fn canceled_search_fails() {
     use crate::image::Progress as _;
     let path = Path::new("tests/data/cases/brokers/cluster-stopped/one-broker-down");
     let global = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).global;
-    assert!(MomentSpec::LastHealthy.resolve(path, &global).is_ok());
+    assert!(resolve_at(MomentSpec::LastHealthy, path, &global).is_ok());
     global.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);
     assert!(!TerminalProgress::new("", &global.interrupted).advance(0));
-    assert!(matches!(MomentSpec::LastHealthy.resolve(path, &global), Err(Failure::Write(_))));
+    assert!(matches!(resolve_at(MomentSpec::LastHealthy, path, &global), Err(Failure::Write(_))));
 }

@@ -1,26 +1,25 @@
 //! Flags that every command takes.
 
 use crate::base::error::Result;
+use crate::base::messages::MessageQueue;
 use crate::base::problem::Command;
 use crate::base::text::{Rfc3339, TimeZone, join_and};
 use crate::cli::accepts_flag;
 use crate::cli::output::console::{ColorWhen, Console};
-use crate::cli::output::messages::MessageQueue;
 use crate::cli::output::progress::ReadingBar;
-use crate::evidence::series::Catalog;
+use crate::evidence::CopyCache;
 use crate::log::{
-    CopySeries, FileGroups, Log, LogOptions, Moment, MomentRange, ReadDepth, ScanCache,
+    CopySeries, FileGroups, LogOptions, Moment, MomentRange, ReadDepth, ScanCache,
     ServerProperties, SystemProbe, TrustMode, file_name,
 };
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
 use clap::Args;
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex};
 
 /// Options that every command takes.
 #[derive(Clone, Debug, Args)]
@@ -158,13 +157,9 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(crate) warnings: MessageQueue,
 
-    /// The copy chosen for each path that has several.
+    /// The copies that were found and chosen already.
     #[arg(skip)]
-    pub(super) chosen_copies: Arc<Mutex<BTreeMap<PathBuf, PathBuf>>>,
-
-    /// The copies that were found in each list of paths.
-    #[arg(skip)]
-    pub(super) catalogs: Arc<Mutex<BTreeMap<Vec<PathBuf>, Arc<Catalog>>>>,
+    pub(super) copies: Arc<CopyCache>,
 
     /// The older copies that a log reaches into.
     #[arg(skip)]
@@ -176,7 +171,7 @@ pub(crate) struct GlobalArgs {
 
     /// Notes for stderr.
     #[arg(skip)]
-    notes: MessageQueue,
+    pub(super) notes: MessageQueue,
 }
 
 impl GlobalArgs {
@@ -243,19 +238,6 @@ impl GlobalArgs {
     /// Queues a note for stderr, unless it is a duplicate.
     pub(crate) fn queue_note(&self, message: String) {
         self.notes.push_unique(message);
-    }
-
-    /// Names the files that the user may expect to be part of `log`, but are not.
-    pub(crate) fn note_unused_files(&self, log: &Log) {
-        const MAX_NOTES: usize = 10;
-        let mut notes = log.describe_unused_files();
-        if let more @ 2.. = notes.len().saturating_sub(MAX_NOTES) {
-            notes.truncate(MAX_NOTES);
-            notes.push(format!("ignored {more} more files in {}", log.path().display()));
-        }
-        for note in notes {
-            self.queue_note(note);
-        }
     }
 
     /// For another thread, so that the order of the messages does not depend on which thread is

@@ -1,22 +1,17 @@
-//! Opens PATH for commands that need a single state, and picks a copy if it has several.
+//! Opens PATH for commands that need a single state, as the global flags say.
 
 use super::contradictions::StateCaveats;
 use super::global::GlobalArgs;
-use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::error::Result;
 use crate::base::problem::Defects;
-use crate::base::text::join_and;
+use crate::evidence::LogOpener;
 use crate::evidence::series::Catalog;
-use crate::evidence::{
-    Cluster, Evidence, ForkKind, Manifest, ambiguous_copies_error, open_unless_damaged_bundle,
-    retain_clusters_with_records,
-};
-use crate::history::Gap;
 use crate::image::State;
 use crate::log::writer::segment_name;
-use crate::log::{BaseSnapshot, Break, Log, LogOptions, Moment};
+use crate::log::{BaseSnapshot, Log};
 use crate::model::Kind;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 impl GlobalArgs {
     /// Reads the state, and queues a warning if it is incomplete or other files contradict it.
@@ -61,22 +56,18 @@ impl GlobalArgs {
         self.open_log_with_base(path, BaseSnapshot::Newest)
     }
 
-    /// The copies in some paths, which are searched once.
-    pub(crate) fn catalog(&self, paths: &[PathBuf]) -> Arc<Catalog> {
-        let paths = match paths {
-            [path] if self.stands_for_several(path) => &self.several_inputs,
-            _ => paths,
-        };
-        let mut catalogs = self.catalogs.lock().unwrap_or_else(PoisonError::into_inner);
-        let catalog = catalogs
-            .entry(paths.to_vec())
-            .or_insert_with(|| Arc::new(Catalog::find(paths, &self.log_options())));
-        Arc::clone(catalog)
+    pub(crate) fn opener(&self) -> LogOpener<'_> {
+        LogOpener {
+            options: self.log_options(),
+            several_inputs: &self.several_inputs,
+            cache: &self.copies,
+            notes: &self.notes,
+        }
     }
 
-    /// Whether `path` is the first of several inputs.
-    pub(crate) fn stands_for_several(&self, path: &Path) -> bool {
-        self.several_inputs.first().is_some_and(|first| first == path)
+    /// The copies in some paths, which are searched once.
+    pub(crate) fn catalog(&self, paths: &[PathBuf]) -> Arc<Catalog> {
+        self.opener().catalog(paths)
     }
 
     /// The same flags, for logs that reach into the older copies in these paths.
@@ -86,169 +77,14 @@ impl GlobalArgs {
         global
     }
 
-    /// Names the copies that turned out not to be part of the history.
-    pub(crate) fn note_left_out_copies(&self, paths: &[PathBuf]) {
-        for note in self.catalog(paths).describe_left_out() {
-            self.queue_note(note);
-        }
-    }
-
-    /// Opens copies from different times as one log. `None` if the paths have no such copies.
-    pub(crate) fn open_series(
-        &self,
-        paths: &[PathBuf],
-        base: BaseSnapshot,
-    ) -> Result<Option<Arc<Log>>> {
-        let catalog = self.catalog(paths);
-        let Some(series) = catalog.main_series() else { return Ok(None) };
-        series.check_newest_snapshot()?;
-
-        // A question about the past need not unpack the newest copies.
-        let is_past = series.repeats_a_node() && series.is_past(self.at.or(self.period.to));
-        let newest = if is_past || series.copy_count() == 1 {
-            series.newest_path().to_owned()
-        } else if let Some(path) = series.undisputed_newest_path() {
-            path.to_owned()
-        } else if let [path] = paths {
-            self.choose_copy_cached(path)?
-        } else {
-            choose_copy(paths, self)?
-        };
-
-        let log = self.with_series(paths).open_single_copy(&newest, base);
-        self.note_left_out_copies(paths);
-        for note in catalog.describe_other_clusters(series) {
-            self.queue_note(note);
-        }
-
-        let mut log = log?;
-        if !is_past && !log.has_records_past_cutoff() {
-            log = Arc::new(log.with_more_defects(catalog.find_lost_end(series, &newest)));
-        }
-        if series.repeats_a_node() {
-            let count = series.copy_count();
-            self.queue_note(format!("these are {count} copies from different times"));
-        }
-        if let Some(gap) = Gap::after_cutoff(&log) {
-            self.queue_note(gap.to_string());
-        }
-        if log.has_ordinal_offsets() {
-            let note = "these snapshots were renamed, so their offsets are unknown and are numbered in order";
+    /// Opens a log from the given snapshot on.
+    pub(crate) fn open_log_with_base(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
+        let log = self.opener().open(path, base)?;
+        if self.reveal && log.is_masked() {
+            let note = "there is nothing to reveal: these files are from a masked bundle";
             self.queue_note(note.to_owned());
         }
-        Ok(Some(log))
-    }
-
-    /// Opens a log. If the path has several copies that agree, opens the newest intact one, which
-    /// reaches into the older ones.
-    pub(crate) fn open_log_with_base(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        let paths = [path.to_owned()];
-        let log = match self.open_series(&paths, base)? {
-            Some(log) => log,
-            None => self.open_best_copy(path, base)?,
-        };
-
-        let lost = self.catalog(&paths).find_lost_snapshots(&log);
-        if lost.is_empty() || self.at.is_some() {
-            return Ok(log);
-        }
-        Ok(Arc::new(log.with_more_defects(lost)))
-    }
-
-    fn open_best_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        if !self.stands_for_several(path) {
-            match self.open_single_copy(path, base) {
-                Err(error)
-                    if matches!(
-                        error.kind(),
-                        ErrorKind::MultipleMetadataDirs { .. } | ErrorKind::NoMetadata
-                    ) => {}
-                result => return result,
-            }
-        }
-        self.open_single_copy(&self.choose_copy_cached(path)?, base)
-    }
-
-    /// Resolves a path with several copies to the chosen one.
-    pub(crate) fn path_of_best_copy(&self, path: &Path) -> Result<PathBuf> {
-        let found = self
-            .log_options()
-            .open_storage(path)
-            .and_then(|files| crate::log::discover(&files, path));
-
-        // Any error is reported when the path is opened.
-        let found = found.unwrap_or_default();
-        let may_have_several = self.stands_for_several(path)
-            || found.metadata_dirs.len() > 1
-            || !found.loose_files.is_empty()
-            || (found.metadata_dirs.is_empty() && !found.archives.is_empty());
-        if may_have_several { self.choose_copy_cached(path) } else { Ok(path.to_owned()) }
-    }
-
-    /// Chooses a copy once.
-    fn choose_copy_cached(&self, path: &Path) -> Result<PathBuf> {
-        let mut chosen = self.chosen_copies.lock().unwrap_or_else(PoisonError::into_inner);
-        if !chosen.contains_key(path) {
-            chosen.insert(path.to_owned(), choose_copy(&[path.to_owned()], self)?);
-        }
-        Ok(chosen[path].clone())
-    }
-
-    /// Opens a log; fails if the path has several.
-    fn open_single_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        let options = LogOptions { base, ..self.log_options() };
-        if self.series.is_none() {
-            open_unless_damaged_bundle(path, &options)?;
-        }
-        let log = Log::open(path, &options)?;
-        let files = log.storage();
-        if let Some(manifest) = Manifest::find_above(files, log.dir().unwrap_or(log.path())) {
-            let checked = Manifest::load_and_verify_files(files, &manifest);
-            checked.map_err(|message| Error::io(std::io::Error::other(message), &manifest))?;
-        }
-        self.check_offset_in_range(&log)?;
-        self.note_unused_files(&log);
-        // Two inputs may each have such a note.
-        let mut damage_note = log.damage_handling_note();
-        if self.include_damaged {
-            damage_note = damage_note.map(|note| format!("{note} in {}", path.display()));
-        }
-        damage_note
-            .into_iter()
-            .chain(log.deleted_files_note())
-            .for_each(|note| self.queue_note(note));
-        if self.reveal && log.is_masked() {
-            self.queue_note(
-                "there is nothing to reveal: these files are from a masked bundle".to_owned(),
-            );
-        }
-        let denied: Vec<_> = log.unreadable_dirs().iter().map(|dir| dir.display()).collect();
-        if !denied.is_empty() {
-            self.queue_note(format!(
-                "not searched: {} (permission denied, and other copies may be there)",
-                join_and(&denied)
-            ));
-        }
-        Ok(Arc::new(log))
-    }
-
-    /// An offset past the end is a mistake. A time past the end is fine: the state was still the
-    /// same.
-    fn check_offset_in_range(&self, log: &Log) -> Result<()> {
-        if log.segments().is_empty() {
-            return Ok(());
-        }
-
-        match (self.at, log.end_offset()) {
-            (Some(Moment::Offset(at)), Some(end)) if at >= end => {
-                let message = format!(
-                    "offset {at} is past the end of the log, which ends at {}",
-                    end.plus(-1)
-                );
-                Err(Error::new(ErrorKind::MomentUnavailable(message), Location::file(log.path())))
-            }
-            _ => Ok(()),
-        }
+        Ok(log)
     }
 
     /// The defects of a state, and those of the newest snapshot if `log` was opened from an earlier
@@ -259,47 +95,5 @@ impl GlobalArgs {
             defects.extend(self.open_log(log.path())?.defects().clone().without(state.defects()));
         }
         Ok(defects)
-    }
-}
-
-/// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
-pub(crate) fn choose_copy(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf> {
-    let Evidence { mut clusters, mut read_errors, non_kafka_path_errors, .. } =
-        global.catalog(paths).collect_newest(
-            &[],
-            &crate::log::LogOptions {
-                partition_depth: crate::log::ReadDepth::Listing,
-                ..global.with_moment(None).log_options()
-            },
-        );
-    retain_clusters_with_records(&mut clusters);
-    let is_split = |cluster: &Cluster| {
-        cluster.damaged_headers.is_empty()
-            && cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail)
-    };
-    match clusters.as_slice() {
-        [] => Err(read_errors
-            .pop()
-            .unwrap_or_else(|| Error::new(ErrorKind::NoMetadata, Location::default()))),
-        [cluster] if !is_split(cluster) => {
-            let path = cluster.best_node().log_path();
-            let count = cluster.nodes.len();
-            if count > 1 {
-                global.queue_note(format!(
-                    "reading {}, the newest intact of {count} copies: {}",
-                    cluster.node_name(cluster.best_node_index),
-                    path.display()
-                ));
-            }
-            if let Some(reason @ Break::DetachedAfter(_)) = cluster.find_break() {
-                global.queue_note(format!("this is not the latest state, because {reason}"));
-            }
-            read_errors.iter().for_each(|error| global.queue_note(format!("not read: {error}")));
-            for error in &non_kafka_path_errors {
-                global.queue_note(format!("ignored {error}"));
-            }
-            Ok(path)
-        }
-        all => Err(ambiguous_copies_error(all, paths)),
     }
 }

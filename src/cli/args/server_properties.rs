@@ -309,7 +309,7 @@ impl GlobalArgs {
             ..self.log_options()
         };
         let may_have_files =
-            self.stands_for_several(path) || may_have_server_properties(path, &options);
+            self.opener().stands_for_several(path) || may_have_server_properties(path, &options);
         if !past.is_empty() || !may_have_files {
             return past;
         }

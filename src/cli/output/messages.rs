@@ -1,11 +1,11 @@
 //! Notes and warnings that wait to be printed.
 
+use crate::base::messages::MessageQueue;
 use crate::base::text::escape_keeping_shell_quotes;
 use crate::evidence::{IncompleteState, describe_lost_records};
 use crate::image::State;
 use crate::render::wrap_hanging;
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
 
 /// Writes an unescaped note or warning. It is wrapped to the `width` of a terminal, and stays one
 /// line for a pipe.
@@ -23,18 +23,7 @@ pub(super) fn write_message(
     Ok(())
 }
 
-/// Messages without duplicates, and how many of them have been taken. Clones share them.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct MessageQueue(Arc<Mutex<(Vec<String>, usize)>>);
-
 impl MessageQueue {
-    pub(crate) fn push_unique(&self, message: String) {
-        let (messages, _) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if !messages.contains(&message) {
-            messages.push(message);
-        }
-    }
-
     /// Adds the warnings about a state with unknown records.
     pub(crate) fn warn_if_incomplete(&self, state: &State) {
         let warnings = IncompleteState::from_state(state)
@@ -52,12 +41,6 @@ impl MessageQueue {
         {
             self.push_unique(format!("This answer may be incomplete: {reason}."));
         }
-    }
-
-    /// Takes the messages that are new since the last call.
-    pub(crate) fn take_new(&self) -> Vec<String> {
-        let (messages, taken) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        messages[std::mem::replace(taken, messages.len())..].to_vec()
     }
 }
 

@@ -6,6 +6,7 @@ mod commit_point;
 pub(super) mod copy_identity;
 mod current_copy;
 pub(super) mod node_names;
+pub(super) mod opener;
 pub(super) mod placement;
 pub(super) mod profile;
 pub(super) mod restored_copy;

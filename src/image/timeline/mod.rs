@@ -163,37 +163,7 @@ impl Timeline {
 
     /// The offset ranges for which a state is available.
     pub(crate) fn available_ranges(&self) -> &[OffsetRange] {
-        self.available_ranges.get_or_init(|| {
-            if self.spans_copies() {
-                return self.log().available_offsets_in_series();
-            }
-
-            let mut ranges = self.log().available_offsets();
-            let older = self
-                .reopen_with_deleted_files()
-                .and_then(|log| log.available_offsets().first().copied());
-            if let Some(first) = ranges.first_mut()
-                && let Some(older) = older
-                && older.last >= first.first
-                && (older.first, older.first_time) < (first.first, first.first_time)
-            {
-                first.first = older.first;
-                first.first_time = older.first_time;
-            }
-            ranges
-        })
-    }
-
-    /// Whether it reaches into older copies.
-    fn spans_copies(&self) -> bool {
-        self.has_numbered_snapshots() || (self.log().is_in_series() && self.last_offset().is_some())
-    }
-
-    /// The log with its `*.deleted` files, if it has any.
-    fn reopen_with_deleted_files(&self) -> Option<Log> {
-        let log = self.log();
-        log.has_unread_deleted_files()
-            .then(|| log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok())?
+        self.available_ranges.get_or_init(|| available_ranges(self.log()))
     }
 
     /// The last moment.
@@ -218,7 +188,7 @@ impl Timeline {
             let options = LogOptions { at: Some(moment), base, ..self.options.clone() };
             return Ok(Log::open(&self.path, &options)?.cutoff_offset().unwrap_or(last).min(last));
         }
-        if self.spans_copies() {
+        if spans_copies(self.log()) {
             return Ok(self.open_at(Some(moment))?.cutoff_offset().unwrap_or(last).min(last));
         }
 
@@ -226,8 +196,8 @@ impl Timeline {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
                 let in_log = self.log().last_offset_at(moment);
-                let in_log =
-                    in_log.or_else(|| self.reopen_with_deleted_files()?.last_offset_at(moment));
+                let in_log = in_log
+                    .or_else(|| reopen_with_deleted_files(self.log())?.last_offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
                 let snapshot = ranges
                     .iter()
@@ -241,7 +211,7 @@ impl Timeline {
 
     /// Whether a moment is in a gap between two copies. It then resolves to the state before.
     pub(crate) fn is_in_gap(&self, moment: Moment) -> bool {
-        self.spans_copies()
+        spans_copies(self.log())
             && self.open_at(Some(moment)).is_ok_and(|log| log.gap_after_cutoff().is_some())
     }
 
@@ -312,7 +282,7 @@ impl Timeline {
                 let is_end = Some(offset) == self.last_offset();
                 let at = (!is_end).then_some(Moment::Offset(offset));
                 let log = self.open_at(at)?;
-                if !self.spans_copies() && !log.is_continuation_of(self.log()) {
+                if !spans_copies(self.log()) && !log.is_continuation_of(self.log()) {
                     return Err(Error::new(ErrorKind::LogReplaced, Location::file(&*self.path)));
                 }
                 self.add_cache(log, at.and(Some(offset)));
@@ -387,6 +357,37 @@ impl Timeline {
         }
         Ok(point.map(|point| (point, self.pending_divergence.take())))
     }
+}
+
+/// The offset ranges for which the files of `log`, or its older copies, have a state.
+pub(crate) fn available_ranges(log: &Log) -> Vec<OffsetRange> {
+    if spans_copies(log) {
+        return log.available_offsets_in_series();
+    }
+
+    let mut ranges = log.available_offsets();
+    let older =
+        reopen_with_deleted_files(log).and_then(|log| log.available_offsets().first().copied());
+    if let Some(first) = ranges.first_mut()
+        && let Some(older) = older
+        && older.last >= first.first
+        && (older.first, older.first_time) < (first.first, first.first_time)
+    {
+        first.first = older.first;
+        first.first_time = older.first_time;
+    }
+    ranges
+}
+
+/// Whether it reaches into older copies.
+fn spans_copies(log: &Log) -> bool {
+    log.is_in_series() && (log.snapshot().is_some() || log.end_offset().is_some())
+}
+
+/// The log with its `*.deleted` files, if it has any.
+fn reopen_with_deleted_files(log: &Log) -> Option<Log> {
+    log.has_unread_deleted_files()
+        .then(|| log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok())?
 }
 
 fn is_unnamed_snapshot(log: &Log) -> bool {

@@ -27,7 +27,7 @@ impl Timeline {
         progress: &dyn Progress,
     ) -> Option<Offset> {
         let mut joined = None;
-        if self.spans_copies() {
+        if super::spans_copies(self.log()) {
             joined = self.log().reopen(None, BaseSnapshot::EarliestWithDeleted).ok();
         }
         let log = joined.as_ref().unwrap_or(self.log());

@@ -5,7 +5,8 @@ use super::browser::Browser;
 use super::save::SaveRequest;
 use super::search::LineMeaning;
 use super::tree_paths::{self, Completion};
-use crate::base::text::{TimeSpec, escape};
+use crate::base::text::escape;
+use crate::history::parse_moment;
 use crate::model::Kind;
 use crate::query::tree::Tree;
 use crate::render::subject::Subject;
@@ -295,10 +296,5 @@ fn parse_offset(text: &str) -> Option<i64> {
 
 /// Whether a line is an offset or a time, or a range of them that may be open at the end.
 fn is_moment_or_range(line: &str) -> bool {
-    let is_one = |text: &str| {
-        matches!(text.trim(), "start" | "end" | "now" | "last-healthy")
-            || parse_offset(text.trim()).is_some()
-            || text.parse::<TimeSpec>().is_ok()
-    };
-    line.trim_end_matches("..").split("..").all(is_one)
+    line.trim_end_matches("..").split("..").all(|part| parse_moment(part.trim()).is_ok())
 }

@@ -7,8 +7,9 @@ use super::inputs::SharedTimeline;
 use super::log_position::{LogPosition, MarkedState};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::{Rfc3339, TimeSpec, escape};
-use crate::history::find_last_healthy;
+use crate::base::messages::MessageQueue;
+use crate::base::text::{TimeSpec, escape};
+use crate::history::{MomentResolver, MomentSpec, PointInTime, parse_moment, parse_start};
 use crate::image::{Progress as _, State, StepSize, Timeline, TimelinePoint};
 use crate::log::{AtomicWrite, Moment};
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
@@ -29,7 +30,7 @@ pub(crate) enum Destination {
     /// to B.
     MomentText(String),
     Offset(Offset),
-    /// To the last one without a problem.
+    /// Back to the last one without a problem.
     LastHealthy,
 }
 
@@ -403,27 +404,20 @@ fn apply_moves(
             }
             Destination::LastHealthy => {
                 last = StepSize::Batch;
-                match find_last_healthy(timeline.log(), progress) {
-                    Some(offset) => target = offset,
-                    None if !progress.advance(0) => return Ok(None),
-                    None if timeline.log().segments().is_empty() => {
-                        return Err("a snapshot has no earlier states to search".to_owned());
-                    }
-                    None => return Err("the log has no healthy state".to_owned()),
+                if timeline.log().segments().is_empty() {
+                    return Err("a snapshot has no earlier states to search".to_owned());
                 }
+                (target, _) = resolve_text(timeline, from, "last-healthy", progress)?.end;
                 message = Some("the last state in which the log shows no outage or lost records");
             }
             Destination::MomentText(text) => {
                 last = StepSize::Record;
-                let (begin, end) = text.split_once("..").unwrap_or(("", text));
-                if !begin.is_empty() {
-                    // Clamp a range to the start of the log.
-                    let (begin, notice) = resolve_moment(timeline, from, begin, true)?;
-                    marked = Some(begin);
+                let resolved = resolve_text(timeline, from, text, progress)?;
+                if let Some((start, notice)) = resolved.start {
+                    marked = Some(start);
                     message = notice;
                 }
-                let end = end_of_period(timeline, from, begin, end);
-                let (end_offset, notice) = resolve_moment(timeline, from, &end, false)?;
+                let (end_offset, notice) = resolved.end;
                 // Comparing a state with itself would say that nothing has changed.
                 if notice == Some(IN_GAP) && marked == Some(end_offset) {
                     return Err("no copy covers that period, so its changes are unknown".to_owned());
@@ -509,71 +503,63 @@ fn describe_settling(write: AtomicWrite) -> &'static str {
     }
 }
 
-/// The end of a typed range. Of two times of day, the second is the first one after the start.
-fn end_of_period(timeline: &Timeline, from: &LogPosition, begin: &str, end: &str) -> String {
-    let log_end = timeline.available_ranges().last().and_then(|range| range.last_time);
-    if let Ok(begin @ TimeSpec::TimeOfDayMs(_)) = begin.parse()
-        && let Ok(spec) = end.parse::<TimeSpec>()
-        && let Some(log_end) = log_end
-        && let now = from.time.unwrap_or(log_end)
-        && let Some(next) = spec.first_after(begin.resolve(now, log_end))
-        && next != spec.resolve(now, log_end)
-    {
-        return Rfc3339(next).to_string();
-    }
-    end.to_owned()
+/// An offset, with a message if it is not quite what was typed.
+type Reached = (Offset, Option<&'static str>);
+
+struct ResolvedText {
+    /// Only for a range.
+    start: Option<Reached>,
+    end: Reached,
 }
 
-/// Resolves a typed time to an offset, with a message if it is outside the log. Earlier times are
-/// clamped to the start on request, or if they are relative.
-fn resolve_moment(
+/// Resolves a moment or a range, relative to the state on the screen.
+fn resolve_text(
     timeline: &Timeline,
-    from: &LogPosition,
+    shown: &LogPosition,
     text: &str,
-    clamps_to_start: bool,
-) -> Result<(Offset, Option<&'static str>), String> {
-    let text = text.trim();
+    progress: &TaskProgress,
+) -> Result<ResolvedText, String> {
+    let (start, end) = text.split_once("..").unwrap_or(("", text));
+    let from = if start.is_empty() { None } else { Some(parse_start(start.trim())?) };
+    let to = if end.trim().is_empty() { MomentSpec::End } else { parse_moment(end.trim())? };
+    let resolver = MomentResolver {
+        open_log: &|| Ok(Arc::clone(timeline.log())),
+        position: shown.time.map(|time| PointInTime { offset: shown.offset, time }),
+        progress,
+        notes: &MessageQueue::default(),
+    };
+    let period =
+        resolver.period(from, Some(to)).map_err(|error| escape(&error.to_string()).into_owned())?;
+
+    let is_step = matches!(to, MomentSpec::Relative(TimeSpec::RelativeMs(_)));
+    Ok(ResolvedText {
+        start: period.from.map(|moment| reach(timeline, moment, true)).transpose()?,
+        end: reach(timeline, period.to.unwrap_or(Moment::Offset(shown.offset)), is_step)?,
+    })
+}
+
+/// The offset of a moment, or the nearest one if it is outside the log.
+fn reach(timeline: &Timeline, moment: Moment, clamps_to_start: bool) -> Result<Reached, String> {
     let ranges = timeline.available_ranges();
     let last = timeline.last_offset().unwrap_or(Offset(-1));
     let first = ranges.first().map_or(last, |range| range.first);
-    let first_time = ranges.first().and_then(|range| range.first_time);
-    let end = ranges.last().and_then(|range| range.last_time);
-    let end = end.or(from.time).unwrap_or_default();
-    let moment = match text {
-        "end" | "now" | "" => return Ok((last, None)),
-        "start" => return Ok((first, None)),
-        _ => match text.replace(',', "").parse() {
-            Ok(offset) if !text.starts_with(['+', '-']) => Moment::Offset(Offset(offset)),
-            _ => {
-                let spec =
-                    if clamps_to_start { text.parse() } else { TimeSpec::parse_inclusive(text) };
-                let spec = spec.map_err(|error| error.to_string())?;
-                let mut time = spec.resolve(from.time.unwrap_or(end), end);
-                // As for `--at`, a time of day means the day before only if the log has that.
-                if spec.has_moved_to_other_day(time, from.time.unwrap_or(end))
-                    && first_time.is_some_and(|first| time < first)
-                    && !clamps_to_start
-                {
-                    time = spec.first_after(end).unwrap_or(time);
-                }
-                // The second of the last record is not past the end of the log.
-                if time.0 / 1000 == end.0 / 1000 {
-                    time = time.min(end);
-                }
-                Moment::Time(time)
-            }
-        },
-    };
-    let (early, late) = match moment {
+    let (is_early, is_late) = match moment {
+        Moment::Offset(offset) if offset == first || offset == last => return Ok((offset, None)),
         Moment::Offset(offset) => (offset < first, offset > last),
-        Moment::Time(time) => (first_time.is_some_and(|first| time < first), time > end),
+        Moment::Time(time) => {
+            let start = ranges.first().and_then(|range| range.first_time);
+            let end = ranges.last().and_then(|range| range.last_time);
+            // The second of the last record is not past the end of the log.
+            (Some(time) < start, end.is_some_and(|end| time.0 / 1000 > end.0 / 1000))
+        }
     };
-    if early && (clamps_to_start || text.starts_with('-')) {
+    if is_early && clamps_to_start {
         return Ok((first, Some("the log begins after that; showing its start")));
     }
+
     let offset = timeline.resolve(moment).map_err(|error| describe_error(&error))?;
     if timeline.is_in_gap(moment) {
         return Ok((offset, Some(IN_GAP)));
     }
-    Ok((offset, late.then_some("the log ends before that; showing its end")))
+    Ok((offset, is_late.then_some("the log ends before that; showing its end")))
 }

@@ -4,9 +4,12 @@
 use super::list_view::{ListRow, ListView, Listing};
 use super::{View, split_args};
 use crate::base::ids::Offset;
+use crate::base::messages::MessageQueue;
 use crate::base::text::{Thousands, counted, truncate_start};
-use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow};
-use crate::image::{Progress as _, State, StepSize, Timeline};
+use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, is_reversed};
+use crate::evidence::{CopyCache, LogOpener};
+use crate::image::{Progress as _, State, StepSize};
+use crate::log::{BaseSnapshot, FileGroups, LogOptions};
 use crate::render::time_axis::short_time;
 use crate::render::{self, Page, Tone, action_mark, field_rows};
 use crate::source::Storage;
@@ -29,7 +32,7 @@ pub(crate) enum DiffSource {
     /// else the states around the last event that changed anything.
     MarkOrLastEvent,
     Offsets(Offset, Offset),
-    /// Another path, as the old side, and the state on the screen.
+    /// Another path and the state on the screen.
     OtherPath(PathBuf),
 }
 
@@ -68,11 +71,11 @@ impl DiffSource {
         progress: &TaskProgress,
     ) -> Result<Option<Listing>, String> {
         let states = match (self, &ctx.mark) {
-            (Self::OtherPath(path), _) => Some(ComparedStates::of_path(path, ctx, progress)?),
+            (Self::OtherPath(path), _) => Some(ComparedStates::of_path(path, ctx)?),
             (Self::Offsets(from, to), _) => ComparedStates::of_offsets(*from, *to, ctx, progress)?,
             (Self::MarkOrLastEvent, Some(mark)) => Some(ComparedStates::of_mark(mark, ctx)),
             (Self::MarkOrLastEvent, None) => match two_snapshots(ctx) {
-                Some(paths) => Some(ComparedStates::of_snapshots(paths, ctx, progress)?),
+                Some(paths) => Some(ComparedStates::of_snapshots(paths, ctx)?),
                 None => return list_last_change(ctx, shows_all, progress),
             },
         };
@@ -137,10 +140,22 @@ fn read_state_at(
     point.map(|point| point.map(MarkedState::from_point)).map_err(|error| error.to_string())
 }
 
-fn read_file(path: &Path, ctx: &Context, progress: &TaskProgress) -> Result<Arc<State>, String> {
-    let opened = Timeline::open(path, ctx.input.options.log.clone(), progress);
-    let (_, point) = opened.map_err(|error| error.to_string())?;
-    Ok(Arc::new(point.state))
+/// The last state at a path, as `kraftlens diff` reads it.
+fn read_state(path: &Path, ctx: &Context) -> Result<Arc<State>, String> {
+    let file_groups = Arc::new(FileGroups::new(&[path.to_owned()]));
+    let opener = LogOpener {
+        options: LogOptions {
+            at: None,
+            follow: false,
+            file_groups,
+            ..ctx.input.options.log.clone()
+        },
+        several_inputs: &[],
+        cache: &CopyCache::default(),
+        notes: &MessageQueue::default(),
+    };
+    let log = opener.open(path, BaseSnapshot::Newest).map_err(|error| error.to_string())?;
+    Ok(Arc::new(State::read(log)))
 }
 
 fn short_path(path: &Path) -> String {
@@ -183,28 +198,31 @@ impl ComparedStates {
         }
     }
 
-    fn of_path(path: &Path, ctx: &Context, progress: &TaskProgress) -> Result<Self, String> {
-        let mut command_line = vec!["diff".to_owned(), path.to_string_lossy().into_owned()];
-        if !ctx.log_position.is_end {
-            command_line.extend(split_args(&format!("--to {}", ctx.log_position.offset)));
+    fn of_path(path: &Path, ctx: &Context) -> Result<Self, String> {
+        let other = read_state(path, ctx)?;
+        let shown = ctx.state.clone();
+        let operand = path.to_string_lossy().into_owned();
+        let offset = ctx.log_position.offset;
+
+        // Whichever was opened first, time runs forward.
+        if is_reversed(&other, &shown) {
+            let mut command_line = split_args(&format!("diff --from {offset}"));
+            command_line.push(operand);
+            let description = format!("from this one (old) to {} (new)", short_path(path));
+            return Ok(Self { old: shown, new: other, description, command_line });
         }
-        Ok(Self {
-            old: read_file(path, ctx, progress)?,
-            new: ctx.state.clone(),
-            description: format!("from {} (old) to this one (new)", short_path(path)),
-            command_line,
-        })
+
+        let mut command_line = vec!["diff".to_owned(), operand];
+        if !ctx.log_position.is_end {
+            command_line.extend(split_args(&format!("--to {offset}")));
+        }
+        let description = format!("from {} (old) to this one (new)", short_path(path));
+        Ok(Self { old: other, new: shown, description, command_line })
     }
 
-    fn of_snapshots(
-        paths: [&Path; 2],
-        ctx: &Context,
-        progress: &TaskProgress,
-    ) -> Result<Self, String> {
-        let mut files = [
-            (paths[0], read_file(paths[0], ctx, progress)?),
-            (paths[1], read_file(paths[1], ctx, progress)?),
-        ];
+    fn of_snapshots(paths: [&Path; 2], ctx: &Context) -> Result<Self, String> {
+        let mut files =
+            [(paths[0], read_state(paths[0], ctx)?), (paths[1], read_state(paths[1], ctx)?)];
         files.sort_by_key(|(_, state)| state.image().provenance().time);
         let [(old_path, old), (new_path, new)] = files;
 

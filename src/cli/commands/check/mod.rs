@@ -229,7 +229,7 @@ fn assess_paths_once(
     check_for_running_data_disk(&clusters)?;
     non_kafka_path_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
     for node in clusters.iter().flat_map(|cluster| &cluster.nodes) {
-        global.note_unused_files(&node.log);
+        global.opener().note_unused_files(&node.log);
     }
     let dirs =
         clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
@@ -319,10 +319,10 @@ fn collect_evidence(
         return Ok(catalog.collect_newest(configs, &log_options));
     }
 
-    let log = match (global.open_series(paths, BaseSnapshot::Newest)?, paths) {
+    let log = match (global.opener().open_series(paths, BaseSnapshot::Newest)?, paths) {
         (Some(log), _) => log,
         (None, [path]) => global.open_log(path)?,
-        (None, _) => global.open_log(&crate::cli::args::open_input::choose_copy(paths, global)?)?,
+        (None, _) => global.open_log(&global.opener().choose_copy(paths)?)?,
     };
     global.note_gap_at_moment(&log);
     Ok(Evidence::from_log(log, configs.to_vec()))

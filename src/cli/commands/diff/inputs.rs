@@ -7,7 +7,7 @@ use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::{resolve_period, settle};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{Selection, are_different_clusters};
+use crate::diff::{Selection, are_different_clusters, is_reversed};
 use crate::evidence::snapshots_and_epochs::check_snapshot_content;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
@@ -191,9 +191,10 @@ impl<'a> DiffInputs<'a> {
             resolve_period(args.from, args.to, first, of_first)?
         } else {
             // Each time counts from the last record of its own input.
-            let from = args.from.map(|when| when.resolve_start(first, of_first));
-            let to = args.to.map(|when| when.resolve_end(second, of_second));
-            HistoryBounds { from: from.transpose()?, to: to.transpose()? }
+            HistoryBounds {
+                from: resolve_period(args.from, None, first, of_first)?.from,
+                to: resolve_period(None, args.to, second, of_second)?.to,
+            }
         };
         let period = HistoryBounds {
             from: settle(args.from, period.from, first, of_first),
@@ -212,7 +213,7 @@ impl<'a> DiffInputs<'a> {
         global.take_messages_from(&to);
         let mut gaps = Vec::new();
         let before = match (before, from.at) {
-            (Err(error), Some(Moment::Time(_)))
+            (Err(error), Some(Moment::Time(time)))
                 if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) =>
             {
                 let earliest = *of_first
@@ -221,7 +222,10 @@ impl<'a> DiffInputs<'a> {
                     .first()
                     .ok_or(error)?;
                 let start = earliest.first;
-                if start.0 > 0 {
+                // Times are printed to the second, and the printed start must be accepted.
+                let is_printed_start =
+                    earliest.first_time.is_some_and(|first| first.0 / 1000 == time.0 / 1000);
+                if start.0 > 0 && !is_printed_start {
                     gaps.push(Gap {
                         to: earliest.first_time,
                         last_offset: Some(start),
@@ -368,22 +372,8 @@ impl<'a> DiffInputs<'a> {
             };
             return Some(format!("Compared by name{ids}, ignoring IDs, epochs and addresses."));
         }
-        self.is_reversed().then(|| {
+        is_reversed(&self.before.state, &self.after.state).then(|| {
             "The first state is newer than the second. Swap them to see what happened.".to_owned()
         })
-    }
-
-    pub(super) fn is_reversed(&self) -> bool {
-        // Damage ends a state early, however new its files are.
-        if self.after.is_damaged() {
-            return false;
-        }
-
-        let [from, to] = [&self.before, &self.after].map(|input| input.state.image().provenance());
-        // A renamed snapshot has no offset, and after a recovery a later state can have a lower
-        // one.
-        let orders = [(from.offset.0, to.offset.0), (from.time.0, to.time.0)];
-        let mut known = orders.iter().filter(|(from, to)| *from.min(to) >= 0);
-        known.clone().any(|(from, to)| from > to) && known.all(|(from, to)| from >= to)
     }
 }

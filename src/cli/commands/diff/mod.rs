@@ -15,7 +15,8 @@ use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    AssessedDifference, Comparison, RiskFilter, Selection, Totals, server_properties_differences,
+    AssessedDifference, Comparison, RiskFilter, Selection, Totals, is_reversed,
+    server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
@@ -47,7 +48,7 @@ Examples:
   kraftlens diff before after -o commands > revert.sh")]
 pub(crate) struct DiffArgs {
     /// One or two directories, files or archives
-    #[arg(required = true, num_args = 1..=2, value_name = "PATH")]
+    #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
     /// Offset or time of the first state, or last-healthy
@@ -104,6 +105,9 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
+    if let Some(extra) = args.paths.get(2) {
+        return Err(usage_error(format!("unexpected argument '{}'", extra.display())));
+    }
     let (terms, risks) = args.selection.split_off_risks()?;
     let selection = terms.parse()?;
     if let Some(code) = risks.ignore.iter().find(|it| args.fail_on.contains(&FailOn::Code(**it))) {
@@ -154,7 +158,7 @@ pub(crate) fn run(
         && if inputs.compares_by_name {
             inputs.are_unrelated && args.fail_on != [FailOn::Never]
         } else {
-            inputs.is_reversed()
+            is_reversed(before, after)
                 && totals.changes > 0
                 && args.fail_on.iter().any(|gate| gate.is_about_risks())
         };

@@ -133,6 +133,8 @@ pub(crate) fn run(
     let mut bounds = resolve_period(args.from, args.to, &path, global)?;
     if args.from == Some(MomentSpec::End) {
         bounds.from = log.segments_end().map(Moment::Offset);
+    } else if args.from == Some(MomentSpec::Start) {
+        bounds.from = None;
     }
     check_from_not_after_to(bounds.from, bounds.to)?;
     let object = object.map(|name| global.disambiguate(&name, &path));

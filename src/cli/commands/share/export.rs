@@ -107,7 +107,7 @@ pub(crate) fn run(
             Err(failure) => return Err(failure),
         }
     }
-    global.note_left_out_copies(&args.paths);
+    global.opener().note_left_out_copies(&args.paths);
     Ok(outcome)
 }
 

@@ -92,7 +92,7 @@ pub(crate) fn run(
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }
-    global.note_left_out_copies(&args.paths);
+    global.opener().note_left_out_copies(&args.paths);
     let report = Report {
         clusters,
         id_collision_notes: describe_id_collisions(

@@ -3,6 +3,7 @@
 use super::complete::{self, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
 use crate::base::text::{Escaped, HumanTime, shell_quote};
+use crate::cli::args::at_flag::{resolve_at, settle};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::entries::WorkingDir;
@@ -220,9 +221,9 @@ impl<'a> NativeShell<'a> {
         }
         let mut global = self.global.with_flags_from(&line.global);
         let when = line.command.as_ref().and_then(Command::at);
-        let mut at = when.map(|when| when.resolve(&self.path, &global)).transpose()?;
+        let mut at = when.map(|when| resolve_at(when, &self.path, &global)).transpose()?;
         if !line.command.as_ref().is_some_and(Command::prints_kafka_tree) {
-            at = cli::args::at_flag::settle(when, at, &self.path, &global);
+            at = settle(when, at, &self.path, &global);
         }
         global.at = if cli::accepts_flag(name, "at") { at.or(self.global.at) } else { None };
         if !line.global.properties_paths.is_empty() {

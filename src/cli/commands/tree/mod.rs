@@ -7,10 +7,9 @@ mod ls;
 mod print;
 mod suggest;
 
-use crate::base::text::Escaped;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::operands::holds_metadata;
-use crate::cli::exit_status::{CommandResult, Failure, Outcome};
+use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::query::tree::Tree;
 use entries::{EntryArgs, ListingArgs, WorkingDir};
@@ -49,6 +48,16 @@ impl TreeCommand {
         }
     }
 
+    /// Removes the operands that are more paths, and not entries.
+    pub(crate) fn remove_paths_from_entries(&mut self) {
+        let entries = match self {
+            Self::Ls(args) | Self::Find(args) => &mut args.entries,
+            Self::Cat(args) => &mut args.entries,
+            Self::Tree(args) => &mut args.entries,
+        };
+        entries.nodes.retain(|entry| !holds_metadata(Path::new(entry)));
+    }
+
     pub(super) fn has_kafka_format(&self) -> bool {
         match self {
             Self::Ls(_) | Self::Find(_) => false,
@@ -58,14 +67,6 @@ impl TreeCommand {
     }
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        // Going on would answer from a part of the files.
-        let mut entries = self.entry_args().nodes.iter();
-        if let Some(input) = entries.find(|entry| holds_metadata(Path::new(entry))) {
-            let message = format!("{} is a second PATH, but only one is allowed", Escaped(input));
-            let hint = Some("pass the directory that has all of them".to_owned());
-            return Err(Failure::Other { message, hint });
-        }
-
         let (state, caveats) = global.read_state_for(&self.entry_args().path, &|_| true)?;
         let state = global.leak_if_exiting(state);
         let tree = Tree::new(&state, global.secrets_mode());

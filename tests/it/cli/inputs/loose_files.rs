@@ -284,12 +284,11 @@ fn lone_segment_is_not_the_copy_to_keep() {
 }
 
 #[test]
-fn several_snapshots_are_read_like_their_folder_or_refused() {
+fn several_snapshots_are_read_like_their_folder() {
     let paths = [OLDEST_SNAPSHOT, NEWEST_SNAPSHOT].map(|name| samples().join(DEMO).join(name));
     assert_eq!(run_json(&command("list", &paths, &["acls"]))["source"]["offset"], 484_118);
 
-    let ran = kraftlens(command("cat", &paths, &["orders"]));
-    assert_eq!((ran.status, ran.out.as_str()), (2, ""));
+    assert_eq!(run_json(&command("cat", &paths, &["orders"]))["source"]["offset"], 484_118);
 }
 
 #[test]

@@ -1,9 +1,10 @@
 //! When the problems at the end of the log began, and so which offset `--at last-healthy` means.
 
-use super::BrokerPhase;
-use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
-use super::log_events::missing_offset_ranges;
 use crate::base::ids::Offset;
+use crate::base::text::HumanTime;
+use crate::history::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
+use crate::history::log_events::missing_offset_ranges;
+use crate::history::{BrokerPhase, ClusterEvent, MomentError};
 use crate::image::Progress;
 use crate::log::{BaseSnapshot, Log};
 use std::sync::Arc;
@@ -19,18 +20,54 @@ pub(crate) enum ProblemOnset<'a> {
     BeforeLog(&'a Interval),
 }
 
-/// Reads the longest history of the directory of `log` and returns
-/// `ClusterHistory::last_healthy_offset`. Also `None` if it is canceled, or the files can no longer
-/// be read. A state that lacks damaged or missing records is never healthy.
+/// The offset that `last-healthy` means. `None` if there is none, or the search is canceled.
 pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
-    let cutoff = last_intact_offset(log).or(log.cutoff_offset());
-    let log = Arc::new(log.reopen(cutoff, BaseSnapshot::EarliestWithDeleted).ok()?);
-    ClusterHistory::replay(&log, &HistoryOptions::default(), progress)?.last_healthy_offset(&log)
+    Some(search_last_healthy(log, log.cutoff_offset(), progress).ok()?.0)
+}
+
+/// The last offset before the problems at `cutoff` began, and a clause that says what happened
+/// there. A state that lacks damaged or missing records is never healthy.
+pub(super) fn search_last_healthy(
+    log: &Log,
+    cutoff: Option<Offset>,
+    progress: &dyn Progress,
+) -> Result<(Offset, String), MomentError> {
+    let mut log = log.reopen(cutoff, BaseSnapshot::EarliestWithDeleted)?;
+    let intact_end = last_intact_offset(&log);
+    if intact_end.is_some() {
+        log = log.reopen(intact_end, BaseSnapshot::EarliestWithDeleted)?;
+    }
+    let log = Arc::new(log);
+    let history = ClusterHistory::replay(&log, &HistoryOptions::default(), progress)
+        .ok_or(MomentError::Canceled)?;
+
+    let reason = match history.problem_onset() {
+        ProblemOnset::NoProblem if intact_end.is_some() => {
+            "just before the first damaged or missing record".to_owned()
+        }
+        ProblemOnset::NoProblem => {
+            "the end of the log, where all brokers are up and in sync".to_owned()
+        }
+        ProblemOnset::StartedWith(first) => {
+            let cause = history
+                .cause(first)
+                .map_or_else(|| first.title(), ClusterEvent::title_without_duration);
+            format!("just before {}: {cause}", HumanTime(first.start.time))
+        }
+        ProblemOnset::BeforeLog(first) => format!(
+            "the problem is older than the first state that the files show: {}",
+            first.title()
+        ),
+    };
+    match history.last_healthy_offset(&log) {
+        Some(offset) => Ok((offset, reason)),
+        None => Err(MomentError::NoSuchMoment(format!("the log has no healthy state; {reason}"))),
+    }
 }
 
 /// The offset before the first record that the state lacks because it is damaged or missing. Damage
 /// before the newest snapshot does not count.
-pub(crate) fn last_intact_offset(log: &Log) -> Option<Offset> {
+fn last_intact_offset(log: &Log) -> Option<Offset> {
     missing_offset_ranges(log).next()?;
     let newest = log.reopen(log.cutoff_offset(), BaseSnapshot::Newest).ok()?;
     let (first_lost, ..) = missing_offset_ranges(&newest).next()?;
