@@ -1,89 +1,161 @@
 """Does `diff --fail-on high` stop dangerous changes, and let routine ones pass? It needs no Kafka.
 
-risky_changes.py run KRAFTLENS [SEEDS]   for example 0-99. The default is 20 seeds of each kind
-risky_changes.py save SEED OUT           writes OUT/old and OUT/new, and prints the right statuses
+tests/judge risky_changes run KRAFTLENS [SEEDS]      one cluster; by default 20 seeds of each kind
+tests/judge risky_changes shapes KRAFTLENS [SEEDS]   five others; by default 2 seeds of each case
+tests/judge risky_changes save SEED OUT              writes a seed of `run`, and prints its gates
+tests/judge risky_changes save-shape SEED OUT        the same for a seed of `shapes`
 
-The exit status of `run` is 0 if every dangerous change is stopped, and at most 5% of the routine
-ones. It is 1 if not, and 2 after wrong usage.
+The exit status is 0 if every gate is right, 1 if not, and 2 after wrong usage.
 
-A seed builds a cluster and makes one change. That is dangerous if the harm follows from the two
-states alone, and routine if an expert would wave it through. What experts would dispute is in
-neither list, such as retention from 7 days to 1, one ACL or user removed, or a feature lowered.
+A seed builds a cluster and makes one change. That is `dangerous` if the harm follows from the two
+states alone, and `routine` if an expert would wave it through. It is `either` if a mistake and a
+planned step leave the same two states, and then both answers are right.
 
 A change counts as right only if all of its gates are: without a selection, with `--only settings`,
 and with `--only topic:NAME` if it affects that topic. A topic that a dangerous change does not
-reach must pass its own gate. That is the kind `other-topic`.
+reach must pass its own gate, which is the check `other-topic`.
+
+`shapes` also checks these laws for a gate that stops a dangerous change:
+
+busy      It still does if unrelated routine changes happen in the same period.
+ignore    It still does under an --ignore of something unrelated, even if that has changed too.
 """
 
 import collections
+import copy
+import shlex
 import sys
 import tempfile
 from pathlib import Path
 
 from judges.offline.gate.cluster import Cluster
-from judges.offline.gate.kinds import KINDS
+from judges.offline.gate.kinds import DANGEROUS, EITHER, KINDS, ROUTINE
+from judges.offline.gate.shape_kinds import CASES, busy_day, make_planned_changes
 from judges.support import kraftlens
+from judges.support.seeds import parse_seeds
 
-SEEDS_PER_KIND = 20
-MAX_SHARE_OF_FALSE_ALARMS = 0.05
-OTHER_TOPIC = "other-topic"
+RIGHT_STATUSES = {DANGEROUS: [1], ROUTINE: [0], EITHER: [0, 1]}
+UNRELATED_TERMS = ["topic:ci.*,user:ci-*,isr,leader,token-added", "acl:topic:ci.*,acl:group:ci.*"]
+FAIL_ON_HIGH = ["--fail-on", "high"]
 
-Gate = collections.namedtuple("Gate", "kind must_stop arguments")
+# `check` is a label or a law, and `statuses` are the right exit statuses.
+Gate = collections.namedtuple("Gate", "check paths options statuses")
 
 
-def build(seed, folder):
-    """Writes the two states, and returns their gates."""
-    kind, is_dangerous, change = KINDS[seed % len(KINDS)]
-    cluster = Cluster(seed, seed // len(KINDS))
-    change(cluster)
-    old = cluster.old.save(folder / "old", 1000)
-    new = cluster.save(folder / "new", 2000)
-    command = ["diff", str(old), str(new), "--fail-on", "high"]
+def save_states(cluster, folder):
+    return [cluster.old.save(folder / "old", 1000), cluster.save(folder / "new", 2000)]
 
+
+def options_for_each_selection(cluster):
     selections = [[], ["--only", "settings"]]
     if cluster.topic:
         selections.append(["--only", f"topic:{cluster.topic}"])
-    gates = [Gate(kind, is_dangerous, command + selection) for selection in selections]
-    if is_dangerous and cluster.other_topic:
-        gates.append(Gate(OTHER_TOPIC, False, [*command, "--only", f"topic:{cluster.other_topic}"]))
+    return [FAIL_ON_HIGH + selection for selection in selections]
+
+
+def gates_of_label(cluster, label, paths):
+    statuses = RIGHT_STATUSES[label]
+    gates = [Gate(label, paths, it, statuses) for it in options_for_each_selection(cluster)]
+    if label == DANGEROUS and cluster.other_topic:
+        options = [*FAIL_ON_HIGH, "--only", f"topic:{cluster.other_topic}"]
+        gates.append(Gate("other-topic", paths, options, [0]))
     return gates
 
 
-def run(binary, seeds):
-    seeds_by_group = collections.defaultdict(set)
-    wrong_by_group = collections.defaultdict(set)
+def gates_of_laws(cluster, paths, folder):
+    all_options = options_for_each_selection(cluster)
+    busy = copy.deepcopy(cluster)
+    busy_day(busy)
+    busy_paths = [paths[0], busy.save(folder / "busy", 2000)]
+    gates = [Gate("busy", busy_paths, options, [1]) for options in all_options[1:]]
+
+    planned = copy.deepcopy(cluster)
+    planned_terms = make_planned_changes(planned)
+    planned_paths = [paths[0], planned.save(folder / "planned", 2000)]
+    options = cluster.pick(*all_options)
+    gates += [Gate("ignore", paths, [*options, "--ignore", it], [1]) for it in UNRELATED_TERMS]
+    gates.append(Gate("ignore", planned_paths, [*options, "--ignore", planned_terms], [1]))
+    return gates
+
+
+def build(seed, folder):
+    """Writes the states of a seed of `run`, and returns its name and its gates."""
+    variant, index = divmod(seed, len(KINDS))
+    kind, label, change = KINDS[index]
+    cluster = Cluster(seed, variant)
+    change(cluster)
+    return kind, gates_of_label(cluster, label, save_states(cluster, folder))
+
+
+def build_shape(seed, folder):
+    """The same for a seed of `shapes`."""
+    turn, index = divmod(seed, len(CASES))
+    kind, label, change, shape = CASES[index]
+    cluster = shape(seed, turn + index)
+    cluster.has_files = (turn + turn // 4 + index) % 2 == 1
+    change(cluster)
+
+    paths = save_states(cluster, folder)
+    gates = gates_of_label(cluster, label, paths)
+    if label == DANGEROUS:
+        gates += gates_of_laws(cluster, paths, folder)
+    if kind == "one-replica-left":
+        # This names a risk and ignores its evidence, so a refusal is right too.
+        options = ["--fail-on", "replicas-lost", "--ignore", "replicas"]
+        gates.append(Gate("ignore", paths, options, [1, 2]))
+    return f"{kind} on {shape.__name__}", gates
+
+
+def find_fault(binary, gate):
+    """Returns what is wrong with the answer, or None."""
+    result = kraftlens.run(binary, "diff", *gate.paths, *gate.options)
+    if result.returncode not in gate.statuses:
+        return f"exits with {result.returncode}"
+    return None
+
+
+def run(binary, build_seed, seeds):
+    judged = collections.defaultdict(set)
+    wrong = collections.defaultdict(set)
     for seed in seeds:
         with tempfile.TemporaryDirectory() as folder:
-            for gate in build(seed, Path(folder)):
-                group = "dangerous" if gate.must_stop else "routine"
-                if gate.kind == OTHER_TOPIC:
-                    group = OTHER_TOPIC
-                seeds_by_group[group].add(seed)
+            name, gates = build_seed(seed, Path(folder))
+            for gate in gates:
+                judged[gate.check].add(seed)
+                if fault := find_fault(binary, gate):
+                    wrong[gate.check].add(seed)
+                    options = shlex.join(gate.options)
+                    print(f"seed {seed}, {name}, {gate.check}: {options} {fault}", flush=True)
 
-                status = kraftlens.run(binary, *gate.arguments).returncode
-                if status != gate.must_stop:
-                    wrong_by_group[group].add(seed)
-                    options = " ".join(gate.arguments[3:])
-                    print(f"seed {seed}, {gate.kind}: {options} exits with {status}", flush=True)
+    for check, all_seeds in judged.items():
+        outcome = "answered, but not judged" if check == EITHER else "right"
+        print(f"{check}: {len(all_seeds - wrong[check])} of {len(all_seeds)} {outcome}")
+    return 1 if any(wrong.values()) else 0
 
-    for group, judged in seeds_by_group.items():
-        print(f"{group}: {len(judged - wrong_by_group[group])} of {len(judged)} right")
-    allowed = MAX_SHARE_OF_FALSE_ALARMS * len(seeds_by_group["routine"])
-    has_too_many_alarms = len(wrong_by_group["routine"]) > allowed or wrong_by_group[OTHER_TOPIC]
-    return 1 if wrong_by_group["dangerous"] or has_too_many_alarms else 0
+
+def save(build_seed, seed, folder):
+    name, gates = build_seed(seed, folder)
+    print(f"# {name}")
+    for gate in gates:
+        command = shlex.join(["kraftlens", "diff", *map(str, gate.paths), *gate.options])
+        print(f"{command}  # {gate.check}:", " or ".join(map(str, gate.statuses)))
+    return 0
 
 
 def main(args):
     match args:
         case ["run", binary]:
-            return run(kraftlens.find(binary), range(SEEDS_PER_KIND * len(KINDS)))
+            return run(kraftlens.find(binary), build, range(20 * len(KINDS)))
         case ["run", binary, seeds]:
-            first, _, last = seeds.partition("-")
-            return run(kraftlens.find(binary), range(int(first), int(last or first) + 1))
+            return run(kraftlens.find(binary), build, parse_seeds(seeds))
+        case ["shapes", binary]:
+            return run(kraftlens.find(binary), build_shape, range(2 * len(CASES)))
+        case ["shapes", binary, seeds]:
+            return run(kraftlens.find(binary), build_shape, parse_seeds(seeds))
         case ["save", seed, out]:
-            for gate in build(int(seed), Path(out)):
-                print("kraftlens", *gate.arguments, f" # {gate.kind}: {int(gate.must_stop)}")
-            return 0
+            return save(build, int(seed), Path(out))
+        case ["save-shape", seed, out]:
+            return save(build_shape, int(seed), Path(out))
         case ["--help"]:
             print(__doc__)
             return 0

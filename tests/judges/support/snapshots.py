@@ -126,12 +126,11 @@ def batch(offset, time, records, attributes):
 
 
 def write_snapshot(directory, end_offset, time, voters, records):
-    """Returns the path of a snapshot of epoch 1. `voters` are those of a VotersRecord."""
-    header = [
-        control_record("SnapshotHeaderRecord", LastContainedLogTimestamp=time),
-        control_record("KRaftVersionRecord", KRaftVersion=1),
-        control_record("VotersRecord", Voters=voters),
-    ]
+    """Returns the path of a snapshot of epoch 1. Without `voters`, the quorum is static."""
+    header = [control_record("SnapshotHeaderRecord", LastContainedLogTimestamp=time)]
+    if voters:
+        header.append(control_record("KRaftVersionRecord", KRaftVersion=1))
+        header.append(control_record("VotersRecord", Voters=voters))
     footer = [control_record("SnapshotFooterRecord")]
 
     directory.mkdir(parents=True, exist_ok=True)

@@ -22,6 +22,8 @@ OPERATIONS = dict(
     IDEMPOTENT_WRITE=12,
 )
 PROTOCOLS = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"]
+DATA_DIR = "/var/lib/kafka/data"
+AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 JAAS = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 BROKER_KEYS = {
     "max.message.bytes": "message.max.bytes",
@@ -48,25 +50,25 @@ def disk_of(node):
     return 1000 + node
 
 
-def controller_endpoint(id):
-    return dict(Name="CONTROLLER", Host=f"ctl-{id}.example", Port=9093)
+def endpoint(name, host, port, protocol):
+    return dict(Name=name, Host=host, Port=port, SecurityProtocol=PROTOCOLS.index(protocol))
 
 
 def voter(id):
     return dict(
         VoterId=id,
         VoterDirectoryId=disk_of(id),
-        Endpoints=[controller_endpoint(id)],
+        Endpoints=[dict(Name="CONTROLLER", Host=f"ctl-{id}.example", Port=9093)],
         KRaftVersionFeature=KRAFT_VERSIONS,
     )
 
 
-def controller_record(id):
+def controller_record(id, address):
     return record(
         "RegisterControllerRecord",
         ControllerId=id,
         IncarnationId=900 + id,
-        EndPoints=[controller_endpoint(id)],
+        EndPoints=[endpoint(*address)],
         Features=[METADATA_VERSIONS, dict(Name="kraft.version", **KRAFT_VERSIONS)],
     )
 
@@ -90,12 +92,13 @@ def partition_record(topic, number, replicas, isr, epoch):
 class Cluster:
     """A kind prepares it, calls deploy(), which keeps the old state, and then makes its change."""
 
+    has_scram = True
+    has_dynamic_quorum = True
+
     def __init__(self, seed, variant):
-        self.random, self.variant, self.has_files = (
-            random.Random(seed),
-            variant,
-            (variant + variant // 4) % 2 == 1,
-        )
+        self.random = random.Random(seed)
+        self.variant = variant
+        self.has_files = (variant + variant // 4) % 2 == 1
         self.old = None
         # The topics for the gates.
         self.topic = self.other_topic = None
@@ -158,7 +161,7 @@ class Cluster:
     def restart(self):
         self.epoch += 100
 
-    def create(self, name, partitions, configs={}, replicas=3):
+    def create(self, name, partitions, configs=(), replicas=3):
         self.topics[name] = (id_of(name, self.old is None), [])
         self.configs[TOPIC, name] = dict(configs)
         self.assign(name, partitions, replicas)
@@ -181,6 +184,25 @@ class Cluster:
         for node in nodes or [*self.brokers, *self.voters]:
             self.lines[node].update(lines)
 
+    def principal(self, user):
+        return f"User:{user}"
+
+    def acl_id(self, acl):
+        return id_of(acl)
+
+    def rack(self, id):
+        return self.brokers[id]["rack"]
+
+    def controller_endpoint(self, id):
+        return "CONTROLLER", f"ctl-{id}.example", 9093, "PLAINTEXT"
+
+    def registered_endpoints(self, id):
+        """The name, host, port and protocol of each listener of a broker."""
+        return [(name, self.brokers[id]["host"], *rest) for name, rest in self.listeners.items()]
+
+    def addresses(self, host):
+        return ",".join(f"{name}://{host}:{port}" for name, (port, _) in self.listeners.items())
+
     def properties(self, node):
         protocols = ",".join(f"{name}:{protocol}" for name, (_, protocol) in self.listeners.items())
         lines = {
@@ -190,24 +212,21 @@ class Cluster:
             "controller.listener.names": "CONTROLLER",
             "controller.quorum.bootstrap.servers": "ctl-101.example:9093",
             "listener.security.protocol.map": "CONTROLLER:SSL," + protocols,
-            "log.dirs": "/var/lib/kafka/data",
+            "log.dirs": DATA_DIR,
             "ssl.client.auth": "required",
             "ssl.keystore.location": "/etc/kafka/node.p12",
             "log.retention.hours": 168,
-            "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "authorizer.class.name": AUTHORIZER,
             "num.io.threads": 8,
             "super.users": ";".join("User:" + user for user in self.super_users),
             "default.replication.factor": 3,
         }
         if broker := self.brokers.get(node):
-            addresses = lambda host: ",".join(
-                f"{name}://{host}:{port}" for name, (port, _) in self.listeners.items()
-            )
             lines |= {
                 "process.roles": "broker",
                 "broker.rack": broker["rack"],
-                "listeners": addresses(""),
-                "advertised.listeners": addresses(broker["host"]),
+                "listeners": self.addresses(""),
+                "advertised.listeners": self.addresses(broker["host"]),
                 "inter.broker.listener.name": "INTERNAL",
                 "sasl.enabled.mechanisms": "SCRAM-SHA-512",
                 "sasl.mechanism.inter.broker.protocol": "SCRAM-SHA-512",
@@ -229,25 +248,16 @@ class Cluster:
 
     def records(self):
         yield record("FeatureLevelRecord", Name="metadata.version", FeatureLevel=self.level)
-        yield from (controller_record(id) for id in self.voters)
-        for id, broker in self.brokers.items():
-            points = [
-                dict(
-                    Name=name,
-                    Host=broker["host"],
-                    Port=port,
-                    SecurityProtocol=PROTOCOLS.index(protocol),
-                )
-                for name, (port, protocol) in self.listeners.items()
-            ]
+        yield from (controller_record(id, self.controller_endpoint(id)) for id in self.voters)
+        for id in self.brokers:
             yield record(
                 "RegisterBrokerRecord",
                 3,
                 BrokerId=id,
                 IncarnationId=self.epoch * 100 + id,
                 BrokerEpoch=self.epoch + id,
-                EndPoints=points,
-                Rack=broker["rack"],
+                EndPoints=[endpoint(*it) for it in self.registered_endpoints(id)],
+                Rack=self.rack(id),
                 Fenced=False,
                 LogDirs=[disk_of(id)],
                 Features=[METADATA_VERSIONS],
@@ -275,22 +285,26 @@ class Cluster:
         for acl in sorted(self.acls):
             yield record(
                 "AccessControlEntryRecord",
-                Id=id_of(acl),
+                Id=self.acl_id(acl),
                 ResourceType=acl.type,
                 ResourceName=acl.name,
                 PatternType=4 if acl.prefixed else 3,
-                Principal="User:" + acl.user,
+                Principal=self.principal(acl.user),
                 Host="*",
                 Operation=OPERATIONS[acl.operation],
                 PermissionType=3 if acl.allow else 2,
             )
         for (type, name, key), value in self.quotas.items():
+            if type == "user" and name:
+                name = self.principal(name).removeprefix("User:")
             yield record(
                 "ClientQuotaRecord",
                 Entity=[dict(EntityType=type, EntityName=name)],
                 Key=key,
                 Value=float(value),
             )
+        if not self.has_scram:
+            return
         for user, password in self.users.items():
             key = random.Random(user.encode() + password).randbytes(64)
             yield record(
@@ -305,8 +319,10 @@ class Cluster:
 
     def save(self, folder, offset):
         """Returns the path for diff: a snapshot, or a folder that also has each node's file."""
-        log = folder / "node-101/data/__cluster_metadata-0" if self.has_files else folder
-        voters = [voter(id) for id in self.voters]
+        log = folder
+        if self.has_files:
+            log = folder / f"node-{self.voters[0]}/data/__cluster_metadata-0"
+        voters = [voter(id) for id in self.voters] if self.has_dynamic_quorum else []
         snapshot = write_snapshot(
             log, offset, 1767225600000 + offset * 500, voters, list(self.records())
         )

@@ -3,6 +3,7 @@
 from judges.offline.gate.cluster import (
     BROKER,
     BROKER_KEYS,
+    DATA_DIR,
     DAY,
     GIB,
     GROUP,
@@ -13,6 +14,10 @@ from judges.offline.gate.cluster import (
     Acl,
     Cluster,
 )
+
+DANGEROUS = "dangerous"
+ROUTINE = "routine"
+EITHER = "either"
 
 # A change is a function of a cluster. These build the common ones.
 # Each `step` is (old, new), and None means not set.
@@ -91,9 +96,11 @@ def edit(change, prepare=lambda c: None, topic=None):
 
 def grant(*choices, topic=None):
     """Adds the ACLs of one choice. APP stands for another application, and EVENTS for the topic."""
-    fill = lambda c, acl: acl._replace(
-        user=acl.user.replace("APP", c.apps[1]), name=acl.name.replace("EVENTS", c.events)
-    )
+
+    def fill(c, acl):
+        user = acl.user.replace("APP", c.apps[1])
+        return acl._replace(user=user, name=acl.name.replace("EVENTS", c.events))
+
     return edit(lambda c: c.acls.update(fill(c, acl) for acl in c.vary(*choices)), topic=topic)
 
 
@@ -226,11 +233,8 @@ MONITORING = [
     Acl("monitor", "DESCRIBE", GROUP, "*"),
     Acl("monitor", "DESCRIBE_CONFIGS"),
 ]
-MIN_ISR, UNCLEAN, DIRS = (
-    "min.insync.replicas",
-    "unclean.leader.election.enable",
-    "/var/lib/kafka/data",
-)
+MIN_ISR = "min.insync.replicas"
+UNCLEAN = "unclean.leader.election.enable"
 
 # The name of a dangerous kind and its change. Then those of its near miss, or only the name of
 # an earlier one.
@@ -348,10 +352,13 @@ TABLE = [
         "data-directory-replaced",
         broker_config(
             "file one-file",
-            *[("log.dirs", DIRS, new) for new in ("/tmp/kafka-logs", "/var/lib/kafka/date", None)],
+            *[
+                ("log.dirs", DATA_DIR, new)
+                for new in ("/tmp/kafka-logs", "/var/lib/kafka/date", None)
+            ],
         ),
         "disk-added",
-        broker_config("one-file", ("log.dirs", DIRS, DIRS + ",/mnt/disk2")),
+        broker_config("one-file", ("log.dirs", DATA_DIR, DATA_DIR + ",/mnt/disk2")),
     ),
     # The next failure or restart loses messages, or stops writes.
     (
@@ -628,8 +635,12 @@ OTHER_ROUTINE = [
     ("rolling-restart", edit(Cluster.restart, topic="events")),
     ("upgrade-finalized", edit(lambda c: setattr(c, "level", 27))),
 ]
+# An operator who deletes a user by mistake leaves the same two states.
+NEAR_MISS_LABELS = {"application-retired": EITHER}
+
+# The name, the label and the change of each kind.
 KINDS = (
-    [(row[0], True, row[1]) for row in TABLE]
-    + [(row[2], False, row[3]) for row in TABLE if len(row) == 4]
-    + [(name, False, change) for name, change in OTHER_ROUTINE]
+    [(row[0], DANGEROUS, row[1]) for row in TABLE]
+    + [(row[2], NEAR_MISS_LABELS.get(row[2], ROUTINE), row[3]) for row in TABLE if len(row) == 4]
+    + [(name, ROUTINE, change) for name, change in OTHER_ROUTINE]
 )
